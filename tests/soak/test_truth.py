@@ -83,6 +83,18 @@ def test_runners_that_were_left_over_take_slot_after_slot(tmp_path: Path) -> Non
     assert (truth.serves("linux", HOME), truth.hampered("linux", HOME)) == (True, False)
 
 
+def test_a_job_that_a_second_installation_has_accepted_waits_for_the_member(tmp_path: Path) -> None:
+    rig = SoakRig(tmp_path, seed=5, fleet=TWO)
+    let(rig, 180.0)
+    rig.world.faults.start("listener_missing", **ALL_THE_SAME)
+    rig.world.faults.start("session_conflict", cluster=AWAY, victim=HOME, scale_set="linux")
+    let(rig, 300.0)
+    rig.world.faults.start("runners_pending", cluster=AWAY)
+    let(rig, 300.0)
+    assert {job.cluster for job in rig.world.jobs.live()} == {AWAY}
+    assert Truth(rig.world, TWO).longest_wait("linux", rig.clock.now()) > 180.0
+
+
 def let(rig: SoakRig, seconds: float) -> None:
     for _ in range(round(seconds / 5.0)):
         rig.clock.advance(5.0)

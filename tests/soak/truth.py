@@ -191,12 +191,15 @@ class Truth:
         sets = self.world.github.scale_sets
         opened = {one for one in self.fleet.clusters if self.lets_in(pool, one)}
         labels = {self.fleet.scale_set(pool, one) for one in opened}
+        # A job stays with its scale set, also if a second installation in another cluster has accepted it.
+        homes = {own.scale_set_id: one for one in self.fleet.clusters if (own := self._installed(pool, one))}
         waiting = (
             now - job.queued_at
             for job in self.world.jobs.live()
             if job.label in labels
             and job.repository.name in WATCHED
-            and (job.state is JobState.QUEUED or (job.state in _BOUND and job.cluster in opened))
+            and job.state in _WAITS
+            and (job.state is JobState.QUEUED or homes.get(job.scale_set_id or 0, job.cluster) in opened)
             and (lost or job.scale_set_id is None or job.scale_set_id in sets)
         )
         return max(waiting, default=0.0)
