@@ -103,7 +103,7 @@ HELD_RUNS_PER_LOOK = 10
 """Most of these runs whose jobs are read in one pass."""
 
 PROMPT = 60.0
-"""A job that is read as queued within this many seconds of its creation has been queued since then.
+"""A job that is read as queued within this many seconds of its creation has probably been queued since then.
 
 Otherwise an approval may have taken the time. GitHub does not say when a job was queued, but its run has changed at
 that time, if only from ``waiting`` to ``queued``. So the job has waited since the last change of its run.
@@ -257,13 +257,15 @@ class QueueReader:
         changed = {path: at for one in lists for path, at in one.changed.items()}
         waiting: dict[int, WaitingJob] = {}
         for path, jobs in zip(paths, await gather_all(map(self._jobs, paths)), strict=True):
-            # In a held run, a job may have been queued without a change of the run.
             if len(self._asked) < _MOST_ASKED:
                 self._asked.update(folded(one.labels) for one in jobs)
+            # In a held run, a job may have been queued without a change of the run.
             since = min(now, changed.get(path, now))
+            # Unless another job has started, nothing but the release of a held one explains a change of the run.
+            exact = changed.get(path, math.inf) < math.inf and not any(one.runner_group_name for one in jobs)
             last = self._opened.get(path, _NOT_OPENED)
-            before = last.since
-            found = {job.id: job for one in jobs if (job := self._wanted(one, before, now, since)) is not None}
+            wanted = (self._wanted(one, last.since, now, since, exact=exact) for one in jobs)
+            found = {job.id: job for job in wanted if job is not None}
             begun = frozenset(one.id for one in jobs if self._begun(one, last, now))
             self._opened[path] = _Opened(now, {job.id: job.created_at for job in found.values()}, begun)
             waiting |= found
@@ -347,7 +349,9 @@ class QueueReader:
             self._started[job.runner_group_name] = known + JobCounts(waits=waited(started - since))
         return True
 
-    def _wanted(self, job: JobShape, before: Mapping[int, float], now: float, since: float) -> WaitingJob | None:
+    def _wanted(
+        self, job: JobShape, before: Mapping[int, float], now: float, since: float, *, exact: bool
+    ) -> WaitingJob | None:
         """Return a job that waits for a watched scale set.
 
         Args:
@@ -355,11 +359,12 @@ class QueueReader:
             before: since when the run's jobs waited at its last reading.
             now: time of this reading.
             since: when a job of the run may have been queued last.
+            exact: whether one was queued then, so that this time also holds for a job that was created just before.
         """
         if job.status != "queued" or job.created_at is None or not self._routing.candidates(job.labels):
             return None
         created_at = by_our_clock(job.created_at, self._client.skew)
-        queued_at = created_at if now - created_at < PROMPT else max(created_at, since)
+        queued_at = created_at if now - created_at < PROMPT and not exact else max(created_at, since)
         return WaitingJob(before.get(job.id, queued_at), job.id, frozenset(job.labels), job.html_url or "")
 
 

@@ -149,8 +149,19 @@ async def test_a_job_that_waits_beside_one_without_approval_is_found(status: str
     # It may have been approved just now. Once it is seen to wait, it waits on.
 
 
-@pytest.mark.parametrize(("changed", "since"), [(-7200, -7200), (-30, -30), (-9000, -7200), (None, 0)])
-async def test_a_job_has_waited_since_its_run_changed_last(changed: float | None, since: float) -> None:
+@pytest.mark.parametrize(
+    ("created", "changed", "running", "since"),
+    [
+        (-7200, -7200, 0, -7200),
+        (-7200, -30, 0, -30),
+        (-7200, -9000, 0, -7200),
+        (-7200, None, 0, 0),
+        pytest.param(-50, -10, 0, -10, id="a quick approval"),
+        pytest.param(-50, -10, 1, -50, id="another job has changed the run"),
+        (-50, None, 0, -50),
+    ],
+)
+async def test_a_job_has_waited_since_its_run_changed_last(created, changed, running, since) -> None:
     """After an approval of two hours its run has just changed; after a restart of ours it has not."""
     busy = Repository(running=0)
     run = {"id": 7, "created_at": stamp(START - 9000)}
@@ -161,8 +172,9 @@ async def test_a_job_has_waited_since_its_run_changed_last(changed: float | None
         return reply({"total_count": len(found), "workflow_runs": found})(request)
 
     busy.scene.github.on(f"GET {RUNS}", listed)
-    job = {"id": 1, "status": "queued", "labels": ["arc-linux"], "created_at": stamp(START - 7200)}
-    busy.scene.github.on(f"GET {RUNS}/7/jobs", reply({"total_count": 1, "jobs": [job]}))
+    job = {"id": 1, "status": "queued", "labels": ["arc-linux"], "created_at": stamp(START + created)}
+    jobs = [job, *[{"id": 2, "status": "in_progress", "runner_group_name": "eu"}] * running]
+    busy.scene.github.on(f"GET {RUNS}/7/jobs", reply({"total_count": len(jobs), "jobs": jobs}))
     seen = await busy.scene.probe(pool("eu")).poll()
     assert seen.queue is not None
     assert seen.queue["arc-linux"].oldest_at == pytest.approx(START + since, abs=1)
