@@ -60,7 +60,8 @@ class _Gap:
 
     @property
     def text(self) -> str:
-        return f"{self.wanted} runners wanted, {self.running} running, {self.pending} pending, {self.failed} failed"
+        wanted = count(self.wanted, "runner")
+        return f"{wanted} wanted, {self.running} running, {self.pending} pending, {self.failed} failed"
 
 
 def find(view: View) -> Iterator[Finding]:
@@ -127,8 +128,8 @@ def _finding(view: View, member: MemberView, gap: _Gap, lasted: float) -> Findin
         impact, listener = may_wait(view, member), member.listener
         down = "hangs" if listener is not None and listener.hangs else "is down"
         sentence = (
-            f"{where} has started no runner for {span(lasted)}: its listener {down}. It last asked for {gap.wanted} "
-            f"runners, of which {gap.running} run."
+            f"{where} has started no runner for {span(lasted)}: its listener {down}. It last asked for "
+            f"{count(gap.wanted, 'runner')}, of which {gap.running} run."
         )
         death = listener.death if listener else None
         facts, hints = (*facts, *((last_words(member, death),) if death else ())), _LISTENER_DOWN
