@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from monitor.assess.conflict import stood_in_for
-from monitor.assess.flow import full, lagging, oldest_wait, serves, starved, user_impact
+from monitor.assess.flow import full, idle_in_vain, lagging, oldest_wait, serves, starved, user_impact
 from monitor.assess.outages import maybe_github
 from monitor.assess.view import MemberView, View
 from monitor.model.github import ServiceStatus
@@ -91,14 +91,31 @@ class Connected:
     """Open members of one connection: the clusters in which users wait, and the members where jobs start.
 
     It is made once for all members, because in a large outage thousands are compared with the others.
+
+    Attributes:
+        prompt: the clusters in which a job has just started and users do not wait.
     """
 
     delayed: frozenset[str]
+    prompt: frozenset[str]
     serving: tuple[MemberView, ...]
 
     def alone(self, member: MemberView) -> bool:
         """Return whether users wait in no other cluster."""
         return self.delayed <= {member.member.cluster}
+
+    def stands_out(self, member: MemberView) -> bool:
+        """Return whether the wait for a member is its own fault, and not one that clusters have in common.
+
+        In a large fleet users always wait somewhere, so jobs must start promptly in at least as many other clusters.
+        GitHub does not say which member of a pool has a waiting job: if users wait in another cluster of the same pool,
+        this member's own runners must show the fault.
+        """
+        own = member.member.cluster
+        if len(self.prompt) < len(self.delayed) - (own in self.delayed):
+            return False
+        others = (one.cluster for one in member.pool.members if one.cluster != own)
+        return self.delayed.isdisjoint(others) or idle_in_vain(member) is not None
 
     def others(self, member: MemberView) -> Iterator[MemberView]:
         """Yield the members in other clusters where jobs start."""
@@ -110,18 +127,18 @@ def connected(view: View) -> Mapping[str, Connected]:
     found = {}
     for name, members in view.by_connection.items():
         opened = [member for member in members if member.gate is GateState.OPEN]
-        found[name] = Connected(
-            frozenset(member.member.cluster for member in opened if delayed(view, member)),
-            tuple(member for member in opened if serves(member)),
-        )
+        late = frozenset(member.member.cluster for member in opened if delayed(view, member))
+        serving = tuple(member for member in opened if serves(member))
+        started = frozenset(one.member.cluster for one in serving if not one.spread and serves(one, one.starts_within))
+        found[name] = Connected(late, started - late, serving)
     return found
 
 
 def escalated(view: View, member: MemberView, around: Connected, rank: Mapping[str, int]) -> Finding | None:
     """Return the finding that explains best why users wait, as a reason to switch; None if there is none.
 
-    There is none while a rule has already decided that the member has failed or that a switch must wait, while jobs of
-    other clusters wait as well, while an autoscaler adds nodes, or if the cause is GitHub's rate limit, which all
+    There is none while a rule has already decided that the member has failed or that a switch must wait, while other
+    clusters may have the same fault, while an autoscaler adds nodes, or if the cause is GitHub's rate limit, which all
     clusters share.
     """
     own = view.findings.get(member.subject, ())
@@ -135,7 +152,7 @@ def escalated(view: View, member: MemberView, around: Connected, rank: Mapping[s
     if death is not None and death.cause is ExitCause.RATE_LIMIT:
         return None
     stuck = member.memory.stuck
-    if (stuck is not None and member.awaits_nodes(stuck.lasted)) or not around.alone(member):
+    if (stuck is not None and member.awaits_nodes(stuck.lasted)) or not around.stands_out(member):
         return None
     finding = min(named, key=lambda one: rank[one.code])
     facts = (*finding.evidence, waits)

@@ -13,6 +13,7 @@ from assess.values import (
     fleet,
     github_obs,
     group_name,
+    pool,
     runner_set,
     scale_set,
     snapshot,
@@ -97,6 +98,39 @@ def test_jobs_that_do_not_start_without_a_cause(case, right) -> None:
 )
 def test_jobs_that_start_too_slowly(case, right) -> None:
     assert told(walk(12, **case)) == right
+
+
+RUNNERS = {"well": (1, 1, True), "full": (20, 3, True), "idle": (3, 3, False), "unused": (0, 0, False)}
+"""Kinds of clusters: the runners that are wanted, those that run, and whether jobs start."""
+
+
+@pytest.mark.parametrize(
+    ("pools", "left"),
+    [
+        ({"linux": "idle full well"}, ["linux-idle"]),
+        ({"linux": "idle full"}, []),
+        ({"linux": "unused full well"}, []),
+        ({"linux": "full", "gpu": "idle", "arm": "well"}, ["gpu-idle", "linux-full"]),
+        ({"linux": "full", "gpu": "idle"}, []),
+        ({"linux": "idle", "gpu": "idle", "windows": "idle", "arm": "well"}, []),
+    ],
+    ids=["one pool", "none is well", "the jobs are another's", "unrelated pools", "all wait", "most wait"],
+)
+def test_users_wait_in_several_clusters(pools, left) -> None:
+    places = {f"{name}-{kind}": (name, *RUNNERS[kind]) for name, kinds in pools.items() for kind in kinds.split()}
+    homes = {name: tuple(one for one in places if one.startswith(name)) for name in pools}
+    watched = fleet(*(pool(name, clusters=homes[name]) for name in pools), clusters=tuple(places))
+    daemon, ids = Daemon(watched, {name: states(*homes[name], name=name)[name] for name in pools}), numbers(100)
+    for poll in range(48):
+        at, clusters, runners, queue = START + poll * POLL, [], {}, {}
+        for cluster, (name, wanted, running, starts) in places.items():
+            own = runner_set(scale_set(cluster, name), desired=wanted, running=running, pending=wanted - running)
+            clusters.append(cluster_obs(cluster, at, name, runner_sets=(own,)))
+            runners[group_name(cluster)] = counts(cluster, online=running, busy=(next(ids),) if starts else ())
+            queue |= waiting(at, 0 if pools[name] == "well" else 3, at - START, name)
+        github = github_obs(at, tuple(places), tuple(places), runners=runners, queue=queue)
+        seen = daemon.walk(snapshot(at, *clusters, github=github, status=page(at)))
+    assert sorted(one.subject.name.partition("@")[2] for one in seen.findings if one.reaction.switches) == left
 
 
 def test_a_range_knows_its_lowest_value_after_one_period_and_forgets_after_two() -> None:

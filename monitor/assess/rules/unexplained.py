@@ -87,11 +87,11 @@ RULE = Rule(
     catalogue=("E2",),
     title="Jobs wait in one cluster, and no known fault explains it",
     looks_for="jobs that wait for longer than queue_age; GitHub's API answers; no finding that explains it. A switch "
-    "needs jobs that do not start or start too slowly, none that waits in another cluster, and runners that run for "
+    "needs jobs that do not start or start too slowly, no such wait in most other clusters, and runners that run for "
     "assigned jobs and get none, jobs that start in another cluster, or 15 minutes without an incident on GitHub's "
     "status page (30 if it can't be read)",
     evidence_against="a job that starts in its runner group, runners that name new jobs of theirs, a known fault, a "
-    "fault at GitHub, or the same in another cluster",
+    "fault at GitHub, or the same in most other clusters",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
