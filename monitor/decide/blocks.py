@@ -7,7 +7,8 @@ of display. All blocks that apply are reported.
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from monitor.assess.rules import jobs_bound_in_vain, runners_pending, unexplained
+from monitor.assess.rules.jobs import JOBS_BOUND_IN_VAIN, UNEXPLAINED
+from monitor.assess.rules.runners import RUNNERS_PENDING
 from monitor.decide.moves import Effect, Move, candidates, doubts
 from monitor.decide.pace import SwitchPace, limiting, same_outage
 from monitor.decide.situation import Situation
@@ -31,7 +32,7 @@ from monitor.model.verdict import (
 
 _NOTHING = PoolState("", 0, ())
 
-_OF_STARTS = frozenset({runners_pending.RULE.code, jobs_bound_in_vain.RULE.code, unexplained.RULE.code})
+_OF_STARTS = frozenset({RUNNERS_PENDING.code, JOBS_BOUND_IN_VAIN.code, UNEXPLAINED.code})
 """Findings that runners which take long to start lead to as well."""
 
 

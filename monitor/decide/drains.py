@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from monitor.assess.rules import standby_untested
+from monitor.assess.rules.pools import STANDBY_UNTESTED
 from monitor.decide.manual import refuse_last_gate, refuse_running, refuse_stopped, refuse_unread, state_of, unready
 from monitor.decide.moves import Move, candidates, plan_move
 from monitor.decide.situation import Situation
@@ -344,11 +344,7 @@ def _ailment(verdict: Verdict | None) -> str:
     if verdict.health is not Health.HEALTHY:
         return f" was {verdict.health.word} and has not been healthy for long enough"
     speaks = next(
-        (
-            one
-            for one in verdict.findings
-            if one.reaction is not Reaction.NONE and one.code != standby_untested.RULE.code
-        ),
+        (one for one in verdict.findings if one.reaction is not Reaction.NONE and one.code != STANDBY_UNTESTED.code),
         None,
     )
     return f": {speaks.sentence}" if speaks else ""

@@ -6,7 +6,7 @@ Each cluster is decided on as if it were down and everything else ready.
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from monitor.assess.rules import region_dark
+from monitor.assess.rules.clusters import REGION_DARK
 from monitor.decide.decide import decide
 from monitor.decide.situation import Situation, observed
 from monitor.model.fleet import Fleet, Mode, Pace, Pool, Serve
@@ -205,7 +205,7 @@ def _verdict(subject: Subject, health: Health) -> Verdict:
         return Verdict(subject, health, 0.0, health, 0.0, 1)
     paths = (Path.KUBERNETES, Path.GITHUB)
     down = Finding(
-        code=region_dark.RULE.code,
+        code=REGION_DARK.code,
         subject=subject,
         health=health,
         reaction=Reaction.SWITCH_CLUSTER,

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from monitor.assess.checks import fit
-from monitor.assess.rules import scale_set_rollout
+from monitor.assess.rules.scale_sets import SCALE_SET_ROLLOUT
 from monitor.decide import blocks as guard
 from monitor.decide.blocks import Case
 from monitor.decide.manual import (
@@ -253,7 +253,7 @@ def _of_pool(
             continue
         if fence.kind is SwitchKind.DRAIN and fence.until is not None and fence.until <= now:
             yield Rejoin(pool.name, member.cluster, fence, f"the drain has expired: {fence.reason}", automatic=False)
-        elif fence.code == scale_set_rollout.RULE.code and _free_to_return(pool, state, member):
+        elif fence.code == SCALE_SET_ROLLOUT.code and _free_to_return(pool, state, member):
             yield Rejoin(pool.name, member.cluster, fence, "the rollout has ended", automatic=True)
     back = way_back(pool, state)
     if pool.policy.serve is not Serve.ALL or back is None or not stable(*back, pool, assessment, now):

@@ -9,7 +9,7 @@ from itertools import chain
 
 from monitor.assess import Memory
 from monitor.assess.checks import fit, hindrance
-from monitor.assess.rules import standby_not_ready
+from monitor.assess.rules.pools import STANDBY_NOT_READY
 from monitor.decide import Situation
 from monitor.decide.forecast import change, connected
 from monitor.decide.manual import way_out
@@ -86,10 +86,10 @@ def with_findings(present: Present, found: Mapping[str, Takeover]) -> Assessment
             continue
         verdict = assessment.verdicts[Subject(SubjectKind.POOL, name)]
         verdicts = (verdict, *members)
-        if any(finding.code == standby_not_ready.RULE.code for one in verdicts for finding in one.findings):
+        if any(finding.code == STANDBY_NOT_READY.code for one in verdicts for finding in one.findings):
             continue
         _, command, *_ = f"{takeover.remedy}`arc-monitor explain {quoted(name)}`".split("`")
-        finding = standby_not_ready.RULE.finding(
+        finding = STANDBY_NOT_READY.finding(
             name,
             takeover.sentence,
             (),

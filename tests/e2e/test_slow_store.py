@@ -6,7 +6,7 @@ import pytest
 from e2e.replicas import Replicas
 from e2e.rig import AWAY, HOME
 
-from monitor.assess.rules.store_slow import SLOW
+from monitor.assess.rules.observer import SLOW_WRITE
 
 pytestmark = pytest.mark.anyio
 
@@ -39,7 +39,7 @@ async def left_after(folder: Path, latency: float) -> float:
     await site.run(900, lambda: site.rig.serving() == {AWAY})
     status = site.all[0].status
     assert status is not None
-    assert any(finding.code == "StoreSlow" for finding in status.assessment.findings) is (latency >= SLOW)
+    assert any(finding.code == "StoreSlow" for finding in status.assessment.findings) is (latency >= SLOW_WRITE)
     return site.writes[-1][0] - began
 
 

@@ -10,7 +10,9 @@ from e2e.parts import CachingStore
 
 from monitor.assess.registry import RULES
 from monitor.assess.rule import Rule
-from monitor.assess.rules import listener_silent, region_dark, runners_pending
+from monitor.assess.rules.clusters import REGION_DARK
+from monitor.assess.rules.listeners import LISTENER_SILENT
+from monitor.assess.rules.runners import RUNNERS_PENDING
 from monitor.assess.view import View
 from monitor.decide import blocks
 from monitor.model.fleet import Mode
@@ -69,15 +71,13 @@ def silence_is_darkness(view: View) -> Iterator[Finding]:
     for name, cluster in view.clusters.items():
         if cluster.silent:
             evidence = tuple(Evidence(view.now, way, "it does not answer") for way in (Way.KUBERNETES, Way.GITHUB))
-            yield region_dark.RULE.finding(
-                name, "dark", evidence, health=Health.FAILED, names=cluster.names, impact=True
-            )
+            yield REGION_DARK.finding(name, "dark", evidence, health=Health.FAILED, names=cluster.names, impact=True)
 
 
 def test_a_daemon_that_leaves_a_source_that_serves_is_counted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     story = timeline(during("api_unreachable", HOME))
     assert kinds(play(story, tmp_path).judge) == []
-    rule_instead(monkeypatch, region_dark.RULE, silence_is_darkness)
+    rule_instead(monkeypatch, REGION_DARK, silence_is_darkness)
     told = kinds(play(story, tmp_path).judge)
     assert ("wrong", "source served (RegionDark)") in told
     assert ("blame", "RegionDark blames a cluster for api_unreachable") not in told, "there is a fault there"
@@ -139,13 +139,11 @@ def test_a_page_without_a_user_who_waits_is_counted(
             return
         member = view.members[0]
         fact = (member.cluster_fact("it is said to fail"), member.github_fact("it is said to fail"))
-        yield runners_pending.RULE.finding(
-            member.name, "no", fact, health=Health.FAILED, names=member.names, impact=True
-        )
+        yield RUNNERS_PENDING.finding(member.name, "no", fact, health=Health.FAILED, names=member.names, impact=True)
 
     story = timeline(during("status_unreachable"))
     assert kinds(play(story, tmp_path).judge) == []
-    rule_instead(monkeypatch, runners_pending.RULE, alarms)
+    rule_instead(monkeypatch, RUNNERS_PENDING, alarms)
     pause(monkeypatch)
     assert ("needless", "RunnersPending: status_unreachable") in kinds(play(story, tmp_path).judge)
 
@@ -207,9 +205,9 @@ def test_a_daemon_that_blames_a_cluster_that_is_well_is_counted(
     def blames(view: View) -> Iterator[Finding]:
         member = view.members[0]
         fact = (member.cluster_fact("it is said to fail"),)
-        yield runners_pending.RULE.finding(member.name, "no", fact, health=Health.FAILED, names=member.names)
+        yield RUNNERS_PENDING.finding(member.name, "no", fact, health=Health.FAILED, names=member.names)
 
-    rule_instead(monkeypatch, runners_pending.RULE, blames)
+    rule_instead(monkeypatch, RUNNERS_PENDING, blames)
     told = kinds(play(story, tmp_path).judge)
     assert ("blame", "RunnersPending blames a cluster for status_incident") in told
 
@@ -220,9 +218,9 @@ def test_a_daemon_that_names_another_fault_of_that_cluster_is_counted(
     def blames(view: View) -> Iterator[Finding]:
         member = view.members[0]
         fact = (member.cluster_fact("it is said to hang"),)
-        yield listener_silent.RULE.finding(member.name, "no", fact, health=Health.FAILED, names=member.names)
+        yield LISTENER_SILENT.finding(member.name, "no", fact, health=Health.FAILED, names=member.names)
 
-    rule_instead(monkeypatch, listener_silent.RULE, blames)
+    rule_instead(monkeypatch, LISTENER_SILENT, blames)
     told = kinds(play(timeline(during("runners_slow", HOME, seconds=200.0)), tmp_path).judge)
     assert told == [("hint", "ListenerSilent for runners_slow")]
 

@@ -1,1 +1,1 @@
-"""The fault rules, one module each, with the function ``find`` and the record ``RULE`` that describes it."""
+"""The fault rules by subject. Each is a function that yields findings, followed by the ``Rule`` that describes it."""

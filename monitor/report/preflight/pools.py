@@ -9,9 +9,8 @@ from monitor.assess.gates.runs_on_variable import proof as variable_proof
 from monitor.assess.gates.runs_on_variable import variable_of
 from monitor.assess.gates.scale_set_group import lets_in
 from monitor.assess.matching import Holder, group_of, release
-from monitor.assess.rules import one_cluster_twice
-from monitor.assess.rules.runner_version_ending import WARNING
-from monitor.assess.rules.version_mismatch import odd_releases
+from monitor.assess.rules.clusters import ONE_CLUSTER_TWICE
+from monitor.assess.rules.versions import WARN_BEFORE, odd_releases
 from monitor.assess.runner_versions import until
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import GateStrategy, Member, Pool, Serve
@@ -39,7 +38,7 @@ _SHARED = (
 
 def scale_set_rows(facts: Facts, view: View) -> Iterator[Row]:
     """Return all checks of the fleet's scale sets."""
-    for finding in one_cluster_twice.find(view):
+    for finding in ONE_CLUSTER_TWICE.find(view):
         yield _FLEET.failed("different clusters", finding.sentence, "kubectl config get-contexts")
     yield from _twice(view)
     yield from _versions(facts)
@@ -172,7 +171,7 @@ def _runner_version(
         return
     end = connection.runner_version_ends.get(version) or estimated_end(version)
     text, hint = f"{image} has version {version}, {until(end)}", f"set a newer runner image: {_RELEASES}"
-    if end is None or end.at is None or end.at - facts.at > WARNING:
+    if end is None or end.at is None or end.at - facts.at > WARN_BEFORE:
         yield area.passed(check, text)
     elif end.passed(facts.at):
         yield area.failed(check, f"GitHub refuses its runners since {end.day}: {image} has version {version}", hint)

@@ -20,14 +20,9 @@ from monitor.assess import checks, matching, memory_update, outages, verdicts, v
 from monitor.assess.memory import extend
 from monitor.assess.registry import RULES
 from monitor.assess.rule import Rule
-from monitor.assess.rules import (
-    conflict_everywhere,
-    duplicate_scale_set,
-    github_unwell,
-    region_dark,
-    same_fault_everywhere,
-    stale_session,
-)
+from monitor.assess.rules.clusters import REGION_DARK
+from monitor.assess.rules.pools import SAME_FAULT_EVERYWHERE
+from monitor.assess.rules.sessions import CONFLICT_EVERYWHERE, DUPLICATE_SCALE_SET, STALE_SESSION
 from monitor.assess.view import View
 from monitor.decide import blocks, decide, moves
 from monitor.model.fleet import Member, Mode, Policy, Pool
@@ -138,7 +133,7 @@ def _unknown_is_bad(patch: pytest.MonkeyPatch) -> None:
     patch.setattr("monitor.assess.view.ClusterView.silent", silent)
     patch.setattr(memory_update, "_SILENT", (Answer.UNREACHABLE, Answer.BAD, Answer.UNKNOWN))
     patch.setattr("monitor.assess.outages.signs_of_life", lambda *_: ())
-    patch.setattr("monitor.assess.rules.region_dark.darkness", _anything)
+    patch.setattr("monitor.assess.rules.clusters.darkness", _anything)
 
 
 def _anything(view: View, cluster: Any) -> Any:
@@ -179,7 +174,7 @@ def _offline_is_gone(patch: pytest.MonkeyPatch) -> None:
 
 
 def _page_ignored(patch: pytest.MonkeyPatch) -> None:
-    patch.setattr(github_unwell, "_page", lambda _: ())
+    patch.setattr("monitor.assess.rules.github._page", lambda _: ())
 
 
 # Verdicts over time.
@@ -326,8 +321,8 @@ MUTANTS = (
         "silence is enough",
         _all(
             _set("monitor.assess.outages.signs_of_life", lambda *_: ()),
-            _set("monitor.assess.rules.region_dark.darkness", _anything),
-            _impact_anyhow(region_dark.RULE),
+            _set("monitor.assess.rules.clusters.darkness", _anything),
+            _impact_anyhow(REGION_DARK),
         ),
         "F2",
     ),
@@ -342,7 +337,7 @@ MUTANTS = (
     Mutant(
         "the same fault in the others is nobody's",
         "nobody compares",
-        _without_rules(same_fault_everywhere.RULE, conflict_everywhere.RULE),
+        _without_rules(SAME_FAULT_EVERYWHERE, CONFLICT_EVERYWHERE),
         "D4",
     ),
     Mutant(
@@ -378,13 +373,13 @@ MUTANTS = (
     Mutant(
         "who loses a conflict is not left for it",
         "the loser asks for a switch",
-        _impact_anyhow(duplicate_scale_set.RULE),
+        _impact_anyhow(DUPLICATE_SCALE_SET),
         "A1",
     ),
     Mutant(
         "a stale session is given its grace",
         "it is a fault at once",
-        _impact_anyhow(stale_session.RULE),
+        _impact_anyhow(STALE_SESSION),
         case=a_stale_session_asks_for_no_switch,
     ),
     Mutant("a target is proven ready", "any member will do", _any_target, "F6"),

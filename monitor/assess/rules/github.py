@@ -1,4 +1,4 @@
-"""Rule ``GitHubUnwell``: GitHub has a fault, by its API, its status page, or equal errors of most listeners."""
+"""Rules about GitHub: its own faults, and the daemon's access to it."""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
@@ -23,7 +23,7 @@ prevent switches for ever.
 _UNANSWERED = "get errors or no answer from GitHub"
 """One text for errors and timeouts, because both occur in the same outage."""
 
-_REFUSED = "are refused a session"
+_NO_SESSION = "are refused a session"
 
 _COMMON = {
     ExitCause.NETWORK: _UNANSWERED,
@@ -33,8 +33,8 @@ _COMMON = {
 }
 
 
-def find(view: View) -> Iterator[Finding]:
-    """Yield at most one finding for each connection."""
+def _github_unwell(view: View) -> Iterator[Finding]:
+    """Report that GitHub has a fault, by its API, its status page, or equal errors of most listeners."""
     for name in sorted(view.github):
         github = view.github[name]
         api, page, listeners = _api(github), _page(view), _listeners(view, name)
@@ -46,7 +46,7 @@ def find(view: View) -> Iterator[Finding]:
         if api and github.signal.answer is Answer.UNKNOWN:
             health = Health.BLIND
         sentence = f"GitHub has a fault ({evidence[0].text}). No cluster has caused it, and no switch would help."
-        yield RULE.finding(
+        yield GITHUB_UNWELL.finding(
             name,
             sentence,
             evidence,
@@ -73,7 +73,7 @@ def _unlisted(view: View, github: GitHubView) -> Iterator[Finding]:
         if late
         else f"GitHub has failed to list the jobs that wait for {span(spell.lasted)}, so long waits may go unnoticed."
     )
-    yield RULE.finding(
+    yield GITHUB_UNWELL.finding(
         github.name,
         sentence,
         tuple(Evidence(spell.last, Path.GITHUB, gap.reason) for gap in seen.gaps if gap.part == "queue"),
@@ -127,7 +127,7 @@ def _listeners(view: View, connection: str) -> tuple[Evidence, ...]:
             troubled.setdefault(word, {}).setdefault(cluster, []).append(member)
     for word in sorted(troubled):
         found = troubled[word]
-        if word == _REFUSED and not _together(view, found):
+        if word == _NO_SESSION and not _together(view, found):
             continue
         if len(judged) > 1 and all(2 * len(found.get(cluster, ())) >= judged[cluster] for cluster in judged):
             text = f"listeners in all {count(len(found), 'cluster')} {word}"
@@ -149,12 +149,12 @@ def _trouble(view: View, member: MemberView) -> str:
     if since is not None:
         killed = hard_kill(member)
         left = killed is not None and 0.0 <= since - killed.at <= view.thresholds.session_grace
-        return "" if left else _REFUSED
+        return "" if left else _NO_SESSION
     death = listener.death
     return _COMMON.get(death.cause, "") if death is not None and listener.looping else ""
 
 
-RULE = Rule(
+GITHUB_UNWELL = Rule(
     code="GitHubUnwell",
     catalogue=("E1", "A5", "B6"),
     title="GitHub has a fault",
@@ -166,7 +166,7 @@ RULE = Rule(
     reaction=Reaction.HOLD,
     severity=Severity.TICKET,
     kind=SubjectKind.GITHUB,
-    find=find,
+    find=_github_unwell,
     hints=(
         "Wait. Do not restart every listener: each restart uses GitHub requests, and sessions recover by themselves.",
         "curl -s https://www.githubstatus.com/api/v2/summary.json",
@@ -178,4 +178,95 @@ RULE = Rule(
         "ARC#4370",
     ),
     runbook="github-unwell",
+)
+
+
+_EXPLAIN = "arc-monitor explain {connection}"
+_ACCESS_HINTS = (
+    "After a 401, renew the token or the App's key: GitHub does not accept it, as it has expired or was revoked.",
+    (
+        "After a 403 or 404, keep it: it is valid, and GitHub's answer says what it lacks. The App needs the "
+        "organisation permission 'Self-hosted runners: read and write', and has to be installed."
+    ),
+)
+
+
+def _github_access_denied(view: View) -> Iterator[Finding]:
+    """Report that GitHub refuses the daemon's credentials, so it can neither read nor change groups."""
+    for name in sorted(view.github):
+        signal = view.github[name].signal
+        if signal.answer is not Answer.UNKNOWN or signal.cause is not UnknownCause.UNAUTHORISED:
+            continue
+        text = signal.detail or "401 or 403"
+        sentence = f"GitHub refuses the daemon's credentials for connection {name} ({text}), so no switch is possible."
+        evidence = (Evidence(signal.at, Path.GITHUB, text),)
+        hints = (
+            (_EXPLAIN, _ACCESS_HINTS[0] if ": 401" in text else _ACCESS_HINTS[1])
+            if ": 40" in text
+            else GITHUB_ACCESS_DENIED.hints
+        )
+        yield GITHUB_ACCESS_DENIED.finding(
+            name, sentence, evidence, health=Health.BLIND, names={"connection": name}, hints=hints
+        )
+
+
+GITHUB_ACCESS_DENIED = Rule(
+    code="GitHubAccessDenied",
+    catalogue=("C4", "C5"),
+    title="GitHub refuses the daemon's credentials",
+    looks_for="401 or 403 for the daemon's own token or App",
+    evidence_against="GitHub accepts the credentials",
+    reaction=Reaction.HOLD,
+    severity=Severity.PAGE,
+    kind=SubjectKind.GITHUB,
+    find=_github_access_denied,
+    hints=(_EXPLAIN, *_ACCESS_HINTS),
+    sources=("docs.github.com: REST API troubleshooting (404 for private resources)",),
+    runbook="github-access-denied",
+)
+
+
+def _github_budget(view: View) -> Iterator[Finding]:
+    """Report that the daemon's rate limit at GitHub is used up, so GitHub's state is unknown."""
+    for name in sorted(view.github):
+        github = view.github[name]
+        text = _spent(view, github)
+        if not text:
+            continue
+        sentence = f"GitHub's rate limit for connection {name} is used up ({text}), so GitHub's state is unknown."
+        evidence = (Evidence(github.signal.at, Path.GITHUB, text),)
+        yield GITHUB_BUDGET.finding(name, sentence, evidence, health=Health.BLIND, names={"connection": name})
+
+
+def _spent(view: View, github: GitHubView) -> str:
+    signal = github.signal
+    if signal.answer is Answer.UNKNOWN and signal.cause is UnknownCause.RATE_LIMITED:
+        return signal.detail or "rate limited"
+    observation = github.observation
+    if observation is None:
+        return ""
+    budget = observation.budget
+    if budget is not None and budget.remaining <= 0 and budget.reset_at > view.now:
+        return f"0 of {budget.limit} requests left, more in {span(budget.reset_at - view.now)}"
+    limited = [gap for gap in observation.gaps if gap.cause is UnknownCause.RATE_LIMITED]
+    return f"{limited[0].part}: {limited[0].reason}" if limited else ""
+
+
+GITHUB_BUDGET = Rule(
+    code="GitHubBudget",
+    catalogue=("E7",),
+    title="GitHub's rate limit is used up",
+    looks_for="429, a rate limit 403, or no requests left in the present window",
+    evidence_against="GitHub answers again after the window's reset",
+    reaction=Reaction.HOLD,
+    severity=Severity.TICKET,
+    kind=SubjectKind.GITHUB,
+    find=_github_budget,
+    hints=(
+        "arc-monitor explain {connection}",
+        "A listener in a crash loop uses 2400 requests an hour and more: resolve session conflicts first.",
+        "Create a GitHub App for arc-monitor alone, so that no other program uses its requests.",
+    ),
+    sources=("cpanato/github_actions_exporter#14",),
+    runbook="github-budget",
 )

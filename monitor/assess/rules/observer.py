@@ -1,4 +1,4 @@
-"""Rule ``ObserverBlind``: the daemon read too little, or its cycle or clock is too unreliable, to judge clusters."""
+"""Rules about the daemon itself: what it can read, its clock and its store."""
 
 from collections.abc import Iterator
 
@@ -10,14 +10,14 @@ from monitor.model.text import count, span
 from monitor.model.verdict import OBSERVER, Evidence, Finding, Health, Reaction, Severity, SubjectKind
 
 
-def find(view: View) -> Iterator[Finding]:
-    """Yield at most one finding."""
+def _observer_blind(view: View) -> Iterator[Finding]:
+    """Report that the daemon read too little, or its cycle or clock is too unreliable, to judge clusters."""
     evidence = _time(view) or _sight(view)
     if evidence:
         sentence = (
             f"The daemon can't rely on its own readings: {evidence[0].text}. This does not show a fault of any cluster."
         )
-        yield RULE.finding(OBSERVER.name, sentence, evidence, health=Health.BLIND, names={})
+        yield OBSERVER_BLIND.finding(OBSERVER.name, sentence, evidence, health=Health.BLIND, names={})
 
 
 def _time(view: View) -> tuple[Evidence, ...]:
@@ -58,7 +58,7 @@ def _sight(view: View) -> tuple[Evidence, ...]:
     return ()
 
 
-RULE = Rule(
+OBSERVER_BLIND = Rule(
     code="ObserverBlind",
     catalogue=("F2",),
     title="The daemon can't read enough",
@@ -68,7 +68,7 @@ RULE = Rule(
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.OBSERVER,
-    find=find,
+    find=_observer_blind,
     hints=(
         "arc-monitor explain arc-monitor",
         "Check the network, proxy and load of the machine that runs arc-monitor before any cluster.",
@@ -78,4 +78,64 @@ RULE = Rule(
         "Redis Sentinel: TILT",
     ),
     runbook="observer-blind",
+)
+
+
+def _store_unwritable(view: View) -> Iterator[Finding]:
+    """Report that the daemon can't write to its store, so no switch can be stored before it starts."""
+    observer = view.snapshot.observer
+    if observer.store_writable:
+        return
+    reason = observer.store_reason or "no reason was given"
+    sentence = f"The daemon can't write to its store ({reason}), so no switch can begin."
+    evidence = (Evidence(view.now, Path.OBSERVER, f"the last write failed: {reason}"),)
+    yield STORE_UNWRITABLE.finding(OBSERVER.name, sentence, evidence, health=Health.DEGRADED, names={})
+
+
+STORE_UNWRITABLE = Rule(
+    code="StoreUnwritable",
+    catalogue=("F13",),
+    title="The daemon can't write to its store",
+    looks_for="the last write to the daemon's own store failed",
+    evidence_against="a write succeeds",
+    reaction=Reaction.HOLD,
+    severity=Severity.PAGE,
+    kind=SubjectKind.OBSERVER,
+    find=_store_unwritable,
+    hints=("Free space on the disk of the store, or correct its permissions.", "arc-monitor explain arc-monitor"),
+    sources=("docs/concepts.md: an intent is stored before any request is sent",),
+    runbook="store-unwritable",
+)
+
+
+SLOW_WRITE = 1.0
+"""Seconds for one write from which on it is reported. A switch needs about 25 requests one after the other."""
+
+
+def _store_slow(view: View) -> Iterator[Finding]:
+    """Report that writes to the daemon's store are slow, which delays each step of a switch."""
+    seconds = view.snapshot.observer.store_seconds
+    if seconds < SLOW_WRITE:
+        return
+    sentence = f"The daemon's store needs {seconds:.1f} s for a write, which delays every switch."
+    evidence = (Evidence(view.now, Path.OBSERVER, f"several of the last writes took {seconds:.1f} s or more"),)
+    yield STORE_SLOW.finding(OBSERVER.name, sentence, evidence, health=Health.DEGRADED, names={})
+
+
+STORE_SLOW = Rule(
+    code="StoreSlow",
+    catalogue=("F13",),
+    title="The daemon's store is slow",
+    looks_for="several recent writes to the daemon's own store that took a second or more",
+    evidence_against="writes take less than a second again",
+    reaction=Reaction.ALERT,
+    severity=Severity.TICKET,
+    kind=SubjectKind.OBSERVER,
+    find=_store_slow,
+    hints=(
+        "Check the API server of the management cluster, or the disk of the SQLite file.",
+        "arc-monitor explain arc-monitor",
+    ),
+    sources=("docs/concepts.md: an intent is stored before any request is sent",),
+    runbook="store-slow",
 )

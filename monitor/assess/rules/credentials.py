@@ -1,13 +1,15 @@
-"""Rule ``CredentialsRejected``: GitHub refuses a listener's login, for a reason that its log shows."""
+"""Rules about the credentials with which listeners log in to GitHub."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from monitor.assess.flow import user_impact
 from monitor.assess.listener_memory import dying_of, last_words, restarts
-from monitor.assess.rule import RESTART_LISTENER, Rule
+from monitor.assess.outages import common_faults
+from monitor.assess.rule import RESTART_LISTENER, Rule, filled
 from monitor.assess.view import MemberView, View
 from monitor.model.kubernetes import LOGIN_REFUSED, ExitCause
+from monitor.model.text import listed
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind
 
@@ -127,7 +129,7 @@ REFUSALS: Mapping[ExitCause, Refusal] = {
 }
 
 
-def hints_for(member: MemberView, refusal: Refusal) -> tuple[str, ...]:
+def _hints_for(member: MemberView, refusal: Refusal) -> tuple[str, ...]:
     """Return what to do about a refusal, with only those permissions that the member's scale set needs."""
     try:
         scope = GitHubUrl.parse(member.scale_set.config_url).scope if member.scale_set else Scope.ORGANIZATION
@@ -137,8 +139,8 @@ def hints_for(member: MemberView, refusal: Refusal) -> tuple[str, ...]:
     return tuple(hint for hint in refusal.hints if hint not in others)
 
 
-def find(view: View) -> Iterator[Finding]:
-    """Yield at most one finding for each member."""
+def _credentials_rejected(view: View) -> Iterator[Finding]:
+    """Report that GitHub refuses a listener's login, for a reason that its log shows."""
     for member in view.members:
         death = dying_of(member, *LOGIN_REFUSED)
         listener = member.listener
@@ -147,18 +149,18 @@ def find(view: View) -> Iterator[Finding]:
         impact = user_impact(member, view.now)
         refusal = REFUSALS.get(death.cause, OUTDATED)
         reason = refusal.why.format_map(member.names)
-        yield RULE.finding(
+        yield CREDENTIALS_REJECTED.finding(
             member.name,
             f"GitHub refuses the login of {member.name}'s listener: {reason}.",
             (last_words(member, death), restarts(member, listener), *impact),
             health=Health.FAILED,
             names=member.names,
             impact=bool(impact),
-            hints=(*hints_for(member, refusal), *(RESTART_LISTENER if refusal.renewed else ())),
+            hints=(*_hints_for(member, refusal), *(RESTART_LISTENER if refusal.renewed else ())),
         )
 
 
-RULE = Rule(
+CREDENTIALS_REJECTED = Rule(
     code="CredentialsRejected",
     catalogue=("C6", "C4"),
     title="Listener login refused in one cluster",
@@ -168,7 +170,7 @@ RULE = Rule(
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
-    find=find,
+    find=_credentials_rejected,
     hints=(
         "The sentence of the finding has the reason. If the key or token is outdated:",
         *OUTDATED.hints,
@@ -182,4 +184,64 @@ RULE = Rule(
         "joryirving/home-ops#9382",
     ),
     runbook="credentials-rejected",
+)
+
+
+_RESTART = RESTART_LISTENER[1:]
+_RENEW = (
+    "In each cluster, put the new key in the secret that githubConfigSecret names, in namespace {namespace}.",
+    "ARC 0.14.2 and later then restart the listeners by themselves, older ones do not.",
+    *RESTART_LISTENER,
+)
+
+
+def _credentials_rejected_everywhere(view: View) -> Iterator[Finding]:
+    """Report that GitHub refuses the login of a pool's listeners in all clusters at once."""
+    for pool in sorted(view.pools):
+        for common in common_faults(view, pool, frozenset()):
+            if common.kind != "credentials":
+                continue
+            deaths = [member.listener.death for member in common.members if member.listener is not None]
+            causes = {death.cause for death in deaths if death is not None}
+            refusal = REFUSALS.get(next(iter(causes), ExitCause.CREDENTIALS), OUTDATED)
+            first = common.members[0]
+            why, hints = refusal.shared.format_map(first.names), _hints_for(first, refusal)
+            if len(causes) > 1:
+                why, hints = "for different reasons", CREDENTIALS_REJECTED_EVERYWHERE.hints
+            elif refusal is OUTDATED:
+                hints = _RENEW
+            elif refusal.renewed:
+                hints += RESTART_LISTENER
+            if len(causes) > 1 or refusal.renewed:
+                hints += tuple(hint for one in common.members[1:] for hint in filled(_RESTART, one.names))
+            yield CREDENTIALS_REJECTED_EVERYWHERE.finding(
+                pool,
+                f"GitHub refuses the login of {pool}'s listeners in {listed(common.clusters)}: {why}.",
+                common.evidence,
+                health=Health.DEGRADED,
+                names=first.names,
+                hints=hints,
+                since=common.since,
+                impact=common.impact,
+            )
+
+
+CREDENTIALS_REJECTED_EVERYWHERE = Rule(
+    code="CredentialsRejectedEverywhere",
+    catalogue=("C5", "C4"),
+    title="Listener login refused in every cluster",
+    looks_for="listeners whose login GitHub refuses in all of two, or half of three or more, members",
+    evidence_against="a member whose listener keeps its session",
+    reaction=Reaction.HOLD,
+    severity=Severity.PAGE,
+    kind=SubjectKind.POOL,
+    find=_credentials_rejected_everywhere,
+    hints=(
+        "Check that the App is still installed for {organization} and that its key is valid.",
+        "Check that the IP allow list of {organization}, if it has one, has the addresses of the clusters.",
+        *_RENEW,
+    ),
+    sources=("ARC#3269", "ARC#1376", "ARC PR#4492"),
+    runbook="credentials-rejected-everywhere",
+    second_look=True,
 )

@@ -1,0 +1,267 @@
+"""Rules about listeners that are missing, do not start, hang, or work for the wrong scale set."""
+
+from collections.abc import Iterator
+
+from monitor.assess.flow import user_impact
+from monitor.assess.matching import Matched, stray
+from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_CONTROLLER, RESTART_LISTENER, Rule
+from monitor.assess.view import ListenerView, MemberView, View
+from monitor.model.kubernetes import ContainerState, ListenerPod
+from monitor.model.text import span
+from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind
+
+_POD = (
+    "kubectl --context {context} -n {listener_namespace} get autoscalinglisteners,pods -o wide",
+    *RESTART_LISTENER,
+    CONTROLLER_LOG,
+)
+_NODE_LOST = (
+    (
+        "Let ARC create the listener on another node; running jobs continue. Kubernetes keeps the pod of a lost node, "
+        "and without --force its deletion never ends:"
+    ),
+    "kubectl --context {context} -n {listener_namespace} delete pod {listener} --force --grace-period=0",
+    "Until the session of the lost listener has expired, GitHub refuses the new one. To see which nodes answer:",
+    "kubectl --context {context} get nodes",
+)
+_NONE = (
+    "If there is no AutoscalingListener, the controller's log shows why:",
+    CONTROLLER_LOG,
+    "It may wait for runners of a former spec that have no job. Let ARC remove those; running jobs continue:",
+    REMOVE_IDLE,
+    *RESTART_CONTROLLER,
+)
+_UNREGISTERED = (
+    "If a scale set never got an id, GitHub refused it, and the controller's log shows why:",
+    CONTROLLER_LOG,
+    "The App must be installed for {organization} and may manage self-hosted runners; runner group {group} must exist:",
+    "{gh_api}/actions/runner-groups --jq '.runner_groups[].name'",
+)
+
+
+def _listener_pod_missing(view: View) -> Iterator[Finding]:
+    """Report that a scale set has no AutoscalingListener, no listener pod, or one that no longer runs."""
+    for member in view.members:
+        if member.scale_set is None or member.listeners is None:
+            continue
+        listener = member.listener
+        found = _no_listener(member) if listener is None else _no_pod(member, listener)
+        if found is None:
+            continue
+        since, text = found
+        lasted = member.at - since
+        if lasted < view.thresholds.listener_absent:
+            continue
+        impact = user_impact(member, view.now)
+        blame = "the controller does not create it again" if listener else "the controller has not created one"
+        if _node_lost(listener):
+            blame = "ARC creates no other one until that pod is deleted"
+        yield LISTENER_POD_MISSING.finding(
+            member.name,
+            f"{member.name} has had no working listener for {span(lasted)}: {text}; {blame}.",
+            (member.cluster_fact(f"{text}, for {span(lasted)}"), *impact),
+            health=Health.FAILED,
+            names=member.names,
+            since=since,
+            impact=bool(impact),
+            hints=_missing_hints(member),
+        )
+
+
+def _missing_hints(member: MemberView) -> tuple[str, ...]:
+    if _node_lost(member.listener):
+        return _NODE_LOST
+    if member.listener is not None:
+        return _POD
+    return _UNREGISTERED if member.scale_set and member.scale_set.scale_set_id is None else _NONE
+
+
+def _node_lost(listener: ListenerView | None) -> bool:
+    """Return whether the listener's pod is on a lost node, where its deletion after five minutes never ends."""
+    pod = listener.pod if listener else None
+    return pod is not None and (pod.node_lost or pod.deleting)
+
+
+def _no_listener(member: MemberView) -> tuple[float, str] | None:
+    scale_set, spell = member.scale_set, member.memory.unlistened
+    if scale_set is None or spell is None or scale_set.phase == "Outdated":
+        return None
+    if scale_set.scale_set_id is None:
+        return spell.since, f"scale set {scale_set.name} is not registered at GitHub, so it has no AutoscalingListener"
+    return spell.since, f"scale set {scale_set.name} has no AutoscalingListener"
+
+
+def _no_pod(member: MemberView, listener: ListenerView) -> tuple[float, str] | None:
+    spell = listener.memory.absent
+    if spell is None or listener.pods is None or listener.looping or listener.conflicted:
+        return None
+    pod = listener.pod
+    if pod is None and member.scale_set is not None and member.scale_set.phase == "Outdated":
+        return None
+    if pod is None:
+        return spell.since, f"AutoscalingListener {listener.listener.name} has no pod"
+    if _stuck_starting(pod):
+        return None
+    if pod.deleting:
+        state = "stuck in deletion, its node is lost"
+    else:
+        node = f"node {pod.node}, which" if pod.node else "a node that"
+        state = f"on {node} does not answer" if pod.node_lost else f"{pod.phase} {pod.reason}".strip()
+    return spell.since, f"pod {pod.name} in cluster {member.member.cluster} is {state}"
+
+
+LISTENER_POD_MISSING = Rule(
+    code="ListenerPodMissing",
+    catalogue=("B1", "B2"),
+    title="A scale set has no working listener",
+    looks_for="no AutoscalingListener, or one without a running pod, for longer than listener_absent; a pod on a "
+    "node that does not answer counts as not running",
+    evidence_against="a listener's pod that runs",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_listener_pod_missing,
+    hints=(*_POD, *_NODE_LOST, *_NONE, *_UNREGISTERED),
+    sources=("ARC#4331", "ARC#4432", "ARC#4200", "ARC#4469"),
+    runbook="listener-pod-missing",
+    mended=True,
+)
+
+
+def _listener_not_starting(view: View) -> Iterator[Finding]:
+    """Report that a listener's pod can't start, because of its image, its config or a missing node."""
+    for member in view.members:
+        listener = member.listener
+        if listener is None or listener.pod is None or listener.looping:
+            continue
+        pod = listener.pod
+        waited = member.at - pod.created_at
+        if not _stuck_starting(pod) or waited < view.thresholds.listener_absent:
+            continue
+        why = pod.unschedulable or pod.waiting_reason or "its container has no state yet"
+        impact = user_impact(member, view.now)
+        yield LISTENER_NOT_STARTING.finding(
+            member.name,
+            f"The listener of {member.name} has not started for {span(waited)} ({why}); the cause is in the cluster.",
+            (member.cluster_fact(f"pod {pod.name} has been {pod.phase} for {span(waited)}: {why}"), *impact),
+            health=Health.FAILED,
+            names=member.names,
+            since=pod.created_at,
+            impact=bool(impact),
+        )
+
+
+def _stuck_starting(pod: ListenerPod) -> bool:
+    """Return whether a pod has not started yet and is not ending."""
+    if pod.deleting or pod.phase in {"Failed", "Succeeded"}:
+        return False
+    return pod.state in {ContainerState.NONE, ContainerState.WAITING} and pod.waiting_reason != "CrashLoopBackOff"
+
+
+LISTENER_NOT_STARTING = Rule(
+    code="ListenerNotStarting",
+    catalogue=("B8",),
+    title="A listener can't start",
+    looks_for="a listener's pod that has been waiting for longer than listener_absent (image, node, quota, config)",
+    evidence_against="a container that runs; or the same in the other clusters",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_listener_not_starting,
+    hints=(
+        "kubectl --context {context} -n {listener_namespace} describe pod {listener}",
+        (
+            "kubectl --context {context} -n {listener_namespace} get events --field-selector "
+            "involvedObject.name={listener}"
+        ),
+    ),
+    sources=("ARC#3867",),
+    runbook="listener-not-starting",
+)
+
+
+def _listener_silent(view: View) -> Iterator[Finding]:
+    """Report that a running listener logs nothing, so it hangs. Others poll GitHub about every 50 s."""
+    for member in view.members:
+        listener = member.listener
+        if listener is None or listener.pod is None or not listener.hangs:
+            continue
+        pod, silent = listener.pod, listener.silent_for or 0.0
+        impact = user_impact(member, view.now)
+        yield LISTENER_SILENT.finding(
+            member.name,
+            f"The listener of {member.name} runs and has logged nothing for {span(silent)}: it hangs, or cluster "
+            f"{member.member.cluster} can't reach GitHub.",
+            (member.cluster_fact(f"newest log line of pod {pod.name} is {span(silent)} old", pod.last_log_at), *impact),
+            health=Health.FAILED,
+            names=member.names,
+            since=member.at - silent,
+            impact=bool(impact),
+        )
+
+
+LISTENER_SILENT = Rule(
+    code="ListenerSilent",
+    catalogue=("B3",),
+    title="A listener hangs",
+    looks_for="a running listener whose newest log line is older than listener_silent; logs are read at about every "
+    "third poll, and at every one while the listener shows signs of a fault",
+    evidence_against="a new log line, or a job that starts",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_listener_silent,
+    hints=(
+        "kubectl --context {context} -n {listener_namespace} logs {listener} --tail=20 --timestamps",
+        *RESTART_LISTENER,
+    ),
+    sources=("ARC#3005", "ARC#3100", "ARC#3204"),
+    runbook="listener-silent",
+    mended=True,
+)
+
+
+def _listener_astray(view: View) -> Iterator[Finding]:
+    """Report that a listener has another scale set id, URL or EphemeralRunnerSet than its scale set."""
+    for member in view.members:
+        spell, listener = member.memory.astray, member.listener
+        if spell is None or listener is None or spell.lasted < view.thresholds.listener_absent:
+            continue
+        listeners = (listener.listener,)
+        text = stray(Matched(scale_sets=member.scale_sets, listeners=listeners, runner_sets=member.runner_sets))
+        if not text:
+            continue
+        impact = user_impact(member, view.now)
+        yield LISTENER_ASTRAY.finding(
+            member.name,
+            f"The listener of {member.name} has been out of date for {span(spell.lasted)}: {text}. ARC has not "
+            "recreated it.",
+            (member.cluster_fact(f"AutoscalingListener {listener.listener.name}: {text}"), *impact),
+            health=Health.FAILED if impact else Health.DEGRADED,
+            names=member.names,
+            since=spell.since,
+            impact=bool(impact),
+            reaction=Reaction.SWITCH_MEMBER if impact else Reaction.ALERT,
+        )
+
+
+LISTENER_ASTRAY = Rule(
+    code="ListenerAstray",
+    catalogue=("A8", "B10"),
+    title="A listener does not match its scale set",
+    looks_for="an AutoscalingListener whose scale set id, GitHub URL or EphemeralRunnerSet is not that of its "
+    "AutoscalingRunnerSet, for longer than listener_absent; with users waiting it asks for a switch",
+    evidence_against="a listener that matches its scale set; ARC normally recreates it within seconds",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_listener_astray,
+    hints=(
+        "kubectl --context {context} -n {listener_namespace} get autoscalinglistener {listener} -o yaml",
+        "kubectl --context {context} -n {namespace} get ephemeralrunnersets",
+        *RESTART_LISTENER,
+        CONTROLLER_LOG,
+    ),
+    sources=("ARC#4561", "ARC#4489", "ARC#4629"),
+    runbook="listener-astray",
+)

@@ -1,0 +1,402 @@
+"""Rules about scale sets that are missing, misplaced, or being replaced, in the cluster or at GitHub."""
+
+from collections.abc import Iterator
+
+from monitor.assess.checks import registered
+from monitor.assess.flow import aged, unknown_to_github, user_impact
+from monitor.assess.listener_memory import dying_of, last_words, restarts
+from monitor.assess.matching import in_group, place, same_name
+from monitor.assess.memory import Spell
+from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_LISTENER, Rule
+from monitor.assess.rules.sessions import DELETE_ORPHAN, left_behind
+from monitor.assess.view import MemberView, View
+from monitor.model.kubernetes import ExitCause, Listener, ScaleSet, listener_names
+from monitor.model.signal import Path
+from monitor.model.text import count, span
+from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind
+
+_DELETE_LISTENER = "kubectl --context {{context}} -n {one.namespace} delete autoscalinglistener {one.name}"
+"""Deletes a listener that was left behind when the runner group was changed."""
+
+
+def _scale_set_missing(view: View) -> Iterator[Finding]:
+    """Report that the cluster has no AutoscalingRunnerSet for a member."""
+    for member in view.members:
+        if member.scale_sets is None or member.scale_sets or _being_deleted(member) is not None:
+            continue
+        text = registered(member).text
+        impact = user_impact(member, view.now)
+        gone = member.memory.registered and not member.elsewhere
+        blame = "an operator or the controller deleted it" if gone else "installation and configuration differ"
+        orphans = left_behind(member)[1:]
+        if orphans:
+            blame = "its runner group was changed while it was live"
+        yield SCALE_SET_MISSING.finding(
+            member.name,
+            f"In cluster {member.member.cluster} {text}; {blame}.",
+            (member.cluster_fact(text), *impact),
+            health=Health.FAILED,
+            names=member.names,
+            impact=bool(impact),
+            reaction=Reaction.SWITCH_MEMBER if gone else Reaction.ALERT,
+            hints=(DELETE_ORPHAN, *(_DELETE_LISTENER.format(one=one) for one in orphans), *SCALE_SET_MISSING.hints)
+            if orphans
+            else None,
+        )
+
+
+SCALE_SET_MISSING = Rule(
+    code="ScaleSetMissing",
+    catalogue=("A8", "C12"),
+    title="No scale set for a member",
+    looks_for="a complete list of AutoscalingRunnerSets without one of the member's name and runner group",
+    evidence_against="the AutoscalingRunnerSet is there",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_scale_set_missing,
+    hints=(
+        "kubectl --context {context} get autoscalingrunnersets.actions.github.com -A",
+        "helm --kube-context {context} list -A",
+        "A controller deletes runner sets of another minor version: install both in the same version.",
+    ),
+    sources=(
+        "ARC#3233",
+        "ARC#4422",
+    ),
+    runbook="scale-set-missing",
+)
+
+
+def _name_taken(view: View) -> Iterator[Finding]:
+    """Report that a scale set or listener can't be created, because another organisation's uses its name."""
+    for member in view.members:
+        text = _taken_object(member) or _taken_listener(member)
+        if text:
+            yield NAME_TAKEN.finding(
+                member.name,
+                f"{member.name} has no scale set of its own in cluster {member.member.cluster}: {text}.",
+                (member.cluster_fact(text),),
+                health=Health.FAILED,
+                names=member.names,
+            )
+
+
+def _taken_object(member: MemberView) -> str:
+    """Return which other organisation's scale set has the member's name and namespace; empty if none does."""
+    observation, own = member.cluster.observation, member.member
+    if member.scale_sets is None or member.scale_sets or member.elsewhere or observation is None or not own.namespace:
+        return ""
+    for one in observation.scale_sets or ():
+        if not one.deleting and (one.namespace, one.name.casefold()) == (own.namespace, own.scale_set.casefold()):
+            return f"AutoscalingRunnerSet {one.namespace}/{one.name} belongs to {one.config_url}"
+    return ""
+
+
+def _taken_listener(member: MemberView) -> str:
+    """Return which other scale set's listener has the name that ARC computes for the member's; empty if none does."""
+    observation, own = member.cluster.observation, member.scale_set
+    if observation is None or own is None or member.listeners is None or member.listeners:
+        return ""
+    wanted = listener_names(own.name, own.namespace, own.runner_group, own.config_url)
+    for one in observation.listeners or ():
+        if one.name in wanted and not one.deleting and _foreign(one, own):
+            return (
+                f"AutoscalingListener {one.name} serves {one.scale_set_namespace}/{one.scale_set_name} of "
+                f"{one.config_url}"
+            )
+    return ""
+
+
+def _foreign(listener: Listener, own: ScaleSet) -> bool:
+    theirs = (listener.scale_set_namespace, listener.scale_set_name, place(listener.config_url))
+    return theirs != (own.namespace, own.name, place(own.config_url))
+
+
+NAME_TAKEN = Rule(
+    code="NameTaken",
+    catalogue=("A11",),
+    title="Another organisation's scale set uses the name",
+    looks_for="an AutoscalingRunnerSet of the member's name and namespace that belongs to another GitHub URL, or an "
+    "AutoscalingListener of the name that ARC computes which serves another scale set",
+    evidence_against="a scale set and a listener of the member's own",
+    reaction=Reaction.ALERT,
+    severity=Severity.TICKET,
+    kind=SubjectKind.MEMBER,
+    find=_name_taken,
+    hints=(
+        "kubectl --context {context} get autoscalingrunnersets.actions.github.com -A",
+        "kubectl --context {context} get autoscalinglisteners.actions.github.com -A",
+        (
+            "Install each organisation's scale sets in a namespace of their own: up to ARC 0.13.0 a listener's name "
+            "contains only the scale set's name and namespace."
+        ),
+    ),
+    sources=("ARC#3587", "ARC#3207", "ARC#4035", "ARC PR#4299"),
+    runbook="name-taken",
+)
+
+
+def _deletion_stuck(view: View) -> Iterator[Finding]:
+    """Report that the deletion of a member's AutoscalingRunnerSet hangs, because a finalizer can't complete."""
+    for member in view.members:
+        own = _being_deleted(member)
+        if own is None:
+            continue
+        since = view.memory.sightings.get((member.subject, DELETION_STUCK.code), view.now)
+        impact = user_impact(member, view.now)
+        text = (
+            f"the deletion of AutoscalingRunnerSet {own.namespace}/{own.name} has not finished for "
+            f"{span(view.now - since)}"
+        )
+        yield DELETION_STUCK.finding(
+            member.name,
+            f"In cluster {member.member.cluster} {text}: its GitHub secret was probably deleted first, which its "
+            "finalizer needs; its scale set stays at GitHub.",
+            (member.cluster_fact(text), *impact),
+            health=Health.FAILED,
+            impact=bool(impact),
+            reaction=Reaction.SWITCH_MEMBER if impact else Reaction.ALERT,
+            names=member.names | {"scale_set": own.name, "namespace": own.namespace},
+        )
+
+
+def _being_deleted(member: MemberView) -> ScaleSet | None:
+    """Return the member's scale set that is being deleted; None if there is none or another one has replaced it."""
+    observation = member.cluster.observation
+    if observation is None or member.scale_sets is None or member.scale_sets:
+        return None
+    for one in observation.scale_sets or ():
+        if one.deleting and same_name(one, member.member) and in_group(one, member.member):
+            return one
+    return None
+
+
+DELETION_STUCK = Rule(
+    code="DeletionStuck",
+    catalogue=("C7",),
+    title="The deletion of a scale set is stuck",
+    looks_for="an AutoscalingRunnerSet of the member with a deletion timestamp, and none in its place; a switch needs "
+    "jobs that wait too long",
+    evidence_against="the AutoscalingRunnerSet is gone, or another one has taken its place",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_deletion_stuck,
+    hints=(
+        "Create the GitHub secret again under its old name; the controller then completes the deletion.",
+        "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} -o yaml",
+        CONTROLLER_LOG,
+    ),
+    sources=("ARC#4655", "ARC#2941"),
+    runbook="deletion-stuck",
+)
+
+
+_IDLE = ("Runners without a job do not end by themselves. Let ARC remove them; running jobs continue:", REMOVE_IDLE)
+_JOBS = (
+    "The jobs that it waits for:",
+    (
+        "kubectl --context {context} -n {namespace} get ephemeralrunners "
+        "-l actions.github.com/scale-set-name={scale_set} "
+        "-o custom-columns=NAME:.metadata.name,JOB:.status.jobDisplayName,SINCE:.metadata.creationTimestamp"
+    ),
+    "To serve new jobs elsewhere meanwhile:",
+    "arc-monitor switchover {pool} --to {target} --dry-run",
+)
+
+
+JOB_LIMIT = 6 * 3600.0
+"""Seconds after which GitHub ends a job whose workflow sets no ``timeout-minutes``."""
+
+
+def _scale_set_rollout(view: View) -> Iterator[Finding]:
+    """Report that after a change, ARC creates no listener until the runners of the former spec have ended."""
+    for member in view.members:
+        spell, own = member.memory.rollout, member.scale_set
+        if spell is None or own is None or not member.runner_sets:
+            continue
+        late, idle = aged(member, view.now), _idle_runners(member, own, member.at - spell.since)
+        number = sum(one.running + one.pending for one in member.runner_sets)
+        left = count(number, "runner")
+        sentence = (
+            f"A rollout of {member.name} has lasted for {span(member.at - spell.since)}: ARC creates no listener "
+            f"until {left} of the former spec {('has' if number == 1 else 'have')} ended. "
+            f"{_outlook(member, spell, idle)}"
+        )
+        others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
+        yield SCALE_SET_ROLLOUT.finding(
+            member.name,
+            f"{sentence}; {late.text}." if late else f"{sentence}.",
+            (
+                member.cluster_fact(f"{own.name} has no AutoscalingListener, and {left} left"),
+                *((late,) if late else ()),
+            ),
+            health=Health.FAILED if late else Health.DEGRADED,
+            names=member.names | ({"target": others[0]} if others else {}),
+            since=spell.since,
+            impact=late is not None,
+            reaction=Reaction.SWITCH_MEMBER if late else Reaction.ALERT,
+            severity=Severity.PAGE if late else Severity.TICKET if idle else Severity.INFO,
+            hints=(*_IDLE, *_JOBS) if idle else _JOBS,
+        )
+
+
+def _idle_runners(member: MemberView, own: ScaleSet, lasted: float) -> int:
+    """Return how many runners without a job delay the rollout; 0 if GitHub reports that each one has a job.
+
+    These are the runners that are kept idle and, after the usual time for a start, the pending ones: with a wrong image
+    they never start, and the rollout that corrects the image waits for them.
+    """
+    sets = member.runner_sets or ()
+    hanging = sum(one.pending for one in sets) if lasted > member.thresholds.pending_after else 0
+    if member.counts is not None and not member.shared:
+        busy = member.counts.working >= sum(one.running + one.pending for one in sets)
+        return 0 if busy else max(own.min_runners, hanging)
+    return max(own.min_runners, hanging)
+
+
+def _outlook(member: MemberView, spell: Spell, idle: int) -> str:
+    """Return how long new jobs may have to wait for the rollout."""
+    if idle:
+        return f"{count(idle, 'runner')} without a job will not end, so it lasts until they are removed"
+    more = spell.since + JOB_LIMIT - member.at
+    if more <= 0:
+        return "It lasts until the last job there has ended"
+    return f"It lasts for at most {span(more)} more, unless a workflow sets a longer timeout-minutes"
+
+
+SCALE_SET_ROLLOUT = Rule(
+    code="ScaleSetRollout",
+    catalogue=("B2",),
+    title="A rollout delays the listener",
+    looks_for="no AutoscalingListener while runners are left, phase Pending (before ARC 0.14.0 no phase), and a "
+    "controller whose update strategy is not immediate; a switch needs jobs that wait for longer than queue_age",
+    evidence_against="an AutoscalingListener; without runners and without a listener it is ListenerPodMissing",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_scale_set_rollout,
+    hints=(*_JOBS, *_IDLE),
+    sources=("ARC autoscalingrunnerset_controller.go: drainingJobs", "ARC#4432", "ARC#4563", "ARC#4200"),
+    runbook="scale-set-rollout",
+)
+
+
+def _scale_set_gone(view: View) -> Iterator[Finding]:
+    """Report that GitHub has deleted the scale set, and the AutoscalingRunnerSet still has its old id."""
+    for member in view.members:
+        reported = unknown_to_github(member)
+        dying = _dying(member)
+        if not dying and (reported is None or not _no_steady_listener(member)):
+            continue
+        impact = user_impact(member, view.now)
+        known = str(member.scale_set.scale_set_id) if member.scale_set else member.member.scale_set
+        sentence = (
+            f"GitHub has no scale set {known} any more: {member.name} was removed there for inactivity or in an "
+            "incident, and ARC still uses the old id."
+        )
+        yield SCALE_SET_GONE.finding(
+            member.name,
+            sentence,
+            (*dying, *((reported,) if reported else ()), *impact),
+            health=Health.FAILED,
+            names=member.names,
+            impact=bool(impact),
+        )
+
+
+def _dying(member: MemberView) -> tuple[Evidence, ...]:
+    """Return evidence that the listener exits because GitHub does not know its scale set; () if it does not."""
+    death, listener = dying_of(member, ExitCause.NOT_FOUND), member.listener
+    if death is None or listener is None or member.scale_set is None:
+        return ()
+    return (last_words(member, death), restarts(member, listener))
+
+
+def _no_steady_listener(member: MemberView) -> bool:
+    """Return whether no listener proves the opposite: the cluster can't be read, or its listener is not steady."""
+    if not (member.memory.registered or member.served.registered):
+        return False
+    listener = member.listener
+    return member.cluster.silent or (listener is not None and not listener.steady)
+
+
+SCALE_SET_GONE = Rule(
+    code="ScaleSetGone",
+    catalogue=("C1", "C2"),
+    title="The scale set is gone at GitHub",
+    looks_for="a listener that exits with 404 RunnerScaleSetNotFound, or no such scale set in its runner group "
+    "according to the Actions service while no listener keeps its session",
+    evidence_against="a listener that keeps its session; or the same in every cluster, which is access, not inactivity",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_scale_set_gone,
+    hints=(
+        "First check that the App still has access:",
+        "{gh_holder}/actions/runners",
+        "Idle runners of the removed scale set delay the new listener. Let ARC remove them; running jobs continue:",
+        REMOVE_IDLE,
+        "Let ARC register a new scale set in place of the removed one:",
+        "kubectl --context {context} -n {namespace} annotate autoscalingrunnerset {scale_set} runner-scale-set-id-",
+        *RESTART_LISTENER,
+        "Versions with ARC PR#4571 register again by themselves.",
+    ),
+    sources=("ARC#3205", "ARC#3935", "ARC#4370", "cloudbase/garm#493"),
+    runbook="scale-set-gone",
+    mended=True,
+)
+
+
+def _scale_set_moved(view: View) -> Iterator[Finding]:
+    """Report that GitHub has a member's scale set in another runner group than the configuration and ARC."""
+    for member in view.members:
+        reported = None if member.moving else _in_other_group(member)
+        if reported is None:
+            continue
+        impact = user_impact(member, view.now)
+        names = member.names
+        yield SCALE_SET_MOVED.finding(
+            member.name,
+            f"Scale set {member.member.scale_set} of {member.name} is not in runner group {member.member.gate.group} "
+            f"({reported.text}), so repositories with access to that group do not reach it.",
+            (reported, *impact),
+            health=Health.DEGRADED,
+            names=names,
+            impact=bool(impact),
+        )
+
+
+def _in_other_group(member: MemberView) -> Evidence | None:
+    reading, gate = member.service, member.member.gate
+    if reading is None:
+        return None
+    group = reading.elsewhere
+    if group and group.casefold() != gate.parking_group.casefold():
+        return member.github_fact(f"the Actions service has it in runner group {group}", path=Path.SERVICE)
+    # A listener that keeps its session has a scale set. If that is not in the configured group, it was moved.
+    if member.listener is not None and member.listener.steady and not member.listener.conflicted:
+        return unknown_to_github(member)
+    return None
+
+
+SCALE_SET_MOVED = Rule(
+    code="ScaleSetMoved",
+    catalogue=("F10",),
+    title="A scale set is in another runner group",
+    looks_for="the Actions service has the scale set in another group than configured, or has none there while its "
+    "listener keeps its session; no switch runs",
+    evidence_against="the service has it in the configured group",
+    reaction=Reaction.ALERT,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_scale_set_moved,
+    hints=(
+        "arc-monitor explain {pool}",
+        "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} -o yaml | grep runner-group",
+        "ARC moves it back only when spec.runnerGroup changes, which from 0.13.1 on leaves a second listener behind.",
+    ),
+    sources=("actions/actions-runner-controller: autoscalingrunnerset_controller.go", "ARC#4285"),
+    runbook="scale-set-moved",
+)

@@ -1,0 +1,310 @@
+"""Rules about versions of the runner and releases of ARC."""
+
+from collections.abc import Iterator
+
+from monitor.assess.flow import user_impact
+from monitor.assess.matching import release
+from monitor.assess.rule import REINSTALL, Rule
+from monitor.assess.runner_versions import CODE, OUTDATED, RunnerVersion, judged, refused_since
+from monitor.assess.view import ClusterView, MemberView, View
+from monitor.model.kubernetes import NEWEST_ARC
+from monitor.model.runner_versions import NEWEST
+from monitor.model.signal import Path
+from monitor.model.text import DAY, listed, span
+from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind
+
+
+def _scale_set_outdated(view: View) -> Iterator[Finding]:
+    """Report that ARC has put a scale set in phase Outdated and stopped its listener, so no job starts.
+
+    It does so after GitHub refused one of its runners as too old (exit code 7). Up to 0.14.2 it deletes the
+    AutoscalingListener, since 0.15.0 (ARC#4652) only the listener's pod.
+    """
+    for member in view.members:
+        scale_set = member.scale_set
+        if scale_set is None or scale_set.phase != OUTDATED or _has_pod(member):
+            continue
+        impact = user_impact(member, view.now)
+        sentence = (
+            f"{scale_set.name} in cluster {member.member.cluster} is Outdated and has no working listener: "
+            f"{_why_refused(view, member)}."
+        )
+        yield SCALE_SET_OUTDATED.finding(
+            member.name,
+            sentence,
+            (
+                member.cluster_fact(f"{scale_set.namespace}/{scale_set.name} has phase Outdated"),
+                *_image_evidence(view, member),
+                *_deprecated(member),
+                *impact,
+            ),
+            health=Health.FAILED,
+            names=member.names,
+            impact=bool(impact),
+        )
+
+
+def _has_pod(member: MemberView) -> bool:
+    """Return whether a listener has a pod, or may have one that was not read."""
+    return any(one.pods is None or one.pod is not None for one in member.listeners or ())
+
+
+def _why_refused(view: View, member: MemberView) -> str:
+    """Return why GitHub refused a runner, as far as the end of its version is known."""
+    own = judged(view, member)
+    if own is not None and own.ended(view.now):
+        return f"GitHub no longer accepts version {own.version} of its runner image"
+    if own is not None and own.accepted(view.now, refused_since(view, member)):
+        return f"GitHub refused a runner by mistake, as in an incident, for it still accepts version {own.version}"
+    return "its runner image is too old for GitHub, or it was changed during a GitHub incident"
+
+
+def _image_evidence(view: View, member: MemberView) -> tuple[Evidence, ...]:
+    """Return evidence of image and version of the member's runners."""
+    own = judged(view, member)
+    return () if own is None else (member.cluster_fact(f"its runners have image {own.image}, {own.text}"),)
+
+
+def _deprecated(member: MemberView) -> tuple[Evidence, ...]:
+    """Return evidence of the refused runners. ARC deletes them within seconds, so there are rarely any."""
+    reported = [one for one in member.troubles if OUTDATED in {one.phase, one.reason}]
+    return tuple(member.cluster_fact(f"{one.count} Outdated runners: {one.message or one.reason}") for one in reported)
+
+
+SCALE_SET_OUTDATED = Rule(
+    code=CODE,
+    catalogue=("C11", "D6"),
+    title="A scale set is stuck in phase Outdated",
+    looks_for="phase Outdated and no listener with a pod",
+    evidence_against="another phase, or a listener",
+    reaction=Reaction.SWITCH_MEMBER,
+    severity=Severity.PAGE,
+    kind=SubjectKind.MEMBER,
+    find=_scale_set_outdated,
+    hints=(
+        (
+            "If GitHub no longer accepts the version, set a newer runner image in the scale set's Helm values in all "
+            "clusters and run helm upgrade. Moving jobs to a cluster with the same image can't help."
+        ),
+        (
+            "Otherwise change the pod template in its Helm values, for example by an annotation. ARC then tries again; "
+            "since 0.15 a change of maxRunners or of the runner group is not enough."
+        ),
+        *REINSTALL,
+    ),
+    sources=("ARC#4595", "ARC#4601", "ARC#4660", "ARC PR#4404"),
+    runbook="scale-set-outdated",
+    mended=True,
+)
+
+
+WARN_BEFORE = 28 * DAY
+"""Seconds before the end of a version from which on it is reported. GitHub announces an end about nine weeks before."""
+
+
+def _runner_version_ending(view: View) -> Iterator[Finding]:
+    """Report that GitHub refuses the runners of a scale set as too old, or soon will.
+
+    A runner image with a fixed tag does not update itself, because ARC disables the runner's own updates.
+    """
+    for member in view.members:
+        own = judged(view, member)
+        if own is not None and own.needed:
+            yield _too_old(member, own)
+        if own is None or own.end is None or own.end.at is None or own.end.at - view.now > WARN_BEFORE:
+            continue
+        end, date = own.end.at, own.end.day
+        when = f"from {date} on, in {span(end - view.now)}" if end > view.now else f"since {date}"
+        verb = "will refuse" if end > view.now else "refuses"
+        sentence = (
+            f"GitHub {verb} the runners of {member.name} {when}: their image {own.image} has version {own.version}. "
+            f"They need {NEWEST} or a later release."
+        )
+        source = "by the dates of the runner's releases" if own.end.estimated else "by GitHub's list of versions"
+        yield RUNNER_VERSION_ENDING.finding(
+            member.name,
+            sentence,
+            (
+                member.cluster_fact(f"the pod template's runner has image {own.image}"),
+                Evidence(member.at, Path.GITHUB, f"{own.version} ends on {date}, {source}"),
+            ),
+            health=Health.HEALTHY,
+            names=member.names | {"runner_version": own.version, "image": own.image},
+        )
+
+
+def _too_old(member: MemberView, own: RunnerVersion) -> Finding:
+    """Return the finding about runners that a GitHub Enterprise Server refuses, whatever the date."""
+    return RUNNER_VERSION_ENDING.finding(
+        member.name,
+        f"GitHub refuses the runners of {member.name}: their image {own.image} has {own.text}.",
+        (member.cluster_fact(f"the pod template's runner has image {own.image}"),),
+        health=Health.HEALTHY,
+        names=member.names,
+    )
+
+
+RUNNER_VERSION_ENDING = Rule(
+    code="RunnerVersionEnding",
+    catalogue=("D6",),
+    title="GitHub stops accepting a runner version",
+    looks_for="a runner version, from the image's tag or from GitHub's list of runners, that ends within four weeks or "
+    "is too old for the release of GitHub Enterprise Server",
+    evidence_against="a newer runner image in the scale set's pod template",
+    reaction=Reaction.ALERT,
+    severity=Severity.TICKET,
+    kind=SubjectKind.MEMBER,
+    find=_runner_version_ending,
+    hints=(
+        "{gh_holder}/actions/runners/deprecations/{runner_version}",
+        (
+            "Set the image of container runner to the newest release of ghcr.io/actions/actions-runner in the scale "
+            "set's Helm values, or rebuild your own image on it, and run helm upgrade. Do it in every cluster."
+        ),
+    ),
+    sources=("actions/runner#4305", "actions/runner#4392", "ARC#4601"),
+    runbook="runner-version-ending",
+)
+
+
+def _version_mismatch(view: View) -> Iterator[Finding]:
+    """Report that controller and scale set have different ARC releases, so ARC deletes the scale set.
+
+    It does so if major or minor version differ, and deletes the scale set at GitHub too.
+    """
+    for name in sorted(view.clusters):
+        cluster = view.clusters[name]
+        odd = odd_releases(cluster)
+        if not odd:
+            continue
+        served = sorted({one.version for one in cluster.controllers or ()})
+        sets = [f"{namespace}/{scale_set} ({version})" for namespace, scale_set, version in odd]
+        text = f"controller {listed(served)}, scale sets {listed(sets[:5])}"
+        more = f" and {len(sets) - 5} more" if len(sets) > 5 else ""
+        yield VERSION_MISMATCH.finding(
+            name,
+            f"In cluster {name} the ARC releases of controller and scale sets differ ({text}{more}): the controller "
+            "deletes such a scale set, here and at GitHub, as soon as it processes it.",
+            (Evidence(cluster.at, Path.KUBERNETES, text + more),),
+            health=Health.HEALTHY,
+            names=cluster.names,
+        )
+
+
+def odd_releases(cluster: ClusterView) -> list[tuple[str, str, str]]:
+    """Return namespace, name and version of each scale set whose release matches no controller of the cluster."""
+    if cluster.observation is None or not cluster.controllers:
+        return []
+    served = {release(one.version) for one in cluster.controllers}
+    # A development build, or a controller without its version label, accepts every scale set.
+    if None in served:
+        return []
+    return sorted(
+        (one.namespace, one.name, one.version)
+        for one in cluster.observation.scale_sets or ()
+        if not one.deleting and (made := release(one.version)) is not None and made not in served
+    )
+
+
+VERSION_MISMATCH = Rule(
+    code="VersionMismatch",
+    catalogue=("C12",),
+    title="Controller and scale sets of different ARC releases",
+    looks_for="label app.kubernetes.io/version of an AutoscalingRunnerSet with another major or minor number than any "
+    "controller of the cluster has",
+    evidence_against="equal releases, or a development build of the controller",
+    reaction=Reaction.ALERT,
+    severity=Severity.TICKET,
+    kind=SubjectKind.CLUSTER,
+    find=_version_mismatch,
+    hints=(
+        "helm --kube-context {context} list -A",
+        (
+            "Upgrade in this order: remove the scale sets; wait until the next command lists none, since ARC deletes "
+            "them later than helm says; upgrade the controller; install the scale sets of its release."
+        ),
+        "kubectl --context {context} get autoscalingrunnersets.actions.github.com -A -L app.kubernetes.io/version",
+    ),
+    sources=("ARC#4080", "ARC#3233", "ARC autoscalingrunnerset_controller.go: version check"),
+    runbook="version-mismatch",
+)
+
+
+def _version_skew(view: View) -> Iterator[Finding]:
+    """Report that the clusters of a pool run different ARC releases, so their faults may differ too."""
+    for pool in sorted(view.pools):
+        versions = {
+            member.name: member.scale_set.version
+            for member in view.pools[pool]
+            if member.scale_set is not None and release(member.scale_set.version) is not None
+        }
+        if len({release(version) for version in versions.values()}) < 2:
+            continue
+        reported = [f"{name} {version}" for name, version in sorted(versions.items())]
+        members = [member for member in view.pools[pool] if member.name in versions]
+        yield VERSION_SKEW.finding(
+            pool,
+            f"The members of {pool} run different ARC releases: {listed(reported)}.",
+            tuple(member.cluster_fact(f"{member.name} runs ARC {versions[member.name]}") for member in members),
+            health=Health.HEALTHY,
+            names={"pool": pool},
+        )
+
+
+VERSION_SKEW = Rule(
+    code="VersionSkew",
+    catalogue=("A6", "F6"),
+    title="Different ARC releases in the clusters of a pool",
+    looks_for="AutoscalingRunnerSets of one pool whose releases differ in their major or minor number",
+    evidence_against="equal releases",
+    reaction=Reaction.NONE,
+    severity=Severity.INFO,
+    kind=SubjectKind.POOL,
+    find=_version_skew,
+    hints=(
+        "That is fine during an upgrade, but not for long: a standby of another release fails in other ways.",
+        "arc-monitor explain {pool}",
+    ),
+    sources=("ARC#4629", "ARC#4080"),
+    runbook="version-skew",
+)
+
+
+_TESTED = ".".join(map(str, NEWEST_ARC))
+
+
+def _untested_release(view: View) -> Iterator[Finding]:
+    """Report that a cluster runs a newer ARC than arc-monitor was tested with, so fields may have changed."""
+    for name in sorted(view.clusters):
+        cluster = view.clusters[name]
+        newer = [one.version for one in cluster.controllers or () if (release(one.version) or (0, 0)) > NEWEST_ARC]
+        if not newer:
+            continue
+        text = f"the controller is of ARC {newer[0]}"
+        yield UNTESTED_RELEASE.finding(
+            name,
+            f"Cluster {name} runs ARC {newer[0]}; this arc-monitor was tested up to {_TESTED}.",
+            (Evidence(cluster.at, Path.KUBERNETES, text),),
+            health=Health.HEALTHY,
+            names=cluster.names,
+        )
+
+
+UNTESTED_RELEASE = Rule(
+    code="UntestedRelease",
+    catalogue=("F6",),
+    title="ARC is newer than this arc-monitor",
+    looks_for=f"a controller of a newer ARC than {_TESTED}, the newest release that arc-monitor was tested with",
+    evidence_against="an older release, or a development build",
+    reaction=Reaction.NONE,
+    severity=Severity.INFO,
+    kind=SubjectKind.CLUSTER,
+    find=_untested_release,
+    hints=(
+        "Releases of ARC have changed the meaning of fields before. Look for a newer arc-monitor.",
+        "Until then, mode: propose lets an operator confirm each switch.",
+        "helm --kube-context {context} list -A",
+    ),
+    sources=("ARC#4646",),
+    runbook="untested-release",
+)
