@@ -19,7 +19,7 @@ from monitor.assess.flow import (
     oldest_wait,
     user_impact,
 )
-from monitor.assess.gates import runs_on_variable
+from monitor.assess.gates import variable_state
 from monitor.assess.matching import NOTHING_READ, GitHubIndex, Matches, belongs, group_of, matches
 from monitor.assess.memory import Memory
 from monitor.assess.memory_update import remember
@@ -130,7 +130,7 @@ def view_of(memory: Memory, snapshot: Snapshot, fleet: Fleet, pools: Mapping[str
 def _last_resorts(view: View) -> dict[str, GateState]:
     """Return whether the pools' variables name their last resort, by its name."""
     return {
-        one.name: runs_on_variable.state_of(one, view.github[pool.connection].observation, pool.places)
+        one.name: variable_state(one, view.github[pool.connection].observation, pool.places)
         for pool in view.fleet.pools.values()
         if (one := pool.last_resort) is not None
     }

@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import lru_cache
 
 from monitor.assess.flow import idle_in_vain, short_of_runners, unregistered
-from monitor.assess.gates import runs_on_variable
+from monitor.assess.gates import variable_proof
 from monitor.assess.listener_memory import dying_of
 from monitor.assess.matching import Matched, group_of, release, stray
 from monitor.assess.memory import Spell
@@ -161,7 +161,7 @@ def prove(view: View) -> dict[str, Readiness]:
 def _variable(view: View, pool: Pool, last_resort: Member) -> Check:
     """Return whether writing the pool's variable sends its jobs to GitHub-hosted runners."""
     github = view.github[pool.connection]
-    passed, text = runs_on_variable.proof(last_resort, pool, github.observation)
+    passed, text = variable_proof(last_resort, pool, github.observation)
     return checked("gate", passed, text, github.signal.at)
 
 

@@ -19,9 +19,7 @@ from assess.values import (
     snapshot,
 )
 
-from monitor.assess.gates import Gates, Proof
-from monitor.assess.gates.runs_on_variable import names_scale_set, one_label
-from monitor.assess.gates.scale_set_group import placed
+from monitor.assess.gates import Gates, Proof, names_scale_set, one_label, state_in_group
 from monitor.assess.matching import GitHubIndex
 from monitor.model.fleet import GateRef, GateStrategy, Member, Pool
 from monitor.model.github import (
@@ -160,7 +158,9 @@ def test_a_label_is_one_word(value: str, label: bool) -> None:
 
 
 def test_a_scale_set_in_neither_group_has_an_unknown_place() -> None:
-    assert [placed(at_home=home, parked=parked) for home, parked in ((True, False), (False, True), (False, False))] == [
+    assert [
+        state_in_group(at_home=home, parked=parked) for home, parked in ((True, False), (False, True), (False, False))
+    ] == [
         GateState.OPEN,
         GateState.SHUT,
         GateState.UNKNOWN,

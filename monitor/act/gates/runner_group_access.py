@@ -13,7 +13,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.act.gates.base import GateBase, groups_path, list_path, read_groups
-from monitor.assess.gates.runner_group_access import lets_through, without
+from monitor.assess.gates import lets_through, without
 from monitor.model.fleet import GateRef
 from monitor.model.github import Repository, Visibility
 from monitor.model.ports import Call

@@ -11,7 +11,7 @@ GitHub offers no compare-and-set here either: the value is read right before it 
 from urllib.parse import quote
 
 from monitor.act.gates.base import GateBase, bare_image, no_edits
-from monitor.assess.gates.runs_on_variable import names_scale_set, one_label
+from monitor.assess.gates import names_scale_set, one_label
 from monitor.model.errors import Refused
 from monitor.model.fleet import GateRef
 from monitor.model.github import Variable

@@ -11,7 +11,7 @@ The REST API has no scale sets, so the connection must use the Actions service.
 """
 
 from monitor.act.gates.base import GateBase, bare_image, no_edits, read_groups
-from monitor.assess.gates.scale_set_group import placed, serving_ids
+from monitor.assess.gates import serving_ids, state_in_group
 from monitor.model.errors import Permanent, Refused
 from monitor.model.fleet import GateRef
 from monitor.model.ports import Call
@@ -25,7 +25,7 @@ PATH = "/_apis/runtime/runnerscalesets/"
 
 def state_of(image: GateImage, access: Access, canary: frozenset[str]) -> GateState:
     """Return the scale set's state, by the same function as ``assess`` uses."""
-    return placed(at_home=not _placement(image).parked, parked=_placement(image).parked)
+    return state_in_group(at_home=not _placement(image).parked, parked=_placement(image).parked)
 
 
 def open_calls(image: GateImage, access: Access) -> tuple[Call, ...]:

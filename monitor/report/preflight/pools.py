@@ -4,10 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 
 from monitor.assess.checks import capacity, difference, listening, registered, regrouped
-from monitor.assess.gates import find_group
-from monitor.assess.gates.runs_on_variable import proof as variable_proof
-from monitor.assess.gates.runs_on_variable import variable_of
-from monitor.assess.gates.scale_set_group import lets_in
+from monitor.assess.gates import find_group, lets_in, variable_of, variable_proof
 from monitor.assess.matching import Holder, group_of, release
 from monitor.assess.rules.clusters import ONE_CLUSTER_TWICE
 from monitor.assess.rules.versions import WARN_BEFORE, odd_releases
