@@ -11,7 +11,7 @@ from contextlib import AbstractAsyncContextManager
 from benchmarks.tables import show
 from monitor.model.kubernetes import RunnerSet
 from monitor.observe.clock import SystemClock
-from monitor.observe.kubernetes.decode import Failure
+from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Reader
 from monitor.observe.kubernetes.runners import PAGE, Tally, runners_of
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, STREAM_LIMIT, KubeAnswer, KubeStream

@@ -16,7 +16,7 @@ from monitor.model.ports import Clock
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, UnknownCause
 from monitor.observe.kubernetes import list_reader
-from monitor.observe.kubernetes.decode import Failure, of_status
+from monitor.observe.kubernetes.failures import Failure, of_status
 from monitor.observe.kubernetes.list_reader import Resource
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.observe.kubernetes.transport import KubeAnswer, KubeTransport

@@ -14,7 +14,7 @@ from typing import Final
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import Listener, ListenerPod, ListenerStart
 from monitor.observe.kubernetes import api_types, decode, list_reader
-from monitor.observe.kubernetes.decode import Failure, combined
+from monitor.observe.kubernetes.failures import Failure, combined
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 
 EVENTS = Query(

@@ -12,7 +12,7 @@ from monitor.model.signal import Gap, UnknownCause
 from monitor.observe.clock import ServerTime
 from monitor.observe.concurrency import gather_all
 from monitor.observe.kubernetes import decode
-from monitor.observe.kubernetes.decode import Failure, late, of_error, of_status, unknown
+from monitor.observe.kubernetes.failures import Failure, late, of_error, of_status, unknown
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, KubeAnswer, KubeTransport
 
 T = TypeVar("T")

@@ -22,7 +22,7 @@ from monitor.model.kubernetes import (
 from monitor.model.ports import Clock
 from monitor.model.signal import Answer
 from monitor.observe.kubernetes import decode, list_reader
-from monitor.observe.kubernetes.decode import Failure, of_error, of_status
+from monitor.observe.kubernetes.failures import Failure, of_error, of_status
 from monitor.observe.kubernetes.listener_log import LogReading, LogTail
 from monitor.observe.kubernetes.transport import KubeTransport
 

@@ -22,7 +22,7 @@ from monitor.model.kubernetes import (
 from monitor.model.ports import Clock
 from monitor.model.signal import Gap
 from monitor.observe.kubernetes import list_reader
-from monitor.observe.kubernetes.decode import Failure, late, of_error, of_status
+from monitor.observe.kubernetes.failures import Failure, late, of_error, of_status
 from monitor.observe.kubernetes.listener_crash_watch import CrashReport, FocusedProbe, Key, merged
 from monitor.observe.kubernetes.listener_log import LogReading, read_log
 from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport

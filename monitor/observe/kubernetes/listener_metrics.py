@@ -18,7 +18,7 @@ from monitor.model.flow import WAITS, JobCounts
 from monitor.model.kubernetes import LISTENER_ENDPOINT, ListenerGauges, ListenerPod
 from monitor.model.signal import Gap, UnknownCause
 from monitor.observe.kubernetes import list_reader
-from monitor.observe.kubernetes.decode import Failure, of_error, of_status, unknown
+from monitor.observe.kubernetes.failures import Failure, of_error, of_status, unknown
 from monitor.observe.kubernetes.list_reader import Reader
 from monitor.observe.kubernetes.transport import MEBIBYTE
 

@@ -31,8 +31,8 @@ from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.observe.clock import ServerTime
 from monitor.observe.kubernetes import decode, list_reader
-from monitor.observe.kubernetes.decode import Failure, combined, of_error, unknown
 from monitor.observe.kubernetes.events import EVENTS, ListenerStartReader
+from monitor.observe.kubernetes.failures import Failure, combined, of_error, unknown
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.listener_log_reader import ListenerWatch
 from monitor.observe.kubernetes.listener_metrics import ListenerMetricsReader

@@ -22,7 +22,7 @@ from monitor.model.kubernetes import RunnerJobs, ScaleSet
 from monitor.model.signal import Gap
 from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.api_types import Wire
-from monitor.observe.kubernetes.decode import Failure
+from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE
 from monitor.observe.log import clean

@@ -15,7 +15,7 @@ from monitor.model.fleet import Timing
 from monitor.model.kubernetes import NO_POD, NO_ROOM, POD_FAILED, SCALING_UP, RunnerSet, RunnerTrouble
 from monitor.model.signal import Gap
 from monitor.observe.kubernetes import api_types, decode, events, list_reader
-from monitor.observe.kubernetes.decode import Failure
+from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.log import clean
 

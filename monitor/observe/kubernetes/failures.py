@@ -1,0 +1,143 @@
+"""Failed requests to an API server, and what each says about the cluster's health."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import structlog
+
+from monitor.model.errors import MonitorError, Transient, Unauthorised, Unreachable
+from monitor.model.signal import Answer, Gap, UnknownCause
+from monitor.observe.kubernetes.decode import refusal
+from monitor.observe.kubernetes.transport import KubeAnswer
+from monitor.observe.log import clean
+
+_log = structlog.get_logger(__name__)
+
+_SAID = 160
+"""Most characters quoted of the API server's message."""
+
+# If the parts of a poll failed for different reasons, the first of these that occurs is reported.
+_PRIORITY = (
+    UnknownCause.UNAUTHORISED,
+    UnknownCause.LOCAL,
+    UnknownCause.UNREADABLE,
+    UnknownCause.RATE_LIMITED,
+    UnknownCause.SERVER_ERROR,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    """Result of a failed request.
+
+    Attributes:
+        answer: UNREACHABLE, BAD (the API server or a proxy returned an error) or UNKNOWN.
+        cause: reason of UNKNOWN; SERVER_ERROR for the others, as a Gap needs a cause.
+        reason: one line of text.
+        expired: the continue token has expired (410); the list may be read again from the start.
+        retry_after: seconds to wait by the API server's request (429); None if it names none.
+    """
+
+    answer: Answer
+    cause: UnknownCause
+    reason: str
+    expired: bool = False
+    retry_after: float | None = None
+
+    def gap(self, part: str) -> Gap:
+        """Return the gap that this failure leaves in ``part``."""
+        return Gap(part, self.reason, self.cause)
+
+
+def unreachable(reason: str) -> Failure:
+    """Return the failure for a missing or late response."""
+    return Failure(Answer.UNREACHABLE, UnknownCause.SERVER_ERROR, clean(reason))
+
+
+def bad(reason: str) -> Failure:
+    """Return the failure for an error of the server, such as etcd without a leader or a balancer without backend."""
+    return Failure(Answer.BAD, UnknownCause.SERVER_ERROR, clean(reason))
+
+
+def late(right: str) -> Failure:
+    """Return the failure for a request that outlasted the poll.
+
+    ``right`` names it, such as ``list pods in namespace a``.
+    """
+    return unreachable(f"no response in time for: {right}")
+
+
+def unknown(cause: UnknownCause, reason: str) -> Failure:
+    """Return a failure that says nothing about the cluster's health."""
+    return Failure(Answer.UNKNOWN, cause, clean(reason))
+
+
+def of_error(error: Exception) -> Failure:
+    """Return the failure for a transport error.
+
+    An unexpected error is logged with its traceback and counts as a local problem.
+    """
+    match error:
+        case Unreachable():
+            return unreachable(str(error))
+        case Transient():
+            return unknown(error.cause, str(error))
+        case Unauthorised():
+            return unknown(UnknownCause.UNAUTHORISED, str(error))
+        case MonitorError():
+            return unknown(UnknownCause.LOCAL, str(error))
+    _log.error("kubernetes.transport.broken", error=type(error).__name__, exc_info=error)
+    return unknown(UnknownCause.LOCAL, f"internal error in the transport: {type(error).__name__}; see the log")
+
+
+def of_status(answer: KubeAnswer, right: str) -> Failure:
+    """Return the failure for a response other than 200.
+
+    Args:
+        answer: the response.
+        right: the permission that was used, such as ``list pods in namespace arc-systems``; named if it is missing.
+    """
+    status = answer.status
+    said = clean(refusal(answer.body).message, _SAID)
+    tail = f": {said}" if said else ""
+    match status:
+        case 401:
+            return unknown(UnknownCause.UNAUTHORISED, f"401: the credentials are not accepted{tail}")
+        case 403:
+            return unknown(UnknownCause.UNAUTHORISED, f"403: missing RBAC rule to {right}")
+        case 404:
+            return unknown(UnknownCause.UNREADABLE, f"404: not found when trying to {right}")
+        case 410:
+            reason = clean(f"410: the list changed too fast to {right}{tail}")
+            return Failure(Answer.UNKNOWN, UnknownCause.SERVER_ERROR, reason, expired=True)
+        case 429:
+            reason = clean(f"429: the API server is shedding load{tail}")
+            return Failure(Answer.UNKNOWN, UnknownCause.RATE_LIMITED, reason, retry_after=_retry_after(answer))
+        case _ if status >= 500:
+            return bad(f"{status}: the API server failed to {right}{tail}")
+        case _ if 300 <= status < 400:
+            return unknown(UnknownCause.UNREADABLE, f"{status}: redirected; is this an API server, or a login page?")
+    return unknown(UnknownCause.UNREADABLE, f"{status}: unexpected response to {right}{tail}")
+
+
+def _retry_after(answer: KubeAnswer) -> float | None:
+    """Return the requested wait. API priority and fairness sends whole seconds; a date would come from a proxy."""
+    wanted = answer.headers.get("retry-after", "").strip()
+    return float(wanted) if wanted.isascii() and wanted.isdigit() and len(wanted) < 6 else None
+
+
+def combined(failures: Sequence[Failure]) -> Failure:
+    """Combine the failures of all parts: UNREACHABLE only if every part is, otherwise the most informative one.
+
+    A server error is reported if the other failures are only missing permissions, since even an API server without
+    storage returns those.
+    """
+    known = [failure for failure in failures if failure.answer is not Answer.UNREACHABLE]
+    if not known:
+        return failures[0]
+    errors = [failure for failure in known if failure.answer is Answer.BAD]
+    if errors and all(failure in errors or failure.cause is UnknownCause.UNAUTHORISED for failure in known):
+        return errors[0]
+    return min(
+        known, key=lambda failure: _PRIORITY.index(failure.cause) if failure.cause in _PRIORITY else len(_PRIORITY)
+    )
