@@ -13,7 +13,7 @@ from monitor.model.kubernetes import RunnerSet
 from monitor.observe.clock import SystemClock
 from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Reader
-from monitor.observe.kubernetes.runners import PAGE, Tally, runners_of
+from monitor.observe.kubernetes.runners import PAGE, RunnerTally, runners_of
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, STREAM_LIMIT, KubeAnswer, KubeStream
 
 RUNNERS = 5_000
@@ -69,13 +69,13 @@ async def _measure(runners: int, page: int) -> tuple[int, float, float]:
     reader = Reader(cluster, SystemClock(), asyncio.get_running_loop().time() + 300.0)
     gc.collect()
     tracemalloc.start()
-    tally = await reader.fold(runners_of(one, page), one.namespace, Tally)
+    tally = await reader.fold(runners_of(one, page), one.namespace, RunnerTally)
     peak = tracemalloc.get_traced_memory()[1] / 2**20
     tracemalloc.stop()
     if isinstance(tally, Failure) or sum(each.count for each in tally.counts.values()) != runners:
         raise RuntimeError(f"not everybody was counted: {tally}")
     began = time.process_time()
-    await reader.fold(runners_of(one, page), one.namespace, Tally)
+    await reader.fold(runners_of(one, page), one.namespace, RunnerTally)
     return cluster.requests // 2, (time.process_time() - began) * 1000, peak
 
 

@@ -26,7 +26,7 @@ from monitor.model.settings import Settings
 if TYPE_CHECKING:
     from monitor.model.board import Frame
     from monitor.model.fleet import Fleet
-    from monitor.replay import Change
+    from monitor.replay import DecisionChange
 
 
 PAST = 1800.0
@@ -187,7 +187,7 @@ def _frames(path: str, since: str, until: str) -> "Iterator[Frame]":
     return frames(path, since=begin, until=end)
 
 
-def _idle(change: "Change") -> bool:
+def _idle(change: "DecisionChange") -> bool:
     from monitor.model.verdict import DecisionKind
 
     kinds = {change.decided.kind, change.recorded.kind if change.recorded else DecisionKind.NONE}

@@ -2,7 +2,7 @@
 
 from monitor.replay.replay import (
     FAULTS,
-    Change,
+    DecisionChange,
     Imagined,
     ReplayedCycle,
     changes,
@@ -15,7 +15,7 @@ from monitor.replay.replay import (
 
 __all__ = [
     "FAULTS",
-    "Change",
+    "DecisionChange",
     "Imagined",
     "ReplayedCycle",
     "changes",

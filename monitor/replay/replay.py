@@ -43,7 +43,7 @@ class ReplayedCycle:
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class DecisionChange:
     """A moment at which the recorded or the replayed decision for a pool changed."""
 
     at: float
@@ -124,7 +124,7 @@ def _all_well(cycle: ReplayedCycle) -> bool:
     )
 
 
-def changes(walked: Iterable[ReplayedCycle]) -> Iterator[Change]:
+def changes(walked: Iterable[ReplayedCycle]) -> Iterator[DecisionChange]:
     """Return each change of a recorded or replayed decision, oldest first."""
     shown: dict[str, tuple[object, object]] = {}
     for each in walked:
@@ -133,7 +133,7 @@ def changes(walked: Iterable[ReplayedCycle]) -> Iterator[Change]:
             now = (_gist(recorded) if recorded else None, _gist(decided))
             if shown.get(pool) != now:
                 shown[pool] = now
-                yield Change(each.frame.at, pool, recorded, decided)
+                yield DecisionChange(each.frame.at, pool, recorded, decided)
 
 
 def _gist(decision: Decision) -> tuple[object, ...]:

@@ -10,7 +10,7 @@ from rich.text import Text
 
 from monitor.model.text import ago, duration, plain
 from monitor.model.verdict import Decision, DecisionKind
-from monitor.replay import Change, ReplayedCycle
+from monitor.replay import DecisionChange, ReplayedCycle
 from monitor.report.layout import Listing, date
 
 _STYLES = {
@@ -21,7 +21,7 @@ _STYLES = {
 }
 
 
-def replay_table(changes: Sequence[Change], *, seconds: float, cycles: int) -> RenderableType:
+def replay_table(changes: Sequence[DecisionChange], *, seconds: float, cycles: int) -> RenderableType:
     """Return the changes as a table, with a line for each pool beneath; ``seconds`` is the recording's length."""
     head = Text(f"{cycles} recorded cycles over {duration(seconds)}", style="bold")
     if not changes:
@@ -38,7 +38,7 @@ def replay_table(changes: Sequence[Change], *, seconds: float, cycles: int) -> R
     return Group(head, Text(), listing, Text(), *(Text(line) for line in _tally(changes)))
 
 
-def replay_data(changes: Sequence[Change]) -> list[dict[str, Any]]:
+def replay_data(changes: Sequence[DecisionChange]) -> list[dict[str, Any]]:
     """Return the changes as plain data."""
     return [
         {
@@ -71,7 +71,7 @@ def _short(decision: Decision | None) -> Text:
     return Text(plain(f"{decision.kind.word} {decision.code}{route}{blocks}"), style=_STYLES.get(decision.kind, ""))
 
 
-def _tally(changes: Sequence[Change]) -> list[str]:
+def _tally(changes: Sequence[DecisionChange]) -> list[str]:
     lines = []
     for pool in dict.fromkeys(change.pool for change in changes):
         mine = [change for change in changes if change.pool == pool]

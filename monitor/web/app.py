@@ -26,7 +26,7 @@ from monitor.report.document.schema import HistoryDoc, StatusDocument
 from monitor.report.document.switches import history_doc
 from monitor.report.incident import incident_page, outage
 from monitor.web.actions import Actions
-from monitor.web.auth import Entry, Guard
+from monitor.web.auth import AccessControl, AccessRules
 from monitor.web.publisher import WAITING, Published, Publisher, Subscription, as_html
 
 VERSION = "1"
@@ -115,7 +115,7 @@ def app(
     publisher: Publisher,
     clock: Clock,
     *,
-    entry: Entry = Entry(),  # noqa: B008 - it is frozen
+    access: AccessRules = AccessRules(),  # noqa: B008 - it is frozen
     with_metrics: bool = True,
     heartbeat: float = 15.0,
     lasts: float = STREAM_LASTS,
@@ -127,11 +127,11 @@ def app(
     Args:
         publisher: holds the newest cycle's results.
         clock: to detect stale results.
-        entry: access rules.
+        access: who may read and act.
         with_metrics: False if metrics have their own address.
         heartbeat: seconds between keep-alive comments on ``/events``.
         lasts: seconds after which an event stream ends.
-        actions: lets operators confirm actions; None for a page that only shows. ``entry`` must allow them too.
+        actions: lets operators confirm actions; None for a page that only shows. ``access`` must allow them too.
         store: has the incidents; without it they have no pages.
     """
     pages = _Pages(publisher, clock, heartbeat, lasts, store, acts=actions is not None)
@@ -147,13 +147,13 @@ def app(
         *_watched(pages, with_metrics=with_metrics),
         *([Route(ACT, actions.handle, methods=["GET", "POST"])] if actions else []),
     ]
-    return _guarded(routes, clock, entry)
+    return _guarded(routes, clock, access)
 
 
-def metrics_app(publisher: Publisher, clock: Clock, entry: Entry) -> Starlette:
+def metrics_app(publisher: Publisher, clock: Clock, access: AccessRules) -> Starlette:
     """Return the application for metrics and health checks on their own address; arguments as for ``app``."""
     pages = _Pages(publisher, clock, 0.0, 0.0)
-    return _guarded(_watched(pages, with_metrics=True), clock, entry)
+    return _guarded(_watched(pages, with_metrics=True), clock, access)
 
 
 def _watched(pages: "_Pages", *, with_metrics: bool) -> list[BaseRoute]:
@@ -162,8 +162,8 @@ def _watched(pages: "_Pages", *, with_metrics: bool) -> list[BaseRoute]:
     return [*routes, Route(METRICS, pages.metrics)] if with_metrics else routes
 
 
-def _guarded(routes: list[BaseRoute], clock: Clock, entry: Entry) -> Starlette:
-    guards = [Middleware(SecurityHeaders), Middleware(Guard, clock=clock, entry=entry)]
+def _guarded(routes: list[BaseRoute], clock: Clock, access: AccessRules) -> Starlette:
+    guards = [Middleware(SecurityHeaders), Middleware(AccessControl, clock=clock, access=access)]
     return Starlette(routes=routes, middleware=guards)
 
 

@@ -42,7 +42,7 @@ Tokens = Callable[[], tuple[bytes, ...]]
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class AccessRules:
     """Access rules.
 
     Attributes:
@@ -164,19 +164,19 @@ def known(token: bytes, good: tuple[bytes, ...]) -> bool:
     return any([hmac.compare_digest(token, one) for one in good])  # noqa: C419 - the list compares all, for constant time
 
 
-class Guard:
+class AccessControl:
     """Middleware that enforces the access rules.
 
     Args:
         app: the application.
         clock: to limit the logging of refusals.
-        entry: access rules.
+        access: who may read and act.
     """
 
-    def __init__(self, app: ASGIApp, clock: Clock, entry: Entry) -> None:
+    def __init__(self, app: ASGIApp, clock: Clock, access: AccessRules) -> None:
         self.app = app
         self._clock = clock
-        self._entry = entry
+        self._access = access
         self._logged_at: float | None = None
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -185,9 +185,9 @@ class Guard:
         await (refusal or self.app)(scope, receive, send)
 
     def _refusal(self, scope: Scope) -> Response | None:
-        acts = self._entry.actions and scope["path"] == ACT
+        acts = self._access.actions and scope["path"] == ACT
         if acts and scope["method"] == "POST":
-            if is_foreign(Headers(scope=scope), self._entry.host):
+            if is_foreign(Headers(scope=scope), self._access.host):
                 self._log("the form came from another website", scope)
                 return PlainTextResponse("this form came from another website; nothing was changed\n", 403)
         elif scope["method"] not in METHODS:
@@ -197,10 +197,10 @@ class Guard:
                 {"Allow": ", ".join(METHODS), "Connection": "close"},
             )
         linked = acts and bool(QueryParams(scope["query_string"]).get("token"))
-        if self._entry.tokens is None or linked or scope["path"] in self._entry.open_paths:
+        if self._access.tokens is None or linked or scope["path"] in self._access.open_paths:
             return self._without_token(scope, linked=linked)
         try:
-            good = self._entry.tokens()
+            good = self._access.tokens()
         except MonitorError as error:
             self._log(str(error), scope)
             return PlainTextResponse("the tokens can't be read\n", 503)
@@ -215,7 +215,7 @@ class Guard:
 
     def _without_token(self, scope: Scope, *, linked: bool) -> Response | None:
         if not is_local(scope):
-            if not self._entry.local_only or linked or scope["path"] in PROBED:
+            if not self._access.local_only or linked or scope["path"] in PROBED:
                 return None
             self._log("only local clients may read without a token", scope)
             return PlainTextResponse(
@@ -224,7 +224,7 @@ class Guard:
                 403,
             )
         host, server = Headers(scope=scope).get("host", ""), scope.get("server")
-        if not is_rebound(host, server[1] if server else None, self._entry.host):
+        if not is_rebound(host, server[1] if server else None, self._access.host):
             return None
         self._log("the name in the request is not ours", scope)
         return PlainTextResponse(

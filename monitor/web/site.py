@@ -13,7 +13,7 @@ from monitor.report.actions import Links
 from monitor.web import webhook
 from monitor.web.actions import Actions
 from monitor.web.app import app, metrics_app
-from monitor.web.auth import Entry, tokens
+from monitor.web.auth import AccessRules, tokens
 from monitor.web.publisher import Publisher
 from monitor.web.server import Certificate, Limits, Server, listen, server
 
@@ -32,7 +32,7 @@ class Site:
         self._web, self._hook = web, hook
         self._limits = Limits(web.max_connections, web.request_timeout, web.answer_timeout)
         self._tls = Certificate(web.cert_file, web.key_file) if web.cert_file else None
-        self._entry = Entry(
+        self._access = AccessRules(
             tokens(web.token_file) if web.token_file else None,
             web.open_paths,
             local_only=web.local_only,
@@ -42,8 +42,8 @@ class Site:
         self._servers: list[Server] = []
         self._places: dict[str, socket.socket] = {}
         try:
-            if self._entry.tokens is not None:
-                self._entry.tokens()
+            if self._access.tokens is not None:
+                self._access.tokens()
             self._listen("web.listen", Address(web.host, web.port))
             if web.metrics is not None:
                 self._listen("web.metrics_listen", web.metrics)
@@ -68,13 +68,15 @@ class Site:
             clock: to detect stale results.
             store: has the incidents, and takes the actions that operators confirm.
         """
-        web, good = self._web, self._entry.tokens
+        web, good = self._web, self._access.tokens
         tls = self._tls.context if self._tls else None
         actions = Actions(Links(good, "", clock), store, publisher, clock) if web.actions and good else None
-        pages = app(publisher, clock, entry=self._entry, with_metrics=web.metrics is None, actions=actions, store=store)
+        pages = app(
+            publisher, clock, access=self._access, with_metrics=web.metrics is None, actions=actions, store=store
+        )
         served = {"web.listen": server(pages, self._limits, tls)}
         if "web.metrics_listen" in self._places:
-            reading = replace(self._entry, actions=False)
+            reading = replace(self._access, actions=False)
             served["web.metrics_listen"] = server(metrics_app(publisher, clock, reading), self._limits, tls)
         if "webhook.listen" in self._places:
             secrets = webhook.secrets(self._hook.secret_file)

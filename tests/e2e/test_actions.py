@@ -19,13 +19,13 @@ from monitor.observe.http import AsgiApp
 from monitor.report.actions import Links
 from monitor.web.actions import Actions
 from monitor.web.app import app
-from monitor.web.auth import Entry
+from monitor.web.auth import AccessRules
 from monitor.web.publisher import Publisher
 
 pytestmark = pytest.mark.anyio
 
 RECEIVER = "https://pager.example"
-FACING = Entry(lambda: (TOKEN.encode(),), actions=True)
+FACING = AccessRules(lambda: (TOKEN.encode(),), actions=True)
 
 
 @dataclass
@@ -59,7 +59,7 @@ class Paged(Rig):
 
         links = Links(lambda: (TOKEN.encode(),), PAGE, clock)
         actions = Actions(links, self.store, publisher, clock, cycle)
-        return Phone(app(publisher, clock, entry=FACING, actions=actions))
+        return Phone(app(publisher, clock, access=FACING, actions=actions))
 
     @property
     def link(self) -> str:
@@ -95,7 +95,7 @@ async def test_the_page_of_a_follower_takes_it_and_the_leader_carries_it_out(tmp
     follower, clock = replicas.follower, replicas.clock
     links = Links(lambda: (TOKEN.encode(),), PAGE, clock)
     actions = Actions(links, follower.store, Publisher(), clock, lambda _: replicas.run(5))
-    phone = Phone(app(Publisher(), clock, entry=FACING, actions=actions))
+    phone = Phone(app(Publisher(), clock, access=FACING, actions=actions))
     await phone.open(f"{PAGE}/act?token={links.sign(f'switchover linux --to {AWAY}')}")
     await phone.press(by="Ann")
     assert "Started" in await phone.press()

@@ -12,7 +12,7 @@ from monitor.model.fleet import Fleet, Mode
 from monitor.model.signal import Answer, Signal
 from monitor.model.status import Status
 from monitor.model.verdict import BlockCode, Decision, DecisionKind, GateState
-from monitor.replay import Change, changes, replay_changing_frames, replay_frames
+from monitor.replay import DecisionChange, changes, replay_changing_frames, replay_frames
 from monitor.report.incident import course, incident
 from monitor.report.incident.timeline import span_of
 from monitor.store.recording import frames
@@ -83,7 +83,7 @@ def test_the_same_policy_decides_the_same_again(flown: Flight) -> None:
     assert brief(changes(sparing)) == brief(changes(walked))
 
 
-def brief(told: Iterable[Change]) -> list[tuple[object, ...]]:
+def brief(told: Iterable[DecisionChange]) -> list[tuple[object, ...]]:
     return [(change.at, change.pool, gist(change.decided)) for change in told]
 
 

@@ -14,7 +14,7 @@ from monitor.observe.clock import SystemClock
 from monitor.report.document.build import packed
 from monitor.report.metrics import render
 from monitor.web.app import app
-from monitor.web.auth import Entry
+from monitor.web.auth import AccessRules
 from monitor.web.publisher import Publisher
 
 
@@ -43,12 +43,12 @@ class Site:
 
 
 @contextmanager
-def serving(entry: Entry | None = None, clock: Clock | None = None) -> Iterator[Site]:
+def serving(access: AccessRules | None = None, clock: Clock | None = None) -> Iterator[Site]:
     publisher, clock = Publisher(), clock or LastShown()
     listener = socket.create_server(("127.0.0.1", 0))
     server = uvicorn.Server(
         uvicorn.Config(
-            app(publisher, clock, entry=entry or Entry()),
+            app(publisher, clock, access=access or AccessRules()),
             log_config=None,
             lifespan="off",
             timeout_graceful_shutdown=1,

@@ -23,7 +23,7 @@ from monitor.model.verdict import GateState
 from monitor.report.actions import VALID_FOR, Links
 from monitor.web.actions import LONGEST_NAME, MAX_BYTES, MOST_WAITING, Actions
 from monitor.web.app import app
-from monitor.web.auth import Entry
+from monitor.web.auth import AccessRules
 from monitor.web.publisher import Publisher
 
 pytestmark = pytest.mark.anyio
@@ -49,7 +49,7 @@ class Desk:
         self.commands = self.stage.commands(self.process)
         self.actions = Actions(self.links, self.process.store, self.publisher, self.stage.clock, self.sleep)
         self.app = app(
-            self.publisher, self.stage.clock, entry=Entry(lambda: self.good, actions=True), actions=self.actions
+            self.publisher, self.stage.clock, access=AccessRules(lambda: self.good, actions=True), actions=self.actions
         )
 
     async def sleep(self, _: float) -> None:
@@ -323,7 +323,7 @@ async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: Desk) ->
 async def test_the_status_page_leads_there_without_scripts_too(desk: Desk) -> None:
     publish(desk.publisher, samples.half_dead())
     desk.stage.clock.advance(samples.NOW - desk.stage.clock.now())
-    off = app(desk.publisher, desk.stage.clock, entry=Entry(lambda: desk.good))
+    off = app(desk.publisher, desk.stage.clock, access=AccessRules(lambda: desk.good))
     for served, links in ((desk.app, ["/act", "/act"]), (off, [])):
         phone = Phone(served, {"Authorization": f"Bearer {TOKEN}"})
         assert "arc-monitor approve p-" in await phone.open("/")
@@ -380,7 +380,7 @@ async def test_pages_allow_nothing_but_their_own_form(desk: Desk) -> None:
 @pytest.mark.parametrize("path", ["/act", "/", "/api/v1/status"])
 @pytest.mark.parametrize("method", ["POST", "PUT", "DELETE"])
 async def test_nothing_else_takes_a_form(desk: Desk, method: str, path: str) -> None:
-    off: Starlette = app(desk.publisher, desk.stage.clock, entry=Entry(lambda: desk.good))
+    off: Starlette = app(desk.publisher, desk.stage.clock, access=AccessRules(lambda: desk.good))
     headers = {"Authorization": f"Bearer {TOKEN}"}
     for served in (off, desk.app):
         async with httpx.AsyncClient(transport=httpx.ASGITransport(served), headers=headers) as http:
@@ -390,7 +390,7 @@ async def test_nothing_else_takes_a_form(desk: Desk, method: str, path: str) -> 
 
 
 async def test_without_the_setting_there_is_no_such_page(desk: Desk) -> None:
-    off = app(desk.publisher, desk.stage.clock, entry=Entry(lambda: desk.good))
+    off = app(desk.publisher, desk.stage.clock, access=AccessRules(lambda: desk.good))
     for served, status, words in ((off, 404, "This page only shows"), (desk.app, 503, "what you can do now")):
         phone = Phone(served, {"Authorization": f"Bearer {TOKEN}"})
         await phone.open("/act")

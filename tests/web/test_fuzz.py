@@ -12,14 +12,14 @@ from web.test_guard import TOKEN
 from web.test_web_app import Clock, publish
 
 from monitor.web.app import app, openapi
-from monitor.web.auth import Entry, tokens
+from monitor.web.auth import AccessRules, tokens
 from monitor.web.publisher import Publisher
 
 
 def served(file: Path | None = None) -> object:
     publisher = Publisher()
     publish(publisher, samples.switching())
-    return app(publisher, Clock(), entry=Entry(tokens(str(file))) if file else Entry())
+    return app(publisher, Clock(), access=AccessRules(tokens(str(file))) if file else AccessRules())
 
 
 def operations(schema: Any) -> list[Any]:

@@ -15,7 +15,7 @@ from web.test_web_app import PATHS, Clock, publish
 from monitor.model.errors import Unauthorised
 from monitor.observe.http import HttpClient
 from monitor.web.app import app, metrics_app
-from monitor.web.auth import Entry, is_rebound, presented, tokens
+from monitor.web.auth import AccessRules, is_rebound, presented, tokens
 from monitor.web.publisher import Publisher
 
 TOKEN = "0123456789abcdef-planted"
@@ -30,9 +30,9 @@ def basic(text: str) -> str:
 async def guarded(
     file: Path, *open_paths: str, apart: bool = False, base: str = "http://monitor.example.com"
 ) -> AsyncIterator[HttpClient]:
-    publisher, entry = Publisher(), Entry(tokens(str(file)), open_paths)
+    publisher, access = Publisher(), AccessRules(tokens(str(file)), open_paths)
     publish(publisher, samples.well())
-    served = metrics_app(publisher, Clock(), entry) if apart else app(publisher, Clock(), entry=entry)
+    served = metrics_app(publisher, Clock(), access) if apart else app(publisher, Clock(), access=access)
     http = HttpClient(base, timeout=5.0, app=served)
     try:
         yield http
@@ -152,7 +152,7 @@ async def test_metrics_apart_answer_there_and_no_longer_on_the_page() -> None:
     publisher = Publisher()
     publish(publisher, samples.well())
     for served, expected in (
-        (metrics_app(publisher, Clock(), Entry()), {"/metrics": 200, "/healthz": 200, "/readyz": 200, "/": 404}),
+        (metrics_app(publisher, Clock(), AccessRules()), {"/metrics": 200, "/healthz": 200, "/readyz": 200, "/": 404}),
         (app(publisher, Clock(), with_metrics=False), {"/metrics": 404, "/healthz": 200, "/readyz": 200, "/": 200}),
     ):
         http = HttpClient("http://monitor.example.com", timeout=5.0, app=served)
@@ -217,7 +217,7 @@ CLIENTS = {"127.0.0.1": True, "::1": True, "::ffff:127.0.0.1": True, "127.0.0.6"
 async def test_without_a_token_others_see_what_they_may(client: str, local: bool, local_only: bool) -> None:
     publisher = Publisher()
     publish(publisher, samples.well())
-    served = app(publisher, Clock(), entry=Entry(local_only=local_only))
+    served = app(publisher, Clock(), access=AccessRules(local_only=local_only))
 
     async def status(path: str, host: str) -> int:
         sent: list[Message] = []

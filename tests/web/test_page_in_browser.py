@@ -19,7 +19,7 @@ from monitor.model.switch import HistoryEntry
 from monitor.model.text import COMMANDS
 from monitor.model.verdict import Decision, DecisionKind, Health, Subject, SubjectKind
 from monitor.report.alerts import runbook_url
-from monitor.web.auth import Entry, tokens
+from monitor.web.auth import AccessRules, tokens
 
 expect.set_options(timeout=30_000)  # Chromium has little of a busy machine
 pytestmark = pytest.mark.real("chromium")
@@ -73,7 +73,7 @@ def test_it_shows_whose_trouble_it_is_and_updates_itself(browser: Browser, site:
 def test_a_token_is_asked_for_once_and_goes_with_all_that_the_page_asks(browser: Browser, tmp_path: Path) -> None:
     file = tmp_path / "web-token"
     file.write_text(TOKEN)
-    with serving(Entry(tokens(str(file)))) as site:
+    with serving(AccessRules(tokens(str(file)))) as site:
         site.show(samples.well(time.time()))
         stranger = browser.new_page()
         with pytest.raises(Error, match="ERR_INVALID_AUTH_CREDENTIALS"):  # nobody is there to answer the browser

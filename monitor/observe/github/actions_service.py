@@ -26,7 +26,7 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.signal import UnknownCause
 from monitor.model.urls import GitHubUrl
 from monitor.observe.clock import ServerTime
-from monitor.observe.github.responses import error_of, json_of, kind, request_id
+from monitor.observe.github.responses import error_of, json_bytes, kind, request_id
 from monitor.observe.github.schemas import (
     AdminConnectionShape,
     GroupsShape,
@@ -399,7 +399,7 @@ def _headers(token: str) -> dict[str, str]:
 
 def _decode(response: HttpResponse, shape: type[T]) -> T:
     try:
-        return msgspec.json.decode(json_of(response), type=shape)
+        return msgspec.json.decode(json_bytes(response), type=shape)
     except (msgspec.DecodeError, UnicodeDecodeError):
         raise _unclear("an answer", response) from None
 

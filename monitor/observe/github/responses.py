@@ -87,7 +87,7 @@ def decode(what: str, response: HttpResponse, shape: Any) -> Any:
     Raise ``Transient`` with cause UNREADABLE if it does not fit.
     """
     try:
-        return msgspec.json.decode(json_of(response), type=shape)
+        return msgspec.json.decode(json_bytes(response), type=shape)
     except (msgspec.DecodeError, UnicodeDecodeError):
         message = f"{what}: unreadable response (request {request_id(response)})"
         raise Transient(message, cause=UnknownCause.UNREADABLE) from None
@@ -194,7 +194,7 @@ def kind(response: HttpResponse) -> str:
     return clean(str(named)).partition(",")[0].rpartition(".")[2] if named else ""
 
 
-def json_of(response: HttpResponse) -> bytes:
+def json_bytes(response: HttpResponse) -> bytes:
     """Return the body without the byte order mark that the Actions service may put before its JSON."""
     return response.body.removeprefix(b"\xef\xbb\xbf")
 
@@ -235,7 +235,7 @@ def _message(response: HttpResponse) -> str:
 def _body(response: HttpResponse) -> Any:
     """Return the body as JSON; ``_NOT_JSON`` if it is not."""
     try:
-        return msgspec.json.decode(json_of(response))
+        return msgspec.json.decode(json_bytes(response))
     except (msgspec.DecodeError, UnicodeDecodeError):
         return _NOT_JSON
 

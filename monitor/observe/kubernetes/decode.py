@@ -351,7 +351,7 @@ STARTS = decoder(api_types.Event, _starts)
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class PodChange:
     """One line of a watch on listener pods.
 
     Attributes:
@@ -366,7 +366,7 @@ class Change:
 _changes = msgspec.json.Decoder(api_types.WatchEvent, strict=False)
 
 
-def change(line: bytes, now: float) -> Change:
+def change(line: bytes, now: float) -> PodChange:
     """Decode one line of a watch on listener pods; ``now`` is used for exits without a time.
 
     Raises:
@@ -377,8 +377,8 @@ def change(line: bytes, now: float) -> Change:
     except _STRANGE as error:
         raise Unreadable(_what(line, error)) from error
     if event.type not in {"ADDED", "MODIFIED", "DELETED"}:
-        return Change(clean(event.type, 20))
+        return PodChange(clean(event.type, 20))
     try:
-        return Change(event.type, PODS.of_object(event.object, now))
+        return PodChange(event.type, PODS.of_object(event.object, now))
     except _STRANGE:
-        return Change(event.type)
+        return PodChange(event.type)

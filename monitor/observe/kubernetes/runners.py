@@ -154,7 +154,7 @@ class _Count:
             self.examples.append(runner.name)
 
 
-class Tally:
+class RunnerTally:
     """Counts runners by phase, and those that do not run by reason; implements ``list_reader.Sink``.
 
     Attributes:
@@ -219,7 +219,7 @@ class Tally:
         ]
 
 
-def _add_pods(runners: Tally, pods: Tally) -> None:
+def _add_pods(runners: RunnerTally, pods: RunnerTally) -> None:
     """Replace the pending runners' reasons by those of their pods, or by ``NO_POD``.
 
     New runners get a pod soon. Runners whose pod has failed keep that reason: they have no pod most of the time.
@@ -259,7 +259,7 @@ class _Known:
     flicker_since: float = 0.0
     missing_at: float = -math.inf
     read_at: float = -math.inf
-    tally: Tally | None = None
+    tally: RunnerTally | None = None
     crashed_at: float = -math.inf
     crashing_since: float = math.inf
     explained_at: float = -math.inf
@@ -294,7 +294,7 @@ class _Known:
         """Return whether runners have crashed lately."""
         return now - self.crashed_at <= FLICKER
 
-    def count(self, tally: Tally, now: float) -> None:
+    def count(self, tally: RunnerTally, now: float) -> None:
         """Add a new count of its runners."""
         self.tally = tally
         if tally.crashed:
@@ -302,7 +302,7 @@ class _Known:
             found.since = min(found.since, self.crashing_since if self.crashes(now) else math.inf)
             self.crashing_since, self.crashed_at = found.since, now
 
-    def outdated(self, one: RunnerSet, tally: Tally, now: float, every: float) -> bool:
+    def outdated(self, one: RunnerSet, tally: RunnerTally, now: float, every: float) -> bool:
         """Return whether the reasons have to be determined again.
 
         Those of the reading with the most crashed runners count for ``FLICKER``, because some may be starting anew.
@@ -377,7 +377,7 @@ class RunnerReader:
             if one.counted and ((one.namespace, one.scale_set) in doubted or self._doubted(one, known, now))
         ]
         due += sorted(unsure, key=lambda each: each[1].read_at)[:MOST_SETS]
-        found = await asyncio.gather(*(reader.fold(runners_of(one), one.namespace, Tally) for one, _ in due))
+        found = await asyncio.gather(*(reader.fold(runners_of(one), one.namespace, RunnerTally) for one, _ in due))
         failures = []
         for (one, known), tally in zip(due, found, strict=True):
             known.read_at = now
@@ -415,7 +415,7 @@ class RunnerReader:
             known.explained_at, known.explained, known.crashed = now, one.desired - one.running, tally.crashed
             known.troubles = None
             if _unexplained(tally):
-                pods = await reader.fold(_pods_of(one), one.namespace, Tally)
+                pods = await reader.fold(_pods_of(one), one.namespace, RunnerTally)
                 if isinstance(pods, Failure):
                     gaps.append(pods.gap(PART))
                     continue
@@ -435,5 +435,5 @@ def _of_interest(one: RunnerSet) -> bool:
     return one.desired > 0 or one.failed > 0 or one.phase == "Outdated"
 
 
-def _unexplained(tally: Tally) -> bool:
+def _unexplained(tally: RunnerTally) -> bool:
     return any(phase == "Pending" and reason != POD_FAILED for phase, reason in tally.counts)

@@ -60,7 +60,7 @@ _PARTED = "."
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class JournalView:
     """The desired state at one moment, with the journal's change applied.
 
     Attributes:
@@ -99,7 +99,7 @@ class View:
         return _serial(self.set_back.get(name) or (stored.content if stored else {}))
 
 
-Compute = Callable[[View], Mapping[str, Content]]
+Compute = Callable[[JournalView], Mapping[str, Content]]
 """Computes the fields to write, by ConfigMap, from the current state; raises Conflict if the change is not allowed."""
 
 
@@ -114,7 +114,7 @@ class Journal:
         self._outdated = False
         self._committed_at: float | None = None
 
-    async def view(self, *, fresh: bool = False) -> View:
+    async def view(self, *, fresh: bool = False) -> JournalView:
         """Return the current desired state.
 
         A successful commit proves that no other process had changed it, so it counts as a reading.
@@ -188,7 +188,7 @@ class Journal:
             self._committed_at = None
             log.info("journal not completed, the next writer will do it", reason=str(error))
 
-    async def _commit(self, view: View, token: str, puts: Mapping[str, Content]) -> None:
+    async def _commit(self, view: JournalView, token: str, puts: Mapping[str, Content]) -> None:
         serial = str(view.next_serial).encode()
         content: dict[str, bytes] = {_SERIAL: serial, _TOKENS: " ".join((token, *view.tokens)[:_REMEMBERED]).encode()}
         for name, fields in puts.items():
@@ -198,7 +198,7 @@ class Journal:
         await self._reader.write(JOURNAL, view.found.get(JOURNAL), content)
         self._committed_at = self._reader.now()
 
-    async def _complete(self, view: View) -> None:
+    async def _complete(self, view: JournalView) -> None:
         if view.set_back:
             log.warning("older copy of the state replaced; stop every replica to restore a backup",
                         objects=sorted(view.set_back))  # fmt: skip
@@ -206,16 +206,16 @@ class Journal:
             await self._reader.write(name, view.found.get(name), content)
 
 
-def _view(found: Mapping[str, Stored], set_back: Mapping[str, Content]) -> View:
+def _view(found: Mapping[str, Stored], set_back: Mapping[str, Content]) -> JournalView:
     journal = found.get(JOURNAL)
     if journal is None:
-        return View(found, set_back, {}, 0, ())
+        return JournalView(found, set_back, {}, 0, ())
     change: dict[str, dict[str, bytes]] = {}
     for key, value in journal.content.items():
         name, parted, field = key.partition(_PARTED)
         if parted:
             change.setdefault(name, {})[field] = value
-    return View(found, set_back, change, _number(journal.text(_SERIAL)), tuple(journal.text(_TOKENS).split()))
+    return JournalView(found, set_back, change, _number(journal.text(_SERIAL)), tuple(journal.text(_TOKENS).split()))
 
 
 def _serial(content: Content) -> int:

@@ -52,7 +52,7 @@ from monitor.store.kubernetes.configmaps import (
     switch_of,
     unpack,
 )
-from monitor.store.kubernetes.journal import Compute, Journal, View
+from monitor.store.kubernetes.journal import Compute, Journal, JournalView
 
 STATUS: Final = "status"
 
@@ -162,7 +162,7 @@ class KubernetesStore:
     async def save_pool(self, state: PoolState, *, expected_epoch: int | None) -> None:
         """Write one pool's state if its stored epoch is ``expected_epoch`` (None: if it has none)."""
 
-        def write(view: View) -> Mapping[str, Content]:
+        def write(view: JournalView) -> Mapping[str, Content]:
             check_pool(state, _epochs(view).get(state.pool), expected_epoch, _running(view))
             return _pool_put(state)
 
@@ -171,7 +171,7 @@ class KubernetesStore:
     async def begin(self, intent: Intent, states: Sequence[PoolState]) -> None:
         """Write an intent and the new states of its pools in one transaction."""
 
-        def write(view: View) -> Mapping[str, Content]:
+        def write(view: JournalView) -> Mapping[str, Content]:
             known = _intent(view, intent.id) is not None
             check_begin(intent, states, _epochs(view), _running(view), known=known)
             return _switch_put(intent) | _pool_put(*states)
@@ -181,7 +181,7 @@ class KubernetesStore:
     async def save_intent(self, intent: Intent) -> None:
         """Write a running intent's progress; raise Conflict if it is unknown or has ended."""
 
-        def write(view: View) -> Mapping[str, Content]:
+        def write(view: JournalView) -> Mapping[str, Content]:
             check_progress(intent, _intent(view, intent.id))
             return _switch_put(intent)
 
@@ -190,7 +190,7 @@ class KubernetesStore:
     async def finish(self, intent: Intent, states: Sequence[PoolState], entry: HistoryEntry) -> None:
         """Write an ended intent, its pools' states and its history entry in one transaction."""
 
-        def write(view: View) -> Mapping[str, Content]:
+        def write(view: JournalView) -> Mapping[str, Content]:
             check_finish(intent, states, _epochs(view), _intent(view, intent.id))
             return _switch_put(intent) | _pool_put(*states) | _history_put(_history(view), (entry,))
 
@@ -200,7 +200,7 @@ class KubernetesStore:
     async def save_stranded(self, intent_id: str, left: LeftBehind) -> None:
         """Record an ended intent's stranded jobs; raise Conflict if it is unknown or still running."""
 
-        def write(view: View) -> Mapping[str, Content]:
+        def write(view: JournalView) -> Mapping[str, Content]:
             return _switch_put(replace(check_ended(intent_id, _intent(view, intent_id)), stranded=left))
 
         await self._change(write)
@@ -378,7 +378,7 @@ class KubernetesStore:
         self._closed = True
         await self._objects.close()
 
-    async def _view(self, *, fresh: bool = False) -> View:
+    async def _view(self, *, fresh: bool = False) -> JournalView:
         self._must_be_open()
         return await self._journal.view(fresh=fresh)
 
@@ -436,33 +436,33 @@ def _is_desired(name: str) -> bool:
     return name == _HISTORY or name.startswith((f"{_POOL}-", f"{_SWITCH}-"))
 
 
-def _of(view: View, kind: str) -> Iterable[Content]:
+def _of(view: JournalView, kind: str) -> Iterable[Content]:
     return (content for name, content in view.contents.items() if name.startswith(f"{kind}-"))
 
 
-def _pools(view: View) -> dict[str, PoolState]:
+def _pools(view: JournalView) -> dict[str, PoolState]:
     states = sorted(map(pool_of, _of(view, _POOL)), key=lambda state: state.pool)
     return {state.pool: state for state in states}
 
 
-def _epochs(view: View) -> dict[str, int]:
+def _epochs(view: JournalView) -> dict[str, int]:
     return {name: state.epoch for name, state in _pools(view).items()}
 
 
-def _intents(view: View) -> list[Intent]:
+def _intents(view: JournalView) -> list[Intent]:
     return sorted(map(switch_of, _of(view, _SWITCH)), key=lambda intent: (intent.created_at, intent.id))
 
 
-def _running(view: View) -> tuple[Intent, ...]:
+def _running(view: JournalView) -> tuple[Intent, ...]:
     return tuple(intent for intent in _intents(view) if intent.running)
 
 
-def _intent(view: View, intent_id: str) -> Intent | None:
+def _intent(view: JournalView, intent_id: str) -> Intent | None:
     content = view.contents.get(object_name(_SWITCH, intent_id))
     return switch_of(content) if content else None
 
 
-def _history(view: View) -> tuple[HistoryEntry, ...]:
+def _history(view: JournalView) -> tuple[HistoryEntry, ...]:
     content = view.contents.get(_HISTORY)
     return list_of(HistoryEntry, content) if content else ()
 

@@ -14,7 +14,7 @@ from observe.kubernetes.test_listener_log import DEADLY, HEARTBEAT_013, HEARTBEA
 from monitor.model.kubernetes import ListenerPod
 from monitor.observe.kubernetes import decode, runner_jobs
 from monitor.observe.kubernetes.listener_log import LogTail, read_log, read_termination
-from monitor.observe.kubernetes.runners import RUNNER_PODS, RUNNERS, Tally
+from monitor.observe.kubernetes.runners import RUNNER_PODS, RUNNERS, RunnerTally
 from monitor.observe.log import LIMIT
 
 NOW = objects.CREATED_AT + 100.0
@@ -147,6 +147,6 @@ def test_all_runners_that_do_not_run_are_counted(runners: list[tuple[str, str]])
         {"metadata": objects.metadata(f"r{n}"), "status": {"phase": phase, "reason": reason}}
         for n, (phase, reason) in enumerate(runners)
     ]
-    tally = Tally()
+    tally = RunnerTally()
     tally.take(decoder.page(listing("TheList", *sources), NOW))
     assert sum(each.count for each in tally.counts.values()) == sum(phase != "Running" for phase, _ in runners)
