@@ -31,7 +31,7 @@ from monitor.assess.view import MemberView, View
 from monitor.assess.view_builder import build
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet, GateStrategy, Member
-from monitor.model.flow import NO_STARTS
+from monitor.model.flow import NO_LEDGER, NO_STARTS, QUICKEST
 from monitor.model.kubernetes import owners_of
 from monitor.model.switch import PoolState
 from monitor.model.verdict import (
@@ -77,6 +77,7 @@ def assess(
         gates={member.name: member.gate for member in view.members} | _last_resorts(view),
         readiness=view.readiness,
         last_job_at={member.name: member.last_job_at for member in view.members},
+        found_running=frozenset(one.name for one in view.members if _found_running(one, snapshot)),
         listener_starts={member.name: member.listener.starts if member.listener else 0 for member in view.members},
         busy={member.name: member.busy for member in view.members},
         drift={name: drift(view, cluster) for name, cluster in view.clusters.items()},
@@ -143,6 +144,14 @@ def _gone(member: MemberView) -> bool:
     """
     moves = member.member.gate.strategy is GateStrategy.SCALE_SET_GROUP
     return moves and member.served.registered and member.service is not None and member.service.found is None
+
+
+def _found_running(member: MemberView, snapshot: Snapshot) -> bool:
+    """Return whether the member's newest job is older than this process, and no earlier process saw one start."""
+    observer, at = snapshot.observer, member.memory.started_at
+    if at is None or at >= observer.started_at or member.group_started_at is not None:
+        return False
+    return observer.ledgers.get(member.name, NO_LEDGER).started_at is None
 
 
 def _match(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> dict[str, Matches]:
@@ -251,9 +260,17 @@ def _unclear(view: View) -> dict[str, frozenset[str]]:
         pending = stuck.lasted if stuck is not None and member.memory.running else 0.0
         waited = (oldest_wait(member, view.now) or 0.0) if member.spread and member.memory.running else 0.0
         late = member.thresholds.queue_age / 2
-        if pending >= member.thresholds.pending_after / 2 or max(waited, idle_for(member)) >= late:
+        if pending >= member.thresholds.pending_after / 2 or max(waited, idle_for(member)) >= late or _steady(member):
             found[member.member.cluster].add(member.member.scale_set)
     return {cluster: frozenset(names) for cluster, names in found.items()}
+
+
+def _steady(member: MemberView) -> bool:
+    """Return whether jobs start in a shared runner group, and the member's constant number of runners shows none."""
+    memory = member.memory
+    if memory.manned is None or memory.started_at is not None or memory.jobless_at is not None:
+        return False
+    return member.shared and member.saw.started_at is not None and memory.manned.lasted >= QUICKEST
 
 
 def _doubted(view: View) -> dict[str, frozenset[str]]:

@@ -393,7 +393,8 @@ def _perhaps_slow(case: Case) -> Block | None:
         return None
     names, ask = [member.name for member in case.pool.members], "an operator decides whether a switch helps"
     starts = [case.assessment.starts[name] for name in names if name in case.assessment.starts]
-    if not starts and all(case.assessment.last_job_at.get(name) is None for name in names):
+    watched = (name for name in names if name not in case.assessment.found_running)
+    if not starts and all(case.assessment.last_job_at.get(name) is None for name in watched):
         text = f"no runner of {case.pool.name} was seen to start yet, so it may be slow and not broken: {ask}"
         return Block(BlockCode.ASK_FIRST, text)
     least = min((one.quickest or min(one.slowest) for one in starts if one.usual is None), default=0)

@@ -263,6 +263,7 @@ class Assessment:
         gates: actual gate state by member name.
         readiness: by member name.
         last_job_at: when a job start was last seen, by member name; None if none was.
+        found_running: members whose newest job already ran when monitoring began, so that its start was not watched.
         listener_starts: listener starts within the churn window, by member name.
         busy: running jobs behind the member's gate (a runner group counts its pools together), by member name; None if
             unknown.
@@ -283,6 +284,7 @@ class Assessment:
     gates: Mapping[str, GateState] = field(default_factory=dict)
     readiness: Mapping[str, Readiness] = field(default_factory=dict)
     last_job_at: Mapping[str, float | None] = field(default_factory=dict)
+    found_running: frozenset[str] = frozenset()
     listener_starts: Mapping[str, int] = field(default_factory=dict)
     busy: Mapping[str, int | None] = field(default_factory=dict)
     drift: Mapping[str, tuple[Check, ...]] = field(default_factory=dict)

@@ -199,6 +199,22 @@ class TestRunnersPending:
 
         assert found(walk(make, 600.0, daemon, github), "Unexplained", "linux@east").reaction is reaction
 
+    @pytest.mark.parametrize(("created", "old"), [(START + 30.0, False), (START - 86400.0, True)], ids=["new", "old"])
+    def test_a_constant_number_of_runners_in_a_shared_group_is_read_once(self, created: float, *, old: bool) -> None:
+        daemon, reads = Daemon(fleet(pool(), pool("gpu")), states() | states(name="gpu")), []
+
+        def make(_: float) -> dict[str, Any]:
+            one = scale_set("east")
+            reads.append("linux" in daemon.memory.unclear.get("east", ()))
+            jobs = (RunnerJobs(one.namespace, one.name, 1, created, "linux-1"),)
+            return {"runner_sets": (runner_set(one, desired=1, running=1),), "runner_jobs": jobs if reads[-1] else None}
+
+        def github(at: float) -> dict[str, Any]:
+            return {"runners": no_runners() | {group_name("east"): counts("east", online=2, busy=(1, round(at)))}}
+
+        seen = walk(make, 600.0, daemon, github)
+        assert (sum(reads), seen.last_job_at["linux@east"], "linux@east" in seen.found_running) == (1, created, old)
+
     def test_warm_runners_without_jobs_are_an_alert(self) -> None:
         warm = scale_set("east", min_runners=3)
 

@@ -37,3 +37,11 @@ def test_slow_starts_are_judged_once_one_was_seen(codes, started, starts, kind):
     decision = decide(scene.fleet, seen, scene.with_states(), NOW)["linux"]
     assert decision.kind is kind
     assert [block.code for block in decision.blocks] == [BlockCode.ASK_FIRST] * (kind is DecisionKind.PROPOSE)
+
+
+def test_a_job_that_ran_before_monitoring_began_says_nothing_about_starts():
+    scene = Scene()
+    pending = replace(fault(HOME), code="RunnersPending", since=NOW - 600.0)
+    scene.put(verdict(SubjectKind.MEMBER, HOME, Health.FAILED, findings=(pending,)))
+    seen = replace(scene.assessment, last_job_at={HOME: NOW - 9000.0}, found_running=frozenset({HOME}), starts={})
+    assert decide(scene.fleet, seen, scene.with_states(), NOW)["linux"].kind is DecisionKind.PROPOSE
