@@ -229,6 +229,7 @@ class Listener:
             self.fail(trouble.login, _RETRIES_SECONDS if trouble.slow else 0.1)
 
     def _login(self) -> None:
+        self.hung = False  # a hang ends with its process
         self._info("getting Actions tenant URL and JWT")
         number = self.scale_set.scale_set_id or 0
         try:

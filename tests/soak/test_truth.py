@@ -95,6 +95,18 @@ def test_a_job_that_a_second_installation_has_accepted_waits_for_the_member(tmp_
     assert Truth(rig.world, TWO).longest_wait("linux", rig.clock.now()) > 180.0
 
 
+def test_the_successor_of_a_hanging_listener_serves(tmp_path: Path) -> None:
+    rig = SoakRig(tmp_path, seed=5, fleet=TWO)
+    let(rig, 180.0)
+    rig.world.faults.start("conflict_everywhere")
+    let(rig, 30.0)
+    rig.world.faults.start("listener_hang", **ALL_THE_SAME)
+    rig.world.faults.clear("conflict_everywhere")
+    let(rig, 300.0)
+    assert any((one.started_at or 0.0) > rig.clock.now() - 60.0 for one in rig.world.jobs.all())
+    assert Truth(rig.world, TWO).serves("linux", HOME)
+
+
 def let(rig: SoakRig, seconds: float) -> None:
     for _ in range(round(seconds / 5.0)):
         rig.clock.advance(5.0)
