@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import sys
+import sysconfig
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
@@ -93,7 +94,9 @@ class Image:
             raise AssertionError(f"no Python 3.11 or later that user {USER} may run: install Debian's python3")
         subprocess.run([base, "-m", "venv", "--without-pip", str(self.root / "usr")], check=True)
         python = str(self.root / "usr/bin/python")
-        [wheel] = (Path(ensurepip.__file__).parent / "_bundled").glob("pip-*.whl")
+        # Linux distributions keep the wheel outside the standard library.
+        wheels = sysconfig.get_config_var("WHEEL_PKG_DIR") or Path(ensurepip.__file__).parent / "_bundled"
+        [wheel] = Path(wheels).glob("pip-*.whl")
         options = ("--quiet", "--disable-pip-version-check", "--no-index")
         subprocess.run([sys.executable, "-m", "pip", "--python", python, "install", *options, str(wheel)], check=True)
 
