@@ -115,6 +115,14 @@ defaults:
   # make-before-break opens the target first, so that jobs can always run. fence-first shuts the
   # source first, for jobs that must never run in two clusters.
   #order: make-before-break
+  # When mode auto opens a ready standby next to the active member. on-failure: when the active
+  # member looks stalled or down. on-load: also when it is full or slow. never: only a failover
+  # opens it.
+  #overflow: on-failure
+  # Who re-runs jobs that are stranded on a closed member. manual: an operator, with 'arc-monitor
+  # stranded --rescue'. auto: the daemon, except in mode observe; needs the permission 'Actions:
+  # write'.
+  #rescue: manual
   # A fault must last this long ...
   #confirm_after: 2m
   # ... and be seen in so many readings before it counts.

@@ -13,7 +13,20 @@ from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Fie
 from monitor.config.units import PATTERN, TOKEN, parse_duration, parse_size, shortened
 from monitor.config.units import SIZE_PATTERN as SIZE
 from monitor.config.yaml_positions import found
-from monitor.model.fleet import Failback, GateStrategy, Mode, Order, Pace, Policy, Serve, Thresholds, Timing, Window
+from monitor.model.fleet import (
+    Failback,
+    GateStrategy,
+    Mode,
+    Order,
+    Overflow,
+    Pace,
+    Policy,
+    RescueMode,
+    Serve,
+    Thresholds,
+    Timing,
+    Window,
+)
 from monitor.model.settings import (
     LogSettings,
     PagerDutyAccess,
@@ -327,6 +340,16 @@ class PolicySection(Section):
         default=_POLICY.order,
         description="make-before-break opens the target first, so that jobs can always run. fence-first"
         " shuts the source first, for jobs that must never run in two clusters.",
+    )
+    overflow: Overflow = Field(
+        default=_POLICY.overflow,
+        description="When mode auto opens a ready standby next to the active member. on-failure: when the active"
+        " member looks stalled or down. on-load: also when it is full or slow. never: only a failover opens it.",
+    )
+    rescue: RescueMode = Field(
+        default=_POLICY.rescue,
+        description="Who re-runs jobs that are stranded on a closed member. manual: an operator, with 'arc-monitor"
+        " stranded --rescue'. auto: the daemon, except in mode observe; needs the permission 'Actions: write'.",
     )
     confirm_after: Duration = Field(
         default=_POLICY.confirm_after, description="A fault must last this long ...", examples=["2m"]

@@ -114,6 +114,24 @@ class Failback(StrEnum):
     AUTO = "auto"
 
 
+class Overflow(StrEnum):
+    """When mode ``auto`` opens a ready standby next to the active member.
+
+    ON_FAILURE: when the active member looks stalled or down. ON_LOAD: also when it is full or slow.
+    """
+
+    ON_FAILURE = "on-failure"
+    ON_LOAD = "on-load"
+    NEVER = "never"
+
+
+class RescueMode(StrEnum):
+    """Whether stranded jobs are re-run by an operator's command or by the daemon."""
+
+    MANUAL = "manual"
+    AUTO = "auto"
+
+
 class Order(StrEnum):
     """Order of steps in a switch. ``FENCE_FIRST`` is for jobs that must never run in two clusters."""
 
@@ -261,6 +279,13 @@ class Policy:
     failback_window: str = ""
     drill_every: float = 0.0
     drill_window: str = ""
+    overflow: Overflow = Overflow.ON_FAILURE
+    rescue: RescueMode = RescueMode.MANUAL
+
+    @property
+    def rescues(self) -> bool:
+        """Whether the daemon re-runs stranded jobs by itself. Mode ``observe`` never writes."""
+        return self.rescue is RescueMode.AUTO and self.mode is not Mode.OBSERVE
 
     @property
     def rehearses(self) -> bool:
