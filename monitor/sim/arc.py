@@ -51,6 +51,7 @@ class Arc:
         login_refused: GitHub's answer to the logins of this cluster's listeners, such as ``401 Unauthorized: Bad
             credentials``; empty if it accepts them.
         api_proxied: answer of a proxy that also gets the listeners' requests to the cluster's own API; else empty.
+        other_job_names: number of further job names on the metrics page of each listener.
         texts: log lines of its listeners.
     """
 
@@ -92,6 +93,7 @@ class Arc:
         self.egress_lost = False
         self.login_refused = ""
         self.api_proxied = ""
+        self.other_job_names = 0
         self._write_controller()
 
     @property

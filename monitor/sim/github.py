@@ -168,6 +168,8 @@ class GitHub(Dispatch):
         landed: all HTTP requests that changed something, oldest first.
         app_public_key: PEM of the App's public key; if empty, any JWT is accepted.
         app_permissions: of its installation tokens; empty for all permissions that this API checks.
+        selected_repositories: ids of the only repositories that tokens can see and name; None for all.
+        patch_clears_access: a PATCH with ``visibility: selected`` empties the list of an organisation's group.
         installations: accounts by installation id of the App; if empty, any id means the home organisation.
         version: of the GHES that answers below ``/api/v3``.
     """
@@ -178,6 +180,8 @@ class GitHub(Dispatch):
         self.token = token
         self.app_public_key = ""
         self.app_permissions: dict[str, str] = {}
+        self.selected_repositories: frozenset[int] | None = None
+        self.patch_clears_access = False
         self.installations: dict[int, Account] = {}
         self.registration_tokens: dict[str, Grant] = {}
         self.admin_tokens: dict[str, Grant] = {}
@@ -208,6 +212,21 @@ class GitHub(Dispatch):
             raise KeyError(group_name)
         wanted = frozenset(one.id for one in self.repositories_of(self.home) if one.name in repositories)
         self.change_group(replace(group, visibility="selected", repositories=wanted))
+
+    def select_repositories(self, *names: str) -> None:
+        """Limit all tokens to these repositories of the home organisation; KeyError for an unknown name."""
+        known = {repository.name: repository.id for repository in self.repositories_of(self.home)}
+        self.selected_repositories = frozenset(known[name] for name in names)
+
+    @property
+    def repository_selection(self) -> str:
+        """``all`` or ``selected``, as GitHub describes an installation."""
+        return "all" if self.selected_repositories is None else "selected"
+
+    def visible(self, repository_id: int) -> bool:
+        """Return whether a repository exists and tokens have access to it."""
+        selected = self.selected_repositories
+        return repository_id in self.repositories and (selected is None or repository_id in selected)
 
     def rename_repository(self, repository: Repository, name: str, *, owner: str = "") -> Repository:
         """Rename a repository, and transfer it to ``owner`` if given. Requests for its old name are redirected."""

@@ -4,14 +4,11 @@ When the container terminates, with any exit code, ARC deletes the pod and creat
 back-off or restart count. During a session conflict this happens about 20 times a minute.
 """
 
-import math
-from collections import Counter, defaultdict
-from collections.abc import Iterable
-from datetime import datetime
 from typing import TYPE_CHECKING
 
 from monitor.sim.arc_objects import LISTENER
 from monitor.sim.github import ScaleSetNotFound, SessionConflict
+from monitor.sim.job_metrics import JobMetrics
 from monitor.sim.kube_objects import Json, container_status, pod_conditions, scheduled, terminated
 from monitor.sim.loglines import ListenerTexts
 from monitor.sim.organization import Session
@@ -31,8 +28,6 @@ _BACKOFF_SECONDS = 10.0
 _BACKOFF_LIMIT_SECONDS = 300.0
 _NODE_GRACE_SECONDS = 40.0
 _TOLERATION_SECONDS = 300.0
-_STARTUP_BUCKETS = (1, 5, 10, 15, 20, 25, 30, 40, 50, 60, 90, 120, 180, 240, 300, 600, 900, 1200, 1800, 3600)
-"""Some of the bounds of ARC's histogram of how long jobs take to start."""
 
 
 class Listener:
@@ -59,8 +54,7 @@ class Listener:
         self.restarts = 0
         self._life = 0
         self._started_at = 0.0
-        self._jobs: dict[tuple[str, str], float] = defaultdict(float)
-        self._startups: Counter[float] = Counter()
+        self._jobs = JobMetrics()
         self._gone = False
         self._resource: Json = {}
         self._write_resource()
@@ -84,25 +78,15 @@ class Listener:
         busy = sum(runner.busy for runner in runners)
         values = {
             "gha_assigned_jobs": len(github_set.jobs) + github_set.miscounted if github_set else 0,
-            "gha_running_jobs": busy,
-            "gha_registered_runners": registered,
             "gha_busy_runners": busy,
             "gha_idle_runners": registered - busy,
+            "gha_registered_runners": registered,
+            "gha_running_jobs": busy,
         }
         labels = f'name="{self.scale_set.runner_set}",namespace="{self.scale_set.namespace}"'
         gauges = [f"# TYPE {name} gauge\n{name}{{{labels}}} {value}\n" for name, value in values.items()]
-        job = 'event_name="push",job_name="build",repository="web"'
-        counters = []
-        for (name, result), value in sorted(self._jobs.items()):
-            ended = f',job_result="{result}"' if result else ""
-            counters.append(f"{name}{{{job}{ended}}} {value:g}\n")
-        for bound in (*_STARTUP_BUCKETS, math.inf) if self._startups else ():
-            within, label = (
-                sum(jobs for took, jobs in self._startups.items() if took <= bound),
-                f"{bound:g}".replace("inf", "+Inf"),
-            )
-            counters.append(f'gha_job_startup_duration_seconds_bucket{{{job},le="{label}"}} {within}\n')
-        return "".join(gauges + counters)
+        # Prometheus' client sorts by name, so some gauges come after the long histograms.
+        return "".join((*gauges[:3], self._jobs.text(self.arc.other_job_names), *gauges[3:]))
 
     # Actions of the controller, nodes and operators.
 
@@ -204,8 +188,7 @@ class Listener:
 
     def _start(self) -> None:
         cluster, now = self.arc.cluster, self.arc.timeline.now
-        self._jobs.clear()
-        self._startups.clear()
+        self._jobs = JobMetrics()
         pod = cluster.get("pods", self.arc.namespace, self.name)
         if pod is None:
             return
@@ -275,7 +258,8 @@ class Listener:
         if github_set is None or github_set.session is not session:
             self._die(self.texts.not_found(session.scale_set_id))
             return
-        self._count(session.inbox)
+        for message in session.inbox:
+            self._jobs.count(message)
         session.inbox.clear()
         assigned = len(github_set.jobs) + github_set.miscounted
         desired = min(self.scale_set.max_runners, self.scale_set.min_runners + assigned)
@@ -283,18 +267,6 @@ class Listener:
             bounds = {"min": self.scale_set.min_runners, "max": self.scale_set.max_runners}
             self._info("Calculated target runner count", **{"assigned job": assigned, "decision": desired}, **bounds)
         self.scale_set.scale(desired)
-
-    def _count(self, messages: Iterable[Json]) -> None:
-        """Count jobs for the metrics from messages, as ARC's listener does."""
-        for one in messages:
-            if one["messageType"] == "JobStarted":
-                self._jobs["gha_started_jobs_total", ""] += 1
-                assigned, began = (datetime.fromisoformat(one[f"{what}AssignTime"]) for what in ("scaleSet", "runner"))
-                self._startups[(began - assigned).total_seconds()] += 1
-            elif one["messageType"] == "JobCompleted":
-                ran = datetime.fromisoformat(one["finishTime"]) - datetime.fromisoformat(one["runnerAssignTime"])
-                self._jobs["gha_completed_jobs_total", one["result"]] += 1
-                self._jobs["gha_job_execution_duration_seconds_sum", one["result"]] += ran.total_seconds()
 
     # Exit and replacement.
 

@@ -196,7 +196,6 @@ def installation(api: str, number: int, owner: Account, permissions: Mapping[str
         "id": number,
         # In the list's schema, an account needs the fields of both users and enterprises.
         "account": enterprise(api, owner) | user(api, owner.login, owner.id),
-        "repository_selection": "all",
         "access_tokens_url": f"{url}/access_tokens",
         "repositories_url": f"{api}/installation/repositories",
         "html_url": url,

@@ -212,6 +212,8 @@ async def test_every_route_is_as_published(base: str, seen: Witness) -> None:
             ("POST", "/app/installations/44/access_tokens", None, 404),
         ],
     )
+    installed = GitHub(world, token=world.github.add_token("ghs_installed", {}, account="acme").value, base=base)
+    await play(installed, [("GET", "/installation/repositories", None, 200)])
     if "api/v3" not in base:
         await play(app, [("GET", "/enterprises/corp/installation", None, 200)])
     assert seen.take() == []

@@ -181,6 +181,14 @@ class ClusterFaults(FaultGroup):
         for listener in self._listeners(cluster, scale_set):
             listener.flap(0.0)
 
+    def many_job_names(self, *, cluster: str, names: int = 300) -> Lasting:
+        """Add the series of so many job names to the listeners' metrics, about 16 kB each; no count changes."""
+        for arc in self._arcs(cluster):
+            arc.other_job_names = names
+        yield
+        for arc in self._arcs(cluster):
+            arc.other_job_names = 0
+
     def session_stuck(self, *, cluster: str, scale_set: str) -> Lasting:
         """Kill the listener without closing its session, which then never expires."""
         for listener in self._listeners(cluster, scale_set):

@@ -47,6 +47,7 @@ class FaultName(StrEnum):
     LISTENER_HANG = "listener_hang"
     LISTENER_EVICTED = "listener_evicted"
     LISTENER_NODE_LOST = "listener_node_lost"
+    MANY_JOB_NAMES = "many_job_names"
     SESSION_CONFLICT = "session_conflict"
     SESSION_STUCK = "session_stuck"
     ORPHAN_LISTENER = "orphan_listener"
@@ -84,6 +85,7 @@ class FaultName(StrEnum):
     GROUP_RENAMED = "group_renamed"
     GROUP_ACCESS_CHANGED = "group_access_changed"
     GROUP_RESTRICTED = "group_restricted"
+    REPOSITORIES_SELECTED = "repositories_selected"
     FALSE_COMPLETIONS = "false_completions"
     ASSIGNMENT_RACE = "assignment_race"
 

@@ -250,6 +250,12 @@ class Mistakes(FaultGroup):
         change = replace(self._named(group), restricted_to_workflows=False, selected_workflows=())
         self._world.github.change_group(change)
 
+    def repositories_selected(self, *, repositories: list[str]) -> Lasting:
+        """Install the App on these repositories only. Other tokens are limited too, as fine-grained ones can be."""
+        self._world.github.select_repositories(*repositories)
+        yield
+        self._world.github.selected_repositories = None
+
     def _named(self, group: str) -> Group:
         found = self._world.github.groups.named(group)
         if found is None:

@@ -55,7 +55,9 @@ def _permissions(github: GitHub) -> dict[str, str]:
 
 
 def _shape(ask: Ask, number: int, owner: Account) -> Json:
-    return shapes.installation(ask.api, number, owner, _permissions(ask.world.github))
+    github = ask.world.github
+    shown = shapes.installation(ask.api, number, owner, _permissions(github))
+    return shown | {"repository_selection": github.repository_selection}
 
 
 def get_app(ask: Ask) -> Reply:
@@ -111,9 +113,19 @@ def access_token(ask: Ask) -> Reply:
         "token": token.value,
         "expires_at": rfc3339(until),
         "permissions": permissions,
-        "repository_selection": "all",
+        "repository_selection": github.repository_selection,
     }
     return Reply(201, body)
+
+
+def installed_repositories(ask: Ask) -> Reply:
+    """List the repositories that an installation token has access to; 403 for any other token."""
+    github = ask.world.github
+    owner = github.accounts.get(github.tokens[ask.credential].account)
+    if owner is None:
+        raise refused(403, "You must authenticate with an installation access token in order to list repositories.")
+    shown = [shapes.full_repository(ask.api, one) for one in github.repositories_of(owner) if github.visible(one.id)]
+    return page(ask, "repositories", shown)
 
 
 def _within(held: str, access: object) -> bool:
@@ -144,6 +156,7 @@ TABLE: Final = (
     Row("GET", _INSTALLATION, get_installation, needs=Needs.APP),
     Row("POST", f"{_INSTALLATION}/access_tokens", access_token, needs=Needs.APP),
     *(Row("GET", f"{where}/installation", find_installation, needs=Needs.APP) for where in (ORG, ENTERPRISE)),
+    Row("GET", "/installation/repositories", installed_repositories),
     Row("GET", "/meta", meta, needs=Needs.NOTHING),
     Row("GET", "/rate_limit", rate_limit, counts=False),
 )

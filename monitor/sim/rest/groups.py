@@ -107,6 +107,7 @@ def patch_group(ask: Ask) -> Reply:
     """Change a group. Omitted flags become false, the default in GitHub's schema.
 
     For an enterprise's group, ``name`` is optional, but an omitted ``visibility`` becomes ``all``.
+    ``visibility: selected`` empties the list of an organisation's group, as others have measured on github.com.
     """
     owner, group, body = account(ask), _group(ask, write=True), fields(ask)
     name = body.get("name", group.name if owner.is_enterprise else None)
@@ -120,6 +121,8 @@ def patch_group(ask: Ask) -> Reply:
     if fixed:
         raise invalid(min(fixed), "unprocessable")
     changed = _flags(replace(group, name=name, visibility=visibility), body)
+    if ask.world.github.patch_clears_access and body.get("visibility") == "selected":
+        changed = replace(changed, repositories=frozenset())
     ask.world.github.change_group(changed, owner)
     return Reply(200, _shape(ask, changed), changed=True)
 
@@ -185,12 +188,12 @@ def list_access(ask: Ask) -> Reply:
         members = {one.id: one for one in github.members(owner)}
         shown = [shapes.organization(ask.api, members[one]) for one in chosen if one in members]
     else:
-        shown = [shapes.repository(ask.api, github.repositories[one]) for one in chosen if one in github.repositories]
+        shown = [shapes.repository(ask.api, github.repositories[one]) for one in chosen if github.visible(one)]
     return replace(page(ask, "organizations" if owner.is_enterprise else "repositories", shown), headers={})
 
 
 def replace_access(ask: Ask) -> Reply:
-    """Replace the whole access list of a group."""
+    """Replace the whole access list of a group, including the entries that the token can't see."""
     owner, group = account(ask), _group(ask, write=True)
     ask.world.github.change_group(_with_access(owner, group, _chosen(ask, owner, fields(ask))), owner)
     return Reply(204, changed=True)

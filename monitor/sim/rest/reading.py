@@ -64,10 +64,12 @@ def account(ask: Ask) -> Account:
 
 
 def repository(ask: Ask) -> Repository:
-    """Return the repository of a request; raise a redirect if it was renamed, or 404 if it is unknown."""
+    """Return the repository of a request; raise a redirect if it was renamed, or 404 if it is not visible."""
     owner, github = account(ask), ask.world.github
     found = github.repository(ask.names["repo"], owner.login)
     if found is not None:
+        if found.private and not github.visible(found.id):
+            raise missing()
         return found
     renamed = github.renamed_repository(ask.names["repo"], owner.login)
     raise missing() if renamed is None else _redirect(ask, renamed)
@@ -122,8 +124,8 @@ def ids(body: Json, name: str, known: frozenset[int], resource: str = "RunnerGro
 
 
 def repository_ids(github: GitHub, owner: Account) -> frozenset[int]:
-    """Return the ids of an organisation's repositories."""
-    return frozenset(one.id for one in github.repositories_of(owner))
+    """Return the ids of an organisation's repositories that tokens have access to."""
+    return frozenset(one.id for one in github.repositories_of(owner) if github.visible(one.id))
 
 
 def page(ask: Ask, key: str, items: list[Json], *, size: int = 30, most: int = 100, total: int | None = None) -> Reply:

@@ -24,8 +24,9 @@ def _run(ask: Ask) -> Run:
 
 
 def list_repositories(ask: Ask) -> Reply:
-    """List the organisation's repositories."""
-    shown = ask.world.github.repositories_of(account(ask))
+    """List the organisation's repositories that the token can see."""
+    github = ask.world.github
+    shown = [one for one in github.repositories_of(account(ask)) if github.visible(one.id) or not one.private]
     return page(ask, "", [shapes.repository(ask.api, one) for one in shown])
 
 

@@ -95,7 +95,7 @@ def list_repositories(ask: Ask) -> Reply:
     """List the repositories with access to a variable; 409 unless its visibility is ``selected``."""
     known = ask.world.github.repositories
     chosen = sorted(_selected(ask).repositories)
-    shown = [shapes.repository(ask.api, known[one]) for one in chosen if one in known]
+    shown = [shapes.repository(ask.api, known[one]) for one in chosen if ask.world.github.visible(one)]
     return replace(page(ask, "repositories", shown), headers={})
 
 
