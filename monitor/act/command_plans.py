@@ -24,7 +24,7 @@ from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, Member, Pool
 from monitor.model.ports import Clock, Store
-from monitor.model.request import REHEARSED, Request, RequestState, Verb, with_times_moved
+from monitor.model.request import PREMISE, REHEARSED, Request, RequestState, Verb, with_times_moved
 from monitor.model.switch import Course, Intent, Outcome, Phase, SwitchKind
 from monitor.model.verdict import Assessment, BlockCode, Decision
 
@@ -93,7 +93,7 @@ def by_our_clock(request: Request, behind: float) -> Request:
 
 def alike(one: Request, other: Request) -> bool:
     """Return whether two requests ask for the same thing, whatever their reason."""
-    ignored = {"reason", "told", "counted", "planned", REHEARSED}
+    ignored = {"reason", "told", "counted", "planned", PREMISE, REHEARSED}
     kept = [{key: value for key, value in each.arguments.items() if key not in ignored} for each in (one, other)]
     return (one.verb, one.target) == (other.verb, other.target) and kept[0] == kept[1]
 

@@ -25,13 +25,14 @@ from monitor.act.gate_writer import Stopped
 from monitor.act.starter import Preview, SwitchStarter
 from monitor.act.stranded_jobs import Stranded, is_rescue
 from monitor.decide.moves import Effect
+from monitor.decide.premise import check_outage, check_pause, check_switches
 from monitor.decide.situation import Situation
 from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef
 from monitor.model.ports import Clock, Store
-from monitor.model.request import REHEARSED, Request, RequestState, Verb, digest
+from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest
 from monitor.model.switch import Course, HistoryEntry, Intent, Outcome, Pause, StepAction
-from monitor.model.text import reach
+from monitor.model.text import date, reach
 from monitor.model.verdict import Assessment, BlockCode
 from monitor.store.situation import read_situation
 
@@ -251,9 +252,22 @@ class Commands:
         # The operator may have left since, so no gate moves unexpectedly.
         if late > LAPSES_AFTER and request.verb not in _NO_LAPSE:
             raise Refused("lapsed", f"due {late / 60:.0f} min ago, while no daemon was running; ask again")
+        if premise := request.arguments.get(PREMISE):
+            await self._check_premise(request, premise, latest)
         if self._planner.knows(request.verb):
             return await self._switch(request, latest)
+        if request.arguments.get(REHEARSED):
+            _check_plan(request, (await self._verbs[request.verb](replace(request, dry_run=True), latest)).answer)
         return await self._verbs[request.verb](request, latest)
+
+    async def _check_premise(self, request: Request, premise: str, latest: CycleResult) -> None:
+        """Refuse a link's request if the situation that the link was offered for has changed."""
+        situation = await self._situation()
+        if request.verb is Verb.UNPAUSE:
+            check_pause(request.target, premise, situation.pauses, await self._store.history(pool=request.target))
+        elif all(intent.request != request.id for intent in situation.intents):  # else it resumes after a crash
+            check_switches(self._fleet, premise, situation)
+            check_outage(self._fleet, request.verb, premise, situation, latest.assessment, latest.decisions)
 
     async def _schedule(self, request: Request, due: float) -> Request:
         """Keep a request until its time; all checks are made then."""
@@ -286,14 +300,12 @@ class Commands:
         switches = await self._planner.of(request, latest, replace(situation, intents=others))
         moved = {pool for switch in switches if switch.refused is None for pool in switch.move.pools}
         over = [intent for intent in over if moved & {*intent.pools}]
-        confirmed = request.arguments.get(REHEARSED)
-        if request.dry_run or over or confirmed:
+        if request.dry_run or over or request.arguments.get(REHEARSED):
             # Raises if a new switch can't start, before running ones are ended.
             rehearsal = await self._rehearsed(switches, over)
             if request.dry_run:
                 return replace(request, state=RequestState.DONE, code="ok", answer=rehearsal)
-            if confirmed and confirmed != digest(rehearsal):
-                raise Refused("plan-changed", "the plan is no longer the one that was confirmed; look at it again")
+            _check_plan(request, rehearsal)
         for intent in over:
             await self._executor.cut_short(intent, request.by)
         return await self._begin(request, switches)
@@ -439,13 +451,17 @@ class Commands:
     async def _unpause(self, request: Request, _: CycleResult) -> Request:
         self._known_pool(request.target)
         pauses = await self._store.pauses()
-        if all(pause.pool != request.target for pause in pauses):
+        ended = next((pause for pause in pauses if pause.pool == request.target), None)
+        if ended is None:
             held = ", ".join(_which(pause.pool) for pause in pauses if pause.until > self._clock.now())
             which = _which(request.target)
             raise Refused("nothing-to-do", f"there is no pause of {which}; paused: {held or 'nothing'}")
         if not request.dry_run:
             await self._store.remove_pause(request.target)
-        return await self._noted(request, "unpaused", f"automation of {_which(request.target)} is resumed")
+        sentence = f"automation of {_which(request.target)} is resumed"
+        if request.dry_run:
+            sentence += f"\nends the pause that {ended.owner} set at {date(ended.since)}: {ended.reason}"
+        return await self._noted(request, "unpaused", sentence)
 
     async def _deny(self, request: Request, _: CycleResult) -> Request:
         scheduled = await self._store.request(request.target)
@@ -458,6 +474,8 @@ class Commands:
         proposal = situation.proposal(request.target, self._clock.now())
         if proposal is None:
             raise Refused("unknown-proposal", await self._planner.why_gone(request.target, situation))
+        if proposal.denied and PREMISE in request.arguments:
+            raise Refused(OUTDATED, f"{proposal.denied_by} already denied {proposal.id}.")
         if not request.dry_run:
             await self._store.save_proposal(replace(proposal, denied_by=request.by))
         return await self._noted(request, "denied", f"{proposal.id} is denied: {proposal.sentence}", proposal.pool)
@@ -473,6 +491,13 @@ class Commands:
     def _known_pool(self, name: str) -> None:
         if name and name not in self._fleet.pools:
             raise Refused("unknown-pool", f"no pool {name!r}; pools: {', '.join(self._fleet.pools)}")
+
+
+def _check_plan(request: Request, plan: str) -> None:
+    """Refuse a request for which the operator confirmed a different plan."""
+    confirmed = request.arguments.get(REHEARSED)
+    if confirmed and confirmed != digest(plan):
+        raise Refused("plan-changed", "the plan is no longer the one that was confirmed; look at it again")
 
 
 def _pool_of(request: Request) -> str:

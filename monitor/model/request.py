@@ -74,6 +74,12 @@ class Request:
 REHEARSED = "rehearsed"
 """Argument with the ``digest`` of the plan that the operator has confirmed; the request is refused if it changed."""
 
+PREMISE = "premise"
+"""Argument with the situation that a link was offered for; see ``decide.premise``."""
+
+OUTDATED = "outdated"
+"""Code of a request that is refused because its premise no longer holds."""
+
 
 def digest(plan: str) -> str:
     """Return what identifies the answer to a dry run."""

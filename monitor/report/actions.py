@@ -1,7 +1,7 @@
 """Actions that an operator can confirm in a browser: which commands those are, and signed links to them.
 
-A link is for one command, and valid for ``VALID_FOR`` seconds. Its id names the request that comes of it, so the store
-refuses a second one. The key is derived from the tokens of the status page, which all replicas share.
+A link is for one command in one situation, and valid for ``VALID_FOR`` seconds. Its id names the request that comes of
+it, so the store refuses a second one. The key is derived from the tokens of the status page, which all replicas share.
 """
 
 import base64
@@ -17,12 +17,13 @@ from dataclasses import dataclass, replace
 import msgspec
 
 from monitor.decide.manual import joint_remedy
+from monitor.decide.premise import pause_premise, switch_premise
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock
 from monitor.model.request import Verb
 from monitor.model.status import Status
 from monitor.model.text import quoted
-from monitor.report.notify.alert import ACTION_URL, AlertUpdate
+from monitor.report.notify.alert import ACTION_URL, AlertUpdate, OfferedCommand
 
 PATH = "/act"
 VALID_FOR = 900.0
@@ -32,8 +33,6 @@ MOST_OFFERED = 50
 
 _REMEDY = re.compile(r"`arc-monitor ([^`]+)`$")
 """The command at the end of a remedy; before it, a remedy may quote an operator's reason."""
-
-_APPROVAL = re.compile(r"^\$ arc-monitor (approve \S+)$", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +76,13 @@ def command_in(remedy: str) -> str:
     return found[1] if found and action_of(found[1]) else ""
 
 
+def offered(command: str, pool: str, status: Status) -> OfferedCommand:
+    """Return a command that was offered for a pool, bound to the switches so far; it may name a whole cluster."""
+    action = action_of(command)
+    subject = action.target if action and action.verb in {Verb.FAILOVER, Verb.SWITCHOVER} else pool
+    return OfferedCommand(command, switch_premise(status.fleet, subject, status.switches))
+
+
 @dataclass(frozen=True, slots=True)
 class Offer:
     """What an operator can do now.
@@ -87,7 +93,7 @@ class Offer:
     """
 
     sentence: str
-    commands: tuple[str, ...]
+    commands: tuple[OfferedCommand, ...]
 
 
 def offers(status: Status) -> tuple[Offer, ...]:
@@ -95,18 +101,24 @@ def offers(status: Status) -> tuple[Offer, ...]:
     remedies = [decision for decision in status.decisions.values() if decision.remedy and not decision.proposal]
     joint = joint_remedy(status.fleet, status.pools, remedies)
     found = []
-    for text in dict.fromkeys([joint] if joint else [decision.remedy for decision in remedies]):
-        command = command_in(text)
-        found.append(Offer(text.removesuffix(f": `arc-monitor {command}`"), (command,)) if command else Offer(text, ()))
+    pools = {joint: remedies[0].pool} if joint else {decision.remedy: decision.pool for decision in remedies}
+    for text, pool in pools.items():
+        if command := command_in(text):
+            found.append(Offer(text.removesuffix(f": `arc-monitor {command}`"), (offered(command, pool, status),)))
+        else:
+            found.append(Offer(text, ()))
     found += [
-        Offer(one.sentence[:1].upper() + one.sentence[1:], (f"approve {one.id}", f"deny {one.id}"))
+        Offer(
+            one.sentence[:1].upper() + one.sentence[1:],
+            tuple(offered(f"{verb} {one.id}", one.pool, status) for verb in (Verb.APPROVE, Verb.DENY)),
+        )
         for one in status.proposals
         if one.expires_at > status.at and not one.denied
     ]
     found += [
         Offer(
             f"Automation of {one.pool or 'every pool'} is paused by {one.owner}: {one.reason}",
-            (f"unpause {quoted(one.pool)}" if one.pool else "unpause",),
+            (OfferedCommand(f"unpause {quoted(one.pool)}" if one.pool else "unpause", pause_premise(one)),),
         )
         for one in status.pauses
         if one.until > status.at
@@ -116,11 +128,12 @@ def offers(status: Status) -> tuple[Offer, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Link:
-    """Content of a signed link; ``id`` is different in each."""
+    """Content of a signed link; ``id`` is different in each, and ``premise`` is empty in those of older versions."""
 
     id: str
     expires_at: float
     command: str
+    premise: str = ""
 
 
 class Links:
@@ -137,9 +150,9 @@ class Links:
         self._page_url = page_url.rstrip("/")
         self._clock = clock
 
-    def sign(self, command: str) -> str:
+    def sign(self, command: str, premise: str = "") -> str:
         """Return the signed text of a new link; raises a MonitorError if the tokens can't be read."""
-        link = Link(secrets.token_hex(8), round(self._clock.now() + VALID_FOR), command)
+        link = Link(secrets.token_hex(8), round(self._clock.now() + VALID_FOR), command, premise)
         body = _packed(msgspec.json.encode(link))
         return f"{body}.{self.mark(body)}"
 
@@ -168,16 +181,14 @@ class Links:
 
     def added(self, update: AlertUpdate) -> AlertUpdate:
         """Return the alert with a new link to what can be done about it, if there is anything."""
-        told = update.alert.annotations
-        approval = _APPROVAL.search(told.get("description", ""))
-        command = command_in(told.get("remedy", "")) or (approval[1] if approval else "")
-        if update.over or not command or not self._page_url:
+        action = update.alert.action
+        if update.over or action is None or not self._page_url:
             return update
         try:
-            url = f"{self._page_url}{PATH}?token={self.sign(command)}"
+            url = f"{self._page_url}{PATH}?token={self.sign(action.command, action.premise)}"
         except MonitorError:  # the page refuses its readers for the same reason, and logs it
             return update
-        return replace(update, alert=replace(update.alert, annotations={**told, ACTION_URL: url}))
+        return replace(update, alert=replace(update.alert, annotations={**update.alert.annotations, ACTION_URL: url}))
 
 
 def _signature(token: bytes, text: str) -> str:

@@ -23,12 +23,13 @@ from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from monitor.model.errors import Conflict, MonitorError
 from monitor.model.ports import Clock, Store
-from monitor.model.request import REHEARSED, Request, RequestState, Verb, digest
+from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest
 from monitor.model.switch import Intent, Outcome
 from monitor.model.text import date, listed, quoted, span
 from monitor.observe.log import plain, redact
 from monitor.report.actions import VALID_FOR, Action, Link, Links, action_of
 from monitor.report.document.outlook import current_step, route
+from monitor.report.notify.alert import OfferedCommand
 from monitor.web.auth import user
 from monitor.web.publisher import Publisher, with_commands
 from monitor.web.webhook import received
@@ -37,6 +38,12 @@ MAX_BYTES: Final = 8 * 1024
 """Limit of a form."""
 
 LONGEST_NAME: Final = 100
+
+VIA_LINK: Final = " (via link)"
+"""Follows the operator's name in the store, so that history can tell a link from a command."""
+
+SHOWN_FOR: Final = 3600.0
+"""Seconds after its expiry for which a used link shows its outcome. The link needs no token, so this is limited."""
 
 ASK_EVERY: Final = 0.5
 ANSWER_WITHIN: Final = 25.0
@@ -71,6 +78,8 @@ HEADERS: Final = {
     "Referrer-Policy": "same-origin",
     "Cache-Control": "no-store",
 }
+
+_CURRENT_ACTIONS: Final = '<p><a class="button" href="?">What you can do now</a></p>'
 
 _UNREAD: Final = (
     "This attempt changed nothing, but the link may have been used before. Open it again in a minute: it shows that."
@@ -144,6 +153,9 @@ class Actions:
                 _words("It is incomplete, or the token that signed it was replaced. Nothing was changed."),
                 403,
             )
+        if self._clock.now() >= link.expires_at + SHOWN_FOR:
+            text = "It no longer shows whether it was used. See the history on the status page."
+            return _page("This link has expired", _words(text) + _CURRENT_ACTIONS, 410)
         visit = _Visit(token, link, action, _name(user(request.headers.get("authorization", ""))))
         try:
             return await (self._take(request, visit) if request.method == "POST" else self._show(visit))
@@ -165,13 +177,14 @@ class Actions:
             return _page("No action is offered now", seen)
         return _page("What you can do now", f'<ul class="offers">{items}</ul>{seen}')
 
-    def _entry(self, command: str) -> str:
-        action = action_of(command)
+    def _entry(self, offer: OfferedCommand) -> str:
+        action = action_of(offer.command)
         if action is None:
             return ""
         kind = "button second" if action.verb is Verb.DENY else "button"
-        button = f'<a class="{kind}" href="?token={self._links.sign(command)}">{escape(_WORDS[action.verb][1])} ...</a>'
-        return f"<p>{_command(command)}</p><p>{button}</p>"
+        token = self._links.sign(offer.command, offer.premise)
+        button = f'<a class="{kind}" href="?token={token}">{escape(_WORDS[action.verb][1])} ...</a>'
+        return f"<p>{_command(offer.command)}</p><p>{button}</p>"
 
     async def _show(self, visit: _Visit) -> Response:
         """Return the first step for an unused link, and what came of a used one."""
@@ -180,6 +193,8 @@ class Actions:
             return await self._result(visit, newest)
         if late := self._late(visit.link):
             return late
+        if newest is not None and newest.code == OUTDATED:
+            return _outdated(newest)
         refusal = _notice(f"Refused at {date(newest.at)}: {newest.answer}") if newest else ""
         return _page(visit.title, refusal + self._first_step(visit))
 
@@ -199,6 +214,9 @@ class Actions:
         visit = replace(visit, by=_name(form.get("by", "")))
         if not visit.by:
             return _page(visit.title, _notice("Your name is missing.") + self._first_step(visit), 400)
+        if visit.by.casefold() == "arc-monitor":
+            notice = _notice("That name is reserved for automatic switches. Enter your own name.")
+            return _page(visit.title, notice + self._first_step(replace(visit, by="")), 400)
         if self._waiting >= MOST_WAITING:
             return _page("Too many operators at once", _words("Nothing was changed. Try again in a minute."), 503)
         self._waiting += 1
@@ -217,6 +235,8 @@ class Actions:
                 _notice("Nothing was changed. No arc-monitor seems to lead now.") + self._first_step(visit),
                 503,
             )
+        if plan.code == OUTDATED:
+            return _outdated(plan)
         if plan.state is RequestState.REFUSED:
             return _page(
                 "Not possible now",
@@ -250,8 +270,9 @@ class Actions:
         )
 
     def _request(self, visit: _Visit, request_id: str) -> Request:
-        action = visit.action
-        return Request(request_id, action.verb, visit.by, self._clock.now(), action.target, action.arguments)
+        action, premise = visit.action, visit.link.premise
+        arguments = {**action.arguments, PREMISE: premise} if premise else action.arguments
+        return Request(request_id, action.verb, visit.by + VIA_LINK, self._clock.now(), action.target, arguments)
 
     async def _answered(self, request: Request) -> Request:
         """Store a request, and return it once the leader has taken it up, or as it is after ``ANSWER_WITHIN``."""
@@ -285,7 +306,7 @@ class Actions:
         return _page(
             "This link has expired",
             _words(f"It was valid for {span(VALID_FOR)}, until {date(link.expires_at)}. Nothing was changed.")
-            + '<p><a class="button" href="?">What you can do now</a></p>'
+            + _CURRENT_ACTIONS
             + _words("That page asks for a token of the status page, as the password. Without one, use the command:")
             + f"<p>{_command(link.command)}</p>",
             410,
@@ -315,7 +336,8 @@ class Actions:
     def _first_step(self, visit: _Visit, button: str = "See the plan") -> str:
         newest = self._publisher.newest
         offers = newest.offers if newest else ()
-        why = next((one.sentence for one in offers if visit.link.command in one.commands), "")
+        own = OfferedCommand(visit.link.command, visit.link.premise)
+        why = next((offer.sentence for offer in offers if own in offer.commands), "")
         left = visit.link.expires_at - self._clock.now()
         name = (
             '<p><label for="by">Your name, for the history</label>'
@@ -335,6 +357,12 @@ class Actions:
         inputs = "".join(f'<input type="hidden" name="{name}" value="{escape(value)}">' for name, value in kept.items())
         button = f"<button>{escape(button)}</button>"
         return f'<form method="post" action="?token={visit.token}">{fields}{inputs}{button}</form>'
+
+
+def _outdated(request: Request) -> Response:
+    """Return the page for a link whose situation has changed."""
+    body = _notice(request.answer) + _words("Nothing was changed.") + _CURRENT_ACTIONS
+    return _page("This link is out of date", body, 409)
 
 
 def _progress(intent: Intent) -> str:

@@ -85,7 +85,7 @@ async def test_a_link_in_a_notification_ends_the_outage(tmp_path: Path, mode: st
     text = await phone.open(phone.url)
     assert f"Done New jobs of linux run in {AWAY}." in text
     assert "Confirmed by Ann" in text
-    assert [(one.what, one.by) for one in status.history if one.intent] == [("failover done", "Ann")]
+    assert [(one.what, one.by) for one in status.history if one.intent] == [("failover done", "Ann (via link)")]
 
 
 @pytest.mark.full

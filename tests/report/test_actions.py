@@ -19,7 +19,7 @@ from monitor.model.settings import AlertmanagerAccess, NotifySettings, PagerDuty
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
 from monitor.report.actions import VALID_FOR, Links, action_of, command_in, offers
-from monitor.report.notify.alert import Alert, AlertUpdate
+from monitor.report.notify.alert import Alert, AlertUpdate, OfferedCommand
 from monitor.report.notify.notifier import Notifications
 from monitor.report.notify.slack import message
 from monitor.store.sqlite import SqliteStore
@@ -91,7 +91,8 @@ def test_a_remedy_is_offered_if_its_own_command_can_be_confirmed(remedy: str) ->
 def test_a_denied_or_expired_proposal_is_not_offered() -> None:
     status = samples.proposed()
     (proposal,) = status.proposals
-    assert [one.commands for one in offers(status)] == [(f"approve {proposal.id}", f"deny {proposal.id}")]
+    (offer,) = offers(status)
+    assert [one.command for one in offer.commands] == [f"approve {proposal.id}", f"deny {proposal.id}"]
     assert offers(replace(status, proposals=(replace(proposal, denied_by="ann"),))) == ()
     assert offers(replace(status, at=proposal.expires_at)) == ()
 
@@ -140,6 +141,7 @@ async def test_each_receiver_gets_the_link_and_everything_as_before(tmp_path: Pa
 def test_a_fault_that_becomes_urgent_has_the_link_in_slack_too() -> None:
     told = {"summary": "Runners do not start", "remedy": "us-east can run the jobs: `arc-monitor failover linux`"}
     alert = Alert({"alertname": "ArcMonitorMemberFailed", "severity": "page"}, told, NOW)
+    alert = replace(alert, action=OfferedCommand("failover linux", "linux "))
     update = AlertUpdate(alert, NOW, again=True, was=Severity.TICKET)
     linked = Links(lambda: (KEY,), PAGE, FakeClock(NOW)).added(update)
     before, after = (message([one], PAGE) for one in (update, linked))

@@ -21,7 +21,7 @@ from monitor.model.request import Request, Verb
 from monitor.model.switch import Pause
 from monitor.model.verdict import GateState
 from monitor.report.actions import VALID_FOR, Links
-from monitor.web.actions import LONGEST_NAME, MAX_BYTES, MOST_WAITING, Actions
+from monitor.web.actions import LONGEST_NAME, MAX_BYTES, MOST_WAITING, VIA_LINK, Actions
 from monitor.web.app import app
 from monitor.web.auth import AccessRules
 from monitor.web.publisher import Publisher
@@ -101,7 +101,9 @@ async def test_a_link_shows_the_plan_and_then_acts_in_the_name_that_was_given(de
     assert "Confirmed by Ann" in done
     assert f"arc-monitor stranded {EU}" in done
     assert (desk.stage.groups.state(TARGET), desk.stage.groups.state(SOURCE)) == (GateState.OPEN, GateState.SHUT)
-    assert [(entry.what, entry.by) for entry in await desk.process.store.history()] == [("failover done", "Ann")]
+    assert [(entry.what, entry.by) for entry in await desk.process.store.history()] == [
+        ("failover done", "Ann (via link)")
+    ]
 
 
 async def test_the_plan_is_what_a_dry_run_of_the_command_prints(desk: Desk) -> None:
@@ -340,7 +342,7 @@ async def test_a_name_is_text(desk: Desk) -> None:
         assert '<script>alert("1")</script> xx' in phone.text
     (entry,) = await desk.process.store.history()
     assert entry.by.isprintable()
-    assert len(entry.by) == LONGEST_NAME
+    assert len(entry.by.removesuffix(VIA_LINK)) == LONGEST_NAME
 
 
 async def test_no_log_line_has_a_link(desk: Desk) -> None:

@@ -47,6 +47,19 @@ class Incident:
 
 
 @dataclass(frozen=True, slots=True)
+class OfferedCommand:
+    """A command that an operator can confirm in a browser.
+
+    Attributes:
+        command: without the program's name.
+        premise: the situation that it is offered for; see ``decide.premise``.
+    """
+
+    command: str
+    premise: str
+
+
+@dataclass(frozen=True, slots=True)
 class Alert:
     """One alert that is active now.
 
@@ -57,6 +70,7 @@ class Alert:
         ends: whether its end is worth a message; False for an event, such as a finished switch.
         title: what is wrong, without where; empty for an alert that was read back from the store.
         incident: None for an alert that is no reason for one, and before it was grouped.
+        action: what its link does; None if it has none.
     """
 
     labels: Mapping[str, str]
@@ -68,6 +82,7 @@ class Alert:
     ends: bool = True
     title: str = ""
     incident: Incident | None = None
+    action: OfferedCommand | None = None
 
     @property
     def key(self) -> Key:

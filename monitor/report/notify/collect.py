@@ -9,6 +9,7 @@ from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.text import duration, is_command, listed, quoted, reach
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
+from monitor.report.actions import command_in, offered
 from monitor.report.alerts import (
     BASE_URL,
     EXPLAINS_OTHERS,
@@ -97,8 +98,9 @@ def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url
     for decision in status.decisions.values():
         if name := alert_of_decision(decision):
             lapses = next((one.expires_at for one in status.proposals if one.id == decision.proposal), None)
-            alert = _with_remedy(_of_decision(name, decision, labels, lapses), [decision], status)
-            add(alert, passing=name == SWITCH_BLOCKED)
+            approval = offered(f"approve {decision.proposal}", decision.pool, status) if decision.proposal else None
+            alert = replace(_of_decision(name, decision, labels, lapses), action=approval)
+            add(_with_remedy(alert, [decision], status), passing=name == SWITCH_BLOCKED)
     for alert in (*_stuck(status, labels, now), *_ended_badly(status, labels, now)):
         add(alert, passing=False)
     return tuple(found.values())
@@ -123,7 +125,11 @@ def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) ->
     together = [one for one in status.decisions.values() if one.source == own.source]
     remedy = joint_remedy(status.fleet, status.pools, together) or own.remedy
     description = f"{remedy}\n{alert.annotations['description']}"
-    return replace(alert, annotations={**alert.annotations, "remedy": remedy, "description": description})
+    annotations = {**alert.annotations, "remedy": remedy, "description": description}
+    command = command_in(remedy)
+    return replace(
+        alert, annotations=annotations, action=offered(command, own.pool, status) if command else alert.action
+    )
 
 
 def _moving(finding: Finding, running: Sequence[Intent]) -> str:

@@ -8,7 +8,8 @@ Its ConfigMaps are named ``<name>-...``:
 
 Each must fit into a ConfigMap. Switches and lists are compressed. Kept are the newest 2,000 history entries up to 256
 KiB compressed, the newest 100 ended switches and those of the last day, and the newest 200 answered requests up to 30
-days old. A status document that does not fit is not stored; read it from a replica over HTTP.
+days old. Requests that were confirmed through a link stay for two hours in any case. A status document that does not
+fit is not stored; read it from a replica over HTTP.
 """
 
 import asyncio
@@ -20,7 +21,7 @@ import structlog
 
 from monitor.model.errors import Conflict, MonitorError, Permanent
 from monitor.model.ports import Clock
-from monitor.model.request import Request
+from monitor.model.request import REHEARSED, Request
 from monitor.model.status import Notice
 from monitor.model.switch import HistoryEntry, Intent, LeftBehind, Pause, PoolState, Proposal
 from monitor.store.copying import Contents, Filed
@@ -125,6 +126,9 @@ SWITCHES_KEPT: Final = 100
 ANSWERED_KEPT: Final = 200
 ANSWERED_SECONDS: Final = 30 * DAY
 ANSWERED_BYTES: Final = 512 * 1024
+
+CONFIRMED_SECONDS: Final = 7200.0
+"""A link's request is the only record that the link was used, so it must outlive the link."""
 
 _HISTORY, _POOL, _SWITCH = "history", "pool", "switch"
 _FILLING = "filling"
@@ -235,7 +239,7 @@ class KubernetesStore:
             taken = _filed(filed, request.id)
             if taken is not None and not (again and taken.request == request):
                 raise Conflict(f"request {request.id} exists already")
-            return _with_room([*_worth_keeping(filed, now), *([] if taken else [Filed(request)])])
+            return _with_room([*_worth_keeping(filed, now), *([] if taken else [Filed(request)])], now)
 
         await self._edit(_REQUESTS, Filed, edit)
 
@@ -256,7 +260,7 @@ class KubernetesStore:
             stored = _filed(filed, request.id)
             if not (again and stored is not None and stored.request == request):
                 check_answer(request, stored.request if stored else None)
-            return _with_room([answered if one.request.id == request.id else one for one in filed])
+            return _with_room([answered if one.request.id == request.id else one for one in filed], self._clock.now())
 
         await self._edit(_REQUESTS, Filed, edit)
 
@@ -361,7 +365,7 @@ class KubernetesStore:
             written |= _switch_put(switch) if switch.id not in outdated else {}
         written |= _history_put((), contents.history)
         written |= {
-            _REQUESTS: list_fields(_with_room(_worth_keeping(contents.requests, now))),
+            _REQUESTS: list_fields(_with_room(_worth_keeping(contents.requests, now), now)),
             _PAUSES: list_fields(contents.pauses),
             _PROPOSALS: list_fields(contents.proposals),
             _NOTICES: list_fields(contents.notices),
@@ -418,16 +422,22 @@ def _worth_keeping(filed: Sequence[Filed], now: float) -> list[Filed]:
     """Return the open requests and the recently answered ones."""
     answered = sorted(one.answered_at for one in filed if one.answered_at is not None)
     since = max([now - ANSWERED_SECONDS, *answered[-ANSWERED_KEPT:][:1]])
-    return [one for one in filed if one.answered_at is None or one.answered_at >= since]
+    return [one for one in filed if one.answered_at is None or one.answered_at >= since or _uses_link(one, now)]
 
 
-def _with_room(filed: list[Filed]) -> list[Filed]:
-    """Drop as many of the oldest answers as necessary to fit; the newest one is always kept for its sender."""
+def _uses_link(filed: Filed, now: float) -> bool:
+    """Return whether a request was recently confirmed through a link."""
+    return REHEARSED in filed.request.arguments and now - (filed.answered_at or now) < CONFIRMED_SECONDS
+
+
+def _with_room(filed: list[Filed], now: float) -> list[Filed]:
+    """Drop the oldest answers until the rest fits, those of links last; the newest one is kept for its sender."""
     while sum(map(len, list_fields(filed).values())) > ANSWERED_BYTES:
         answered = sorted((one for one in filed if one.answered_at is not None), key=lambda one: one.answered_at or 0.0)
         if len(answered) < 2:
             break
-        gone = {one.request.id for one in answered[: len(answered) // 2]}
+        older = [one for one in answered[:-1] if not _uses_link(one, now)] or answered[:-1]
+        gone = {one.request.id for one in older[: (len(older) + 1) // 2]}
         filed = [one for one in filed if one.request.id not in gone]
     return filed
 
