@@ -16,6 +16,7 @@ from statistics import median_low
 from typing import Final
 
 from monitor.model.fleet import Thresholds
+from monitor.model.service import Service
 
 
 class FlowState(StrEnum):
@@ -228,6 +229,9 @@ class Flow:
         ended: jobs that started or ended within the last ``window`` seconds.
         jobs: the count behind it.
         listed: jobs that started according to GitHub's lists of runners and jobs, which miss some.
+        service: how the member serves its jobs; ``state`` is the coarser form that older clients read.
+        limit: its ``maxRunners``; None if it has none, or that is unknown.
+        peak: the most runners that it has wanted at once in the last day or two.
     """
 
     state: FlowState
@@ -239,6 +243,9 @@ class Flow:
     jobs: Tally = NOTHING_COUNTED
     listed: Tally = NOTHING_COUNTED
     window: float = 0.0
+    service: Service = Service.UNKNOWN
+    limit: int | None = None
+    peak: int = 0
 
     def ledger(self, now: float) -> Ledger:
         """Return what a later process needs to know; what GitHub lists is kept only where nothing else counts jobs."""

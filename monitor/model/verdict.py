@@ -12,6 +12,7 @@ from monitor.model.fleet import Thresholds
 from monitor.model.flow import Flow, StartTimes
 from monitor.model.github import FurtherLabels
 from monitor.model.runner_versions import RunnerVersions
+from monitor.model.service import Relief
 from monitor.model.signal import Path, Signal
 
 
@@ -277,6 +278,7 @@ class Assessment:
         thresholds: by member name, those that follow from it where they differ from the configured ones.
         strangers: scale sets of no pool by connection and case-folded name of their runner group.
         hosted: verdicts of the pools' last resorts by name: GitHub-hosted runners are as well as GitHub is.
+        relief: what would shorten the queue, by member name; without members that need none.
     """
 
     at: float
@@ -297,6 +299,7 @@ class Assessment:
     strangers: Mapping[tuple[str, str], tuple[Stranger, ...]] = field(default_factory=dict)
     runner_versions: RunnerVersions = field(default_factory=dict)
     hosted: Mapping[str, Verdict] = field(default_factory=dict)
+    relief: Mapping[str, Relief] = field(default_factory=dict)
 
     def member(self, name: str) -> Verdict:
         """Return the verdict of a member (``pool@cluster``) or last resort; raise KeyError if there is none."""
