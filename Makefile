@@ -48,7 +48,7 @@ format: $(VENV)/.with-lint  ## let ruff mend what it can
 	@$(BIN)/ruff check --fix --quiet .
 	@$(BIN)/ruff format --quiet .
 
-kube: $(VENV)/.with-test  ## build kube-apiserver, etcd, Helm and GitHub's scale set client for the tests into the user's cache
+kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm and GitHub's scale set client for the tests into the user's cache (needs Go; faster with micromamba)
 	@$(BIN)/python tests/kube/build.py
 	@PYTHONPATH=tests $(BIN)/python -m sim.build
 	@PYTHONPATH=tests $(BIN)/python -m helm.build

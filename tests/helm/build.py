@@ -1,8 +1,8 @@
-"""Build Helm 3 and 4, and the CRDs of the Prometheus operator, into the user's cache. Run by `make kube`.
+"""Install Helm 3 and 4, and the CRDs of the Prometheus operator, into the user's cache. Run by `make kube`.
 
-Both Helms are built from their published modules, in one Go module with Kubernetes. The CRDs are made from the
-operator's published types by controller-gen, as the operator's own are. Imported, it says where they lie; a change of
-a go.mod gives them another folder.
+Both Helms come from conda-forge if micromamba is on PATH. Otherwise they are built from their published modules, in one
+Go module with Kubernetes. controller-gen makes the CRDs from the operator's published types, as it does for the
+operator itself. A change of a go.mod or of a packaged version selects a new folder.
 """
 
 import hashlib
@@ -13,20 +13,22 @@ import sys
 from collections.abc import Mapping
 from pathlib import Path
 
-from kube.build import MODULE, Missing, build, go, pinned, provided, say
+from kube.build import BUILD, MODULE, Missing, build, go, install_packaged, pinned, provided, say
 
 OPERATOR = Path(__file__).resolve().parent / "operator"
 HELMS = (3, 4)
 """The major versions in use; each has a module of its own."""
 
+PACKAGED = {3: "kubernetes-helm=3.19", 4: "kubernetes-helm=4.2"}
 NEWEST = HELMS[-1]
 TYPES = "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
+CONTROLLER_GEN = "sigs.k8s.io/controller-tools/cmd/controller-gen"
 CRDS = ("servicemonitors", "prometheusrules")
 
 
 def folder(environ: Mapping[str, str] = os.environ) -> Path:
     """Return the folder that holds, or will hold, what is built."""
-    digest = hashlib.sha256()
+    digest = hashlib.sha256(repr(PACKAGED).encode())
     for path in (MODULE, OPERATOR):
         digest.update((path / "go.mod").read_bytes() + (path / "go.sum").read_bytes())
     cache = environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
@@ -70,15 +72,18 @@ def _lacking() -> list[int]:
 
 
 def provide() -> None:
-    """Build what is missing."""
+    """Install or build what is missing."""
+    for major in _lacking():
+        install_packaged(PACKAGED[major], {"helm": program(major)})
     if missing() and shutil.which("go") is None:
-        raise Missing("missing: Go, to build Helm; install it from https://go.dev/dl/")
+        raise Missing("missing: Go, to build Helm and the CRDs; install it from https://go.dev/dl/")
     for major in _lacking():
         build(MODULE, {f"helm.sh/helm/v{major}/cmd/helm": program(major)}, ldflags())
     if not all(path.is_file() for path in crd_files()):
         say("the Prometheus operator's CRDs: making them from its types")
         where = folder() / "crds"
-        go(OPERATOR, "tool", "controller-gen", "crd:maxDescLen=0", f"paths={TYPES}", f"output:crd:dir={where}")
+        # With the options of the other builds, Go's standard library is already compiled.
+        go(OPERATOR, "run", *BUILD, CONTROLLER_GEN, "crd:maxDescLen=0", f"paths={TYPES}", f"output:crd:dir={where}")
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ import yaml
 from helm.chart import ROOT, VALUES, Object, objects, of_kind, template, workload
 from helm.cluster import Cluster, prepared
 from helm.manifests import FOLDER, PLAIN
+from kube.build import version
 from kube.controlplane import ADMIN, MERGE, ControlPlane, Refused, find_assets, missing, until
 
 from monitor.observe.kubernetes.connection import token_expiry
@@ -80,7 +81,10 @@ def test_the_schema_knows_every_field_of_kubernetes_own_types(target: Cluster) -
     known = yaml.safe_load(CHART_VALUES.read_text("utf-8"))["kubernetes"]
     real = {name: set(schemas[f"io.k8s.api.core.v1.{name}"]["properties"]) for name in known}
     real["Probe"] -= {"exec", "grpc", "httpGet", "tcpSocket"}
-    assert {name: set(fields) for name, fields in known.items()} == real
+    if target.plane.request("GET", "/version")["gitVersion"] == version():
+        assert {name: set(fields) for name, fields in known.items()} == real
+    else:  # the packaged release is older than the one that the schema follows
+        assert {name: fields & set(known[name]) for name, fields in real.items()} == real
 
 
 def make_token(plane: ControlPlane) -> None:

@@ -1,7 +1,8 @@
-"""Build the programs of Kubernetes that the tests run against into the user's cache.
+"""Install the Kubernetes binaries that the tests run against into the user's cache. Run by `make kube`.
 
-Run by `make kube`. With KUBEBUILDER_ASSETS set to a folder that holds kube-apiserver and etcd, nothing is built.
-Imported, it says where the binaries lie: the tests ask `folder()`.
+They come from conda-forge if micromamba is on PATH, and are built from source otherwise. etcd is never taken from
+conda-forge, whose release is too old. If KUBEBUILDER_ASSETS names a folder with kube-apiserver and etcd, nothing is
+installed. The tests find the binaries with `folder()`.
 """
 
 import os
@@ -20,6 +21,8 @@ MODULE = Path(__file__).resolve().parent
 BINARIES = ("kube-apiserver", "etcd")
 NODE_BINARIES = ("kubelet", "kube-controller-manager", "kube-scheduler")
 """What a cluster with a node needs besides."""
+PACKAGED = "v1.34.3"
+"""The Kubernetes release that is taken from conda-forge. It may be older than the one in go.mod."""
 BUILD = ("-v", "-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false -l")
 """Options of every build. Without inlining and symbols for debuggers, compiling takes two thirds of the time."""
 COLLECT_RARELY = {"GOGC": "800", "GOMEMLIMIT": "2GiB"}
@@ -46,7 +49,7 @@ def pinned(module: str, go_mod: Path) -> str:
 
 
 def version() -> str:
-    """Return the Kubernetes release that the tests run against, as in `v1.36.3`."""
+    """Return the Kubernetes release that is built from source, as in `v1.36.3`."""
     return pinned("k8s.io/kubernetes", MODULE / "go.mod")
 
 
@@ -55,7 +58,7 @@ def folder(environ: Mapping[str, str] = os.environ) -> Path:
     if assets := environ.get("KUBEBUILDER_ASSETS"):
         return Path(assets)
     cache = environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
-    return Path(cache) / "arc-monitor" / "kube" / version()
+    return Path(cache) / "arc-monitor" / "kube" / f"{version()}-or-{PACKAGED}"
 
 
 def absent(where: Path, names: Sequence[str] = BINARIES) -> list[str]:
@@ -139,6 +142,31 @@ def build(module: Path, programs: Mapping[str, Path], flags: str) -> None:
     say(f"{names}: in {where} ({time.monotonic() - started:.0f} s)")
 
 
+def install_packaged(package: str, programs: Mapping[str, Path]) -> bool:
+    """Install a package from conda-forge and link its programs; return False if they must be built instead.
+
+    Args:
+        package: name and version, as in `kubernetes-helm=4.2`.
+        programs: the path of each link, by the program's name in the package; all in one folder.
+    """
+    if shutil.which("micromamba") is None:
+        return False
+    prefix = next(iter(programs.values())).parent / "conda-forge" / package.replace("=", "-")
+    shutil.rmtree(prefix, ignore_errors=True)  # an interrupted run may have left a part
+    prefix.parent.mkdir(parents=True, exist_ok=True)
+    options = ("--yes", "--quiet", "--override-channels", "--channel", "conda-forge", "--prefix", str(prefix))
+    done = subprocess.run(["micromamba", "create", *options, package], capture_output=True, text=True, check=False)
+    if done.returncode or absent(prefix / "bin", list(programs)):
+        reason = done.stderr.strip().rpartition("\n")[2] or "the package lacks a program"
+        say(f"{package}: can't be installed from conda-forge, building it instead: {reason}")
+        return False
+    for name, link in programs.items():
+        link.unlink(missing_ok=True)
+        link.symlink_to(prefix / "bin" / name)
+    say(f"{package}: installed from conda-forge")
+    return True
+
+
 def installed_etcd() -> Path | None:
     """Return the etcd on PATH, if it is recent enough to serve."""
     path = shutil.which("etcd")
@@ -151,6 +179,10 @@ def installed_etcd() -> Path | None:
 
 def provide(where: Path) -> None:
     """Put into the folder what it lacks."""
+    kubernetes = ("kube-apiserver", *NODE_BINARIES)
+    if absent(where, kubernetes):
+        # All are replaced together, so that they are of one release.
+        install_packaged(f"kubernetes-server={PACKAGED[1:]}", {name: where / name for name in kubernetes})
     lacking = absent(where, BINARIES + NODE_BINARIES)
     if "etcd" in lacking and (etcd := installed_etcd()):
         where.mkdir(parents=True, exist_ok=True)

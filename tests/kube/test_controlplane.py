@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 from kube.arc import LISTENER_SELECTOR, Arc
-from kube.build import version
+from kube.build import PACKAGED, version
 from kube.controlplane import GROUP, READER, ControlPlane, Refused, find_assets, missing
 from kube.kubelet import Kubelet
 
@@ -57,7 +57,7 @@ def one(plane: ControlPlane, collection: str, name: str) -> Any:
 
 
 def test_the_api_server_tells_its_release(plane: ControlPlane) -> None:
-    assert plane.request("GET", "/version")["gitVersion"] == version()
+    assert plane.request("GET", "/version")["gitVersion"] in {version(), PACKAGED}
 
 
 def test_an_installed_scale_set_shows_as_arc_writes_it(plane: ControlPlane, arc: Arc) -> None:
