@@ -38,7 +38,6 @@ spec:
     - ports:
         - {port: 443, protocol: TCP}
         - {port: 6443, protocol: TCP}
-
 ---
 # Source: arc-monitor/templates/poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -59,7 +58,6 @@ spec:
       app.kubernetes.io/name: arc-monitor
       app.kubernetes.io/instance: arc-monitor
       app.kubernetes.io/component: daemon
-
 ---
 # Source: arc-monitor/templates/serviceaccount.yaml
 apiVersion: v1
@@ -72,7 +70,6 @@ metadata:
     app.kubernetes.io/name: arc-monitor
     app.kubernetes.io/version: 0.1.0
 automountServiceAccountToken: false
-
 ---
 # Source: arc-monitor/templates/configmap.yaml
 apiVersion: v1
@@ -84,6 +81,8 @@ metadata:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
     app.kubernetes.io/version: 0.1.0
+  annotations:
+    arc-monitor/access: values
 data:
   config.yaml: |
     clusters:
@@ -122,7 +121,6 @@ data:
         namespace: arc-monitor
     web:
       listen: 0.0.0.0:9630
-
 ---
 # Source: arc-monitor/templates/rbac.yaml
 # Where our own state lies: the only objects that are ever written.
@@ -143,7 +141,6 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
-
 ---
 # Source: arc-monitor/templates/rbac.yaml
 # For people who give commands: they read the state and hand in requests, which the leading replica carries out.
@@ -164,7 +161,6 @@ rules:
     resources: [configmaps]
     resourceNames: [arc-monitor-state-requests]
     verbs: [update]
-
 ---
 # Source: arc-monitor/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -184,7 +180,6 @@ subjects:
   - kind: ServiceAccount
     name: arc-monitor
     namespace: arc-monitor
-
 ---
 # Source: arc-monitor/templates/service.yaml
 apiVersion: v1
@@ -204,7 +199,6 @@ spec:
     app.kubernetes.io/component: daemon
   ports:
     - {name: http, port: 9630, targetPort: http, protocol: TCP}
-
 ---
 # Source: arc-monitor/templates/workload.yaml
 apiVersion: apps/v1

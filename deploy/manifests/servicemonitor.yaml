@@ -24,4 +24,3 @@ spec:
       port: http
       scheme: http
       scrapeTimeout: 10s
-

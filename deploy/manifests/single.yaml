@@ -19,7 +19,6 @@ metadata:
     app.kubernetes.io/name: arc-monitor
     app.kubernetes.io/version: 0.1.0
 automountServiceAccountToken: false
-
 ---
 # Source: arc-monitor/templates/configmap.yaml
 apiVersion: v1
@@ -31,6 +30,8 @@ metadata:
     app.kubernetes.io/instance: arc-monitor
     app.kubernetes.io/name: arc-monitor
     app.kubernetes.io/version: 0.1.0
+  annotations:
+    arc-monitor/access: local
 data:
   config.yaml: |
     clusters:
@@ -69,7 +70,6 @@ data:
     web:
       listen: 0.0.0.0:9630
       open_to: local
-
 ---
 # Source: arc-monitor/templates/service.yaml
 apiVersion: v1
@@ -89,7 +89,6 @@ spec:
     app.kubernetes.io/component: daemon
   ports:
     - {name: http, port: 9630, targetPort: http, protocol: TCP}
-
 ---
 # Source: arc-monitor/templates/workload.yaml
 apiVersion: apps/v1

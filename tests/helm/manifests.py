@@ -12,6 +12,8 @@ FOLDER: Final = ROOT / "deploy" / "manifests"
 PLAIN: Final = ("single", "replicas", "servicemonitor")
 # Helm's own bookkeeping, and the pod of 'helm test', have no meaning without Helm.
 _OF_HELM: Final = re.compile(r"^\s+(helm\.sh/chart|app\.kubernetes\.io/managed-by): .*\n", re.MULTILINE)
+# Releases of Helm differ in the blank lines after a document.
+_BLANK_AT_END: Final = re.compile(r"\n\n+(?=---\n|\Z)")
 _ELSEWHERE: Final = ("--set", "dashboards.enabled=false,prometheusRule.enabled=false,serviceMonitor.enabled=false")
 _BESIDE: Final = (
     "# Replace the image's name by yours, and edit the configuration in the ConfigMap.\n"
@@ -22,7 +24,8 @@ _NAMESPACE: Final = "---\napiVersion: v1\nkind: Namespace\nmetadata:\n  name: ar
 
 def manifests() -> dict[Path, str]:
     """Every plain manifest by its path."""
-    return {FOLDER / f"{name}.yaml": _operators() if name == "servicemonitor" else _plain(name) for name in PLAIN}
+    texts = {name: _operators() if name == "servicemonitor" else _plain(name) for name in PLAIN}
+    return {FOLDER / f"{name}.yaml": _BLANK_AT_END.sub("\n", text) for name, text in texts.items()}
 
 
 def _operators() -> str:

@@ -77,17 +77,61 @@ app.kubernetes.io/component: daemon
 {{- if $shares -}}true{{- end -}}
 {{- end -}}
 
-{{- /* The configuration as the daemon reads it: yours, with the state in this namespace unless you said where. */ -}}
+{{- /* The ConfigMap that the release's pods read now; empty without access to the cluster, as in 'helm template'. */ -}}
+{{- define "arc-monitor.installedConfigMap" -}}
+{{- $found := dict -}}
+{{- range $kind := list "Deployment" "StatefulSet" -}}
+{{- range $workload := (lookup "apps/v1" $kind $.Release.Namespace "").items -}}
+{{- $labels := default dict $workload.metadata.labels -}}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (eq (get $labels "app.kubernetes.io/managed-by") "Helm") (eq (get (default dict $workload.spec.selector.matchLabels) "app.kubernetes.io/component") "daemon") -}}
+{{- range $volume := $workload.spec.template.spec.volumes -}}
+{{- if and (eq $volume.name "config") $volume.configMap -}}
+{{- $found = lookup "v1" "ConfigMap" $.Release.Namespace $volume.configMap.name -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $found -}}
+{{- end -}}
+
+{{- /*
+Who decides on access to the page: "values", or else the chart, with "local" or "kept-open".
+"kept-open" is for an installation that was open before the chart closed the page by default. The ConfigMap records the
+result, so that the next upgrade can tell such an installation from one whose ingress or token has just been removed.
+*/ -}}
+{{- define "arc-monitor.access" -}}
+{{- $web := get (default dict .Values.config) "web" | default dict -}}
+{{- if or $web.open_to (eq (include "arc-monitor.sharesPage" .) "true") -}}
+values
+{{- else if .Release.IsUpgrade -}}
+{{- $map := include "arc-monitor.installedConfigMap" . | fromJson -}}
+{{- $text := dig "data" "config.yaml" "" $map -}}
+{{- $before := default dict (fromYaml $text).web -}}
+{{- $wasOpen := and $text (not $before.token_file) (ne (default "all" $before.open_to) "local") -}}
+{{- $recorded := dig "metadata" "annotations" "arc-monitor/access" (ternary "kept-open" "values" (empty $before.open_to)) $map -}}
+{{- if and $wasOpen (eq $recorded "kept-open") -}}kept-open{{- else -}}local{{- end -}}
+{{- else -}}
+local
+{{- end -}}
+{{- end -}}
+
+{{- /* The file that the daemon reads. Only its users pay for the look-ups in the cluster that an upgrade needs. */ -}}
+{{- define "arc-monitor.configFile" -}}
+{{- $config := include "arc-monitor.config" . | fromYaml -}}
+{{- if eq (include "arc-monitor.access" .) "local" -}}
+{{- $_ := set $config "web" (set (default dict $config.web) "open_to" "local") -}}
+{{- end -}}
+{{- toYaml $config -}}
+{{- end -}}
+
+{{- /* Your configuration, with the state in this namespace unless you said where. */ -}}
 {{- define "arc-monitor.config" -}}
 {{- $config := deepCopy (default dict .Values.config) -}}
 {{- if not $config.store -}}
 {{- /* Not the release's own name: what prunes by the label app.kubernetes.io/instance would take the state for its own. */ -}}
 {{- $here := dict "namespace" .Release.Namespace "name" (printf "%s-state" (include "arc-monitor.fullname" .)) "in_cluster" true -}}
 {{- $_ := set $config "store" (dict "kubernetes" $here) -}}
-{{- end -}}
-{{- $web := default dict $config.web -}}
-{{- if not (or $web.open_to (eq (include "arc-monitor.sharesPage" .) "true")) -}}
-{{- $_ := set $config "web" (set $web "open_to" "local") -}}
 {{- end -}}
 {{- if and .Values.persistence.enabled (not $config.recording) -}}
 {{- $_ := set $config "recording" (dict "path" "/var/lib/arc-monitor/recording.db") -}}
@@ -224,26 +268,21 @@ kubernetes:{{ .kubernetes.namespace }}/{{ default "arc-monitor" .kubernetes.name
 {{- define "arc-monitor.refuseUpgrade" -}}
 {{- $context := . -}}
 {{- $now := include "arc-monitor.storeName" (include "arc-monitor.section" (list . "store") | fromYaml) -}}
-{{- range $kind := list "Deployment" "StatefulSet" -}}
-{{- range $one := (lookup "apps/v1" $kind $context.Release.Namespace "").items -}}
-{{- $labels := default dict $one.metadata.labels -}}
-{{- if and (eq (get $labels "app.kubernetes.io/instance") $context.Release.Name) (eq (get $labels "app.kubernetes.io/managed-by") "Helm") -}}
-{{- range $volume := $one.spec.template.spec.volumes -}}
-{{- if and (eq $volume.name "config") (not $context.Values.moveStoreFrom) -}}
-{{- $map := lookup "v1" "ConfigMap" $context.Release.Namespace $volume.configMap.name -}}
-{{- with get (default dict $map.data) "config.yaml" -}}
+{{- if not .Values.moveStoreFrom -}}
+{{- with dig "data" "config.yaml" "" (include "arc-monitor.installedConfigMap" . | fromJson) -}}
 {{- $before := include "arc-monitor.storeName" (default dict (fromYaml .).store) -}}
 {{- if ne $before $now -}}
 {{- fail (printf "the state is in %s and would begin anew in %s, without fences, pauses and history: set moveStoreFrom to %s to take it along, or to nothing to begin anew" $before $now $before) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- end -}}
+{{- range $one := (lookup "apps/v1" "StatefulSet" $context.Release.Namespace "").items -}}
+{{- $labels := default dict $one.metadata.labels -}}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $context.Release.Name) (eq (get $labels "app.kubernetes.io/managed-by") "Helm") -}}
 {{- range $claim := $one.spec.volumeClaimTemplates -}}
 {{- $size := $claim.spec.resources.requests.storage -}}
 {{- if and $context.Values.persistence.enabled (eq $one.metadata.name (include "arc-monitor.fullname" $context)) (ne $size $context.Values.persistence.size) -}}
 {{- fail (printf "persistence.size is %s and the disk has %s: Kubernetes changes no StatefulSet's disks. Run: kubectl -n %s patch pvc data-%s-0 --patch '{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%s\"}}}}' && kubectl -n %s delete statefulset %s --cascade=orphan; then upgrade again" $context.Values.persistence.size $size $context.Release.Namespace $one.metadata.name $context.Values.persistence.size $context.Release.Namespace $one.metadata.name) -}}
-{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -6,7 +6,9 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "arc-monitor.labels" . | nindent 4 }}
+  annotations:
+    arc-monitor/access: {{ include "arc-monitor.access" . }}
 data:
   config.yaml: |
-    {{- include "arc-monitor.config" . | nindent 4 }}
+    {{- include "arc-monitor.configFile" . | nindent 4 }}
 {{- end }}

@@ -41,7 +41,7 @@ spec:
       annotations:
         {{- $annotations := dict "kubectl.kubernetes.io/default-container" "arc-monitor" }}
         {{- if and .Values.restartOnConfigChange (not .Values.existingConfigMap) }}
-        {{- $_ := set $annotations "checksum/config" (include "arc-monitor.config" . | sha256sum) }}
+        {{- $_ := set $annotations "checksum/config" (include "arc-monitor.configFile" . | sha256sum) }}
         {{- end }}
         {{- include "arc-monitor.merged" (list $annotations .Values.podAnnotations) | nindent 8 }}
     spec:
