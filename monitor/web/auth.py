@@ -5,7 +5,7 @@ prompt for the latter, and send it with the page's own requests too.
 
 Without a token, an address that only local clients reach protects nothing from a website that they visit: it can let
 its own name resolve to 127.0.0.1 (DNS rebinding), and the browser then treats our answers as the website's. Such a
-request differs only in its ``Host``.
+request differs only in its ``Host``. Metrics and probes are answered under any name, as monitoring systems need.
 """
 
 import base64
@@ -26,6 +26,7 @@ from monitor.model.ports import Clock
 from monitor.observe.files import RenewedFile
 from monitor.observe.log import clean
 from monitor.report.actions import PATH as ACT
+from monitor.web.host_names import OwnNames, machine_names
 
 MOST_TOKENS = 8
 SHORTEST_TOKEN = 16
@@ -51,6 +52,8 @@ class AccessRules:
         local_only: without a token, answer only local clients, except on ``PROBED`` paths.
         host: public name of the page; empty if unknown.
         actions: operators may confirm actions on ``/act``. A signed link is enough there, in place of a token.
+        listen_host: the name or address that the server was told to listen on.
+        own_names: returns the names of this machine; may block.
     """
 
     tokens: Tokens | None = None
@@ -58,6 +61,8 @@ class AccessRules:
     local_only: bool = False
     host: str = ""
     actions: bool = False
+    listen_host: str = ""
+    own_names: Callable[[], frozenset[str]] = machine_names
 
 
 PROBED = ("/metrics", "/healthz", "/readyz")
@@ -76,7 +81,7 @@ def is_local(scope: Scope) -> bool:
     return client is not None and client[0].removeprefix("::ffff:") in {"127.0.0.1", "::1"}
 
 
-def is_rebound(host: str, port: int | None, known: str = "") -> bool:
+def is_rebound(host: str, port: int | None, *known: str) -> bool:
     """Return whether a local request's ``Host`` may be the name of a website that resolves to a loopback address.
 
     A browser names the port that it connects to, except 80 and 443. Requests through a reverse proxy have the proxy's
@@ -85,14 +90,14 @@ def is_rebound(host: str, port: int | None, known: str = "") -> bool:
     Args:
         host: the header; HTTP/1.0 clients may send none.
         port: the port that the server listens on.
-        known: public name of the page.
+        known: names of the page and of this machine, in lower case.
     """
     try:
         parts = urlsplit(f"//{host}")
         name, named = (parts.hostname or "").rstrip("."), parts.port
     except ValueError:
         return True
-    if (named in {None, 80, 443} and port not in {80, 443}) or "." not in name or name == known:
+    if (named in {None, 80, 443} and port not in {80, 443}) or "." not in name or name in known:
         return False
     return not name.endswith(_PRIVATE) and not _is_address(name)
 
@@ -177,14 +182,15 @@ class AccessControl:
         self.app = app
         self._clock = clock
         self._access = access
+        self._own_names = OwnNames(clock, access.own_names)
         self._logged_at: float | None = None
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass the request on or refuse it."""
-        refusal = self._refusal(scope)
+        refusal = await self._refusal(scope)
         await (refusal or self.app)(scope, receive, send)
 
-    def _refusal(self, scope: Scope) -> Response | None:
+    async def _refusal(self, scope: Scope) -> Response | None:
         acts = self._access.actions and scope["path"] == ACT
         if acts and scope["method"] == "POST":
             if is_foreign(Headers(scope=scope), self._access.host):
@@ -198,7 +204,7 @@ class AccessControl:
             )
         linked = acts and bool(QueryParams(scope["query_string"]).get("token"))
         if self._access.tokens is None or linked or scope["path"] in self._access.open_paths:
-            return self._without_token(scope, linked=linked)
+            return await self._without_token(scope, linked=linked)
         try:
             good = self._access.tokens()
         except MonitorError as error:
@@ -213,9 +219,11 @@ class AccessControl:
         refused.headers.append("WWW-Authenticate", f'Bearer realm="{REALM}"')
         return refused
 
-    def _without_token(self, scope: Scope, *, linked: bool) -> Response | None:
+    async def _without_token(self, scope: Scope, *, linked: bool) -> Response | None:
+        if scope["path"] in PROBED:
+            return None
         if not is_local(scope):
-            if not self._access.local_only or linked or scope["path"] in PROBED:
+            if not self._access.local_only or linked:
                 return None
             self._log("only local clients may read without a token", scope)
             return PlainTextResponse(
@@ -224,11 +232,13 @@ class AccessControl:
                 403,
             )
         host, server = Headers(scope=scope).get("host", ""), scope.get("server")
-        if not is_rebound(host, server[1] if server else None, self._access.host):
+        port, configured = server[1] if server else None, (self._access.host, self._access.listen_host.lower())
+        if not is_rebound(host, port, *configured) or not is_rebound(host, port, *await self._own_names.get()):
             return None
         self._log("the name in the request is not ours", scope)
         return PlainTextResponse(
-            "this name is not known: use localhost or an IP address, or set alertmanager.page_url to the public URL\n",
+            "this name is not known: use localhost, an IP address or the machine's name, or set alertmanager.page_url"
+            " to the public URL\n",
             421,
         )
 

@@ -38,6 +38,7 @@ class Site:
             local_only=web.local_only,
             host=urlsplit(settings.alertmanager.page_url).hostname or "",
             actions=web.actions,
+            listen_host=web.host,
         )
         self._servers: list[Server] = []
         self._places: dict[str, socket.socket] = {}

@@ -235,6 +235,7 @@ async def test_without_a_token_others_see_what_they_may(client: str, local: bool
 
     for path in ("/metrics", "/healthz", "/readyz"):
         assert await status(path, "10.1.2.3:9630") == 200
+        assert await status(path, "monitor.example.com:9630") == 200
     for path in ("/", "/api/v1/status", "/api/v1/history", "/static/page.js"):
         assert (await status(path, "localhost:9630") == 403) is (local_only and not local), path
         wanted = 421 if local else 403 if local_only else 200
@@ -247,8 +248,9 @@ async def test_a_token_is_enough_under_any_name(file: Path) -> None:
         answer = await http.request("GET", "/api/v1/status", headers={"Authorization": f"Bearer {TOKEN}"})
         assert answer.status == 200
         assert (await http.request("GET", "/api/v1/status")).status == 401
-    async with guarded(file, "/metrics", base="http://evil.example:9630") as http:
-        assert (await http.request("GET", "/metrics")).status == 421
+    async with guarded(file, "/metrics", "/api/v1/status", base="http://evil.example:9630") as http:
+        assert (await http.request("GET", "/metrics")).status == 200
+        assert (await http.request("GET", "/api/v1/status")).status == 421
 
 
 @pytest.mark.parametrize("header", ["", "Basic", "Basic é", "Basic Og", "Digest x", "Bearer"])
