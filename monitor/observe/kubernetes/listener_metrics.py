@@ -1,169 +1,186 @@
 """Read listeners' metrics through the API server's pod proxy.
 
 Off by default: it needs the permission ``get pods/proxy``, and listener metrics turned on in ARC's controller chart.
+
+A listener keeps about 25 kB of histograms for each job name until it restarts. Small pages are read within the poll.
+Large ones are streamed on a connection of their own, one at a time, and may take longer than a poll.
 """
 
 import asyncio
 import math
-import re
-from collections import Counter
 from collections.abc import Mapping, Sequence
-from itertools import accumulate, pairwise
+from dataclasses import dataclass
 from typing import Final
 from urllib.parse import quote
 
-from prometheus_client.parser import text_string_to_metric_families
-
-from monitor.model.flow import WAITS, JobCounts
+from monitor.model.errors import Transient
 from monitor.model.kubernetes import LISTENER_ENDPOINT, ListenerGauges, ListenerPod
 from monitor.model.signal import Gap, UnknownCause
 from monitor.observe.kubernetes import list_reader
 from monitor.observe.kubernetes.failures import Failure, of_error, of_status, unknown
 from monitor.observe.kubernetes.list_reader import Reader
-from monitor.observe.kubernetes.transport import MEBIBYTE
+from monitor.observe.kubernetes.listener_totals import BadSample, ListenerTotals
+from monitor.observe.kubernetes.transport import MEBIBYTE, KubeAnswer, KubeTransport
 
 PART = "listener_gauges"
 
 MOST = 20
 """Most listeners read in one poll, the longest unread first."""
 
-_GAUGES: Final = {
-    "gha_assigned_jobs": "assigned",
-    "gha_running_jobs": "running",
-    "gha_registered_runners": "registered",
-    "gha_busy_runners": "busy",
-    "gha_idle_runners": "idle",
-}
-_COUNTERS: Final = {
-    ("gha_started_jobs_total", ""): "started",
-    ("gha_completed_jobs_total", "succeeded"): "succeeded",
-    ("gha_completed_jobs_total", "failed"): "failed",
-    ("gha_job_execution_duration_seconds_sum", "failed"): "failed_seconds",
-}
-"""By metric and ``job_result``, as ARC's listener writes them (cmd/ghalistener/metrics/metrics.go)."""
+SMALL_PAGE: Final = 4 * MEBIBYTE
+"""Largest page in bytes that is read whole, on the poll's connection."""
 
-_STARTUPS: Final = "gha_job_startup_duration_seconds_bucket"
+LARGEST_PAGE: Final = 512 * MEBIBYTE
+"""Largest page in bytes that is streamed: about 20,000 job names."""
 
-# Quotes within a label's value are escaped, so that no job's name can look like a label of its own.
-_COUNTED: Final = re.compile(r'(gha_\w+)(?:\{(?:.*[{,])?job_result="(\w*)".*\}|\{.*\})? ([0-9.e+]+)')
-_BUCKET: Final = re.compile(rf'le="({"|".join(map(str, WAITS[:-1]))}|\+Inf)"\}} ([0-9.e+]+)')
-_GAUGE_LINES: Final = re.compile(rf"\n(?:{'|'.join(_GAUGES)})[^\n]*")
-_COUNTER_LINES: Final = re.compile(rf"\n(?:{'|'.join(sorted({name for name, _ in _COUNTERS}))})[^\n]*")
-_MOST_LINES = 100
-_LONGEST_LINE = 4_096
-_LARGEST = 4 * MEBIBYTE
-"""Longest answer in bytes: the histograms of one job's name take about 25 kB."""
+STREAM_RATE: Final = 4 * MEBIBYTE
+"""Bytes per second and cluster that large pages may take on average, which bounds the load on the API server."""
+
+STREAM_TIMEOUT: Final = 45.0
+"""Seconds for one large page."""
 
 _SETTLED = 30.0
 """Seconds after a listener's start before its metrics are read: they start after its session."""
 
-
-def parse(text: str) -> dict[str, int]:
-    """Return the gauges in use, by their field in ``ListenerGauges``; raise ValueError for text that is no metrics."""
-    # Histograms of many jobs make a long text, and parsing all of it would block the event loop.
-    lines = [line for line in _GAUGE_LINES.findall(f"\n{text}") if len(line) <= _LONGEST_LINE]
-    found: dict[str, int] = {}
-    for family in text_string_to_metric_families("".join(lines[:_MOST_LINES]) + "\n"):
-        for sample in family.samples:
-            name = _GAUGES.get(sample.name)
-            if name is not None and math.isfinite(sample.value) and sample.value >= 0:
-                found[name] = found.get(name, 0) + int(sample.value)
-    return found
+_FEWER_SERIES: Final = "restart it, or remove labels or histograms in listenerMetrics of the scale set's values"
 
 
-def count_jobs(text: str) -> JobCounts | None:
-    """Return the jobs that a listener has counted, of all their names together; None where it counts none.
+@dataclass(slots=True)
+class _Listener:
+    """What is known about one listener pod between polls. ``failure`` is that of its last read."""
 
-    A busy listener has a line for each job's name, too many for a parser of the whole format.
-    """
-    found: dict[str, float] = {}
-    for line in _COUNTER_LINES.findall(f"\n{text}"):
-        if len(line) > _LONGEST_LINE or not (match := _COUNTED.fullmatch(line, 1)):
-            continue
-        field = _COUNTERS.get((match[1], match[2] or ""))
-        if field is not None:
-            found[field] = found.get(field, 0.0) + float(match[3])
-    if not found:
-        return None
-    return JobCounts(
-        started=int(found.get("started", 0)),
-        succeeded=int(found.get("succeeded", 0)),
-        failed=int(found.get("failed", 0)),
-        failed_seconds=found.get("failed_seconds", 0.0),
-        waits=_waits(text),
-    )
+    pod: ListenerPod
+    path: str
+    asked_at: float = -math.inf
+    large: bool = False
+    unreported: ListenerGauges | None = None
+    failure: Failure | None = None
 
-
-def _waits(text: str) -> tuple[int, ...]:
-    """Return the started jobs by how long they had waited, from the histogram; () if the listener has none.
-
-    A histogram with other buckets than ARC's default makes waits look longer rather than shorter.
-    """
-    _, _, rest = text.partition(_STARTUPS)
-    own, _, last = rest.rpartition(_STARTUPS)
-    found: Counter[str] = Counter()
-    for bound, jobs in _BUCKET.findall(f"{own}{last.partition(chr(10))[0]}"):
-        found[bound] += int(float(jobs))
-    within = [*accumulate((found[str(bound)] for bound in WAITS[:-1]), max), found["+Inf"]]
-    counts = [jobs - before for before, jobs in pairwise([0, *within])]
-    while counts and not counts[-1]:
-        counts.pop()
-    return tuple(counts)
+    def record(self, result: ListenerGauges | Failure) -> None:
+        self.unreported, self.failure = (None, result) if isinstance(result, Failure) else (result, None)
 
 
 class ListenerMetricsReader:
     """Reads the metrics of one cluster's listeners, a limited number per poll."""
 
     def __init__(self) -> None:
-        self._asked: dict[str, float] = {}
+        self._listeners: dict[str, _Listener] = {}
+        self._streaming: asyncio.Task[None] | None = None
+        self._stream_after = -math.inf
 
     async def look(
         self, reader: Reader, pods: Sequence[ListenerPod], endpoints: Mapping[str, str], now: float
     ) -> tuple[tuple[ListenerGauges, ...], tuple[Gap, ...]]:
-        """Return the running listeners' gauges, and the gaps; never raises.
+        """Return the gauges that were read since the last call, and the gaps; never raises.
 
-        ``endpoints`` are the metrics paths that the controllers configure, by namespace, which listeners share with
-        them.
+        A listener whose last read failed has a gap until a read succeeds. ``endpoints`` are the metrics paths that the
+        controllers configure, by namespace, which listeners share with them.
         """
-        alive = [pod for pod in pods if _settled(pod, now)]
-        self._asked = {pod.uid: self._asked.get(pod.uid, 0.0) for pod in alive}
-        chosen = sorted(alive, key=lambda pod: (self._asked[pod.uid], pod.uid))[:MOST]
-        self._asked |= {pod.uid: now for pod in chosen}
-        gauges: list[ListenerGauges] = []
-        gaps: dict[str, Gap] = {}
+        paths = {pod.uid: (pod, _path(pod, endpoints)) for pod in pods if _settled(pod, now)}
+        self._listeners = {uid: self._listeners.get(uid) or _Listener(*found) for uid, found in sorted(paths.items())}
+        for uid, listener in self._listeners.items():
+            listener.path = paths[uid][1]
+        in_turn = sorted(self._listeners.values(), key=lambda listener: listener.asked_at)
+        small = [listener for listener in in_turn if not listener.large][:MOST]
         # All at once, so that one listener on a hanging node does not use up the poll's time for the others.
-        asked = (_ask(reader, pod, endpoints.get(pod.namespace, LISTENER_ENDPOINT)) for pod in chosen)
-        for found in await asyncio.gather(*asked):
-            if isinstance(found, Failure):
-                gap = found.gap(PART)
-                gaps.setdefault(gap.reason, gap)
-            else:
-                gauges.append(found)
-        return tuple(gauges), tuple(gaps.values())
+        await asyncio.gather(*(_read_whole(reader, listener, now) for listener in small))
+        await self._stream_due(reader, [listener for listener in in_turn if listener.large], now)
+        gauges = tuple(listener.unreported for listener in in_turn if listener.unreported is not None)
+        for listener in in_turn:
+            listener.unreported = None
+        return gauges, tuple(dict.fromkeys(listener.failure.gap(PART) for listener in in_turn if listener.failure))
+
+    async def aclose(self) -> None:
+        """Cancel a stream in progress."""
+        if self._streaming is not None:
+            self._streaming.cancel()
+            await asyncio.wait({self._streaming})
+
+    async def _stream_due(self, reader: Reader, large: Sequence[_Listener], now: float) -> None:
+        """Start streaming if it is time, and wait for it within the poll; a later poll reports what takes longer."""
+        if not large or now < self._stream_after or (self._streaming is not None and not self._streaming.done()):
+            return
+        self._streaming = asyncio.create_task(self._stream_some(reader.transport, large, now))
+        await asyncio.wait({self._streaming}, timeout=max(0.0, reader.limit - asyncio.get_running_loop().time()) / 2)
+
+    async def _stream_some(self, transport: KubeTransport, large: Sequence[_Listener], now: float) -> None:
+        """Stream pages in turn, up to as many bytes as the small pages of a poll may have."""
+        size = 0
+        for listener in large:
+            totals = ListenerTotals()
+            listener.asked_at = now
+            listener.record(await _stream(transport, listener, totals))
+            size += totals.size
+            self._stream_after = now + size / STREAM_RATE
+            if size >= MOST * SMALL_PAGE:
+                return
 
 
 def _settled(pod: ListenerPod, now: float) -> bool:
     return pod.runs and pod.running_since is not None and now - pod.running_since >= _SETTLED
 
 
-async def _ask(reader: Reader, pod: ListenerPod, endpoint: str) -> ListenerGauges | Failure:
+def _path(pod: ListenerPod, endpoints: Mapping[str, str]) -> str:
     # Without a port the API server uses the first one in the pod's spec, which is ``metrics`` or none.
-    path = f"{list_reader.PODS.path(pod.namespace)}/{quote(pod.name, safe='')}/proxy/{quote(endpoint.lstrip('/'))}"
+    endpoint = endpoints.get(pod.namespace, LISTENER_ENDPOINT)
+    return f"{list_reader.PODS.path(pod.namespace)}/{quote(pod.name, safe='')}/proxy/{quote(endpoint.lstrip('/'))}"
+
+
+async def _read_whole(reader: Reader, listener: _Listener, now: float) -> None:
+    """Record a small page's totals, or mark the page as large."""
+    totals = ListenerTotals()
     try:
-        answer = await reader.get(path, {}, limit_bytes=_LARGEST)
+        answer = await reader.get(listener.path, {}, limit_bytes=SMALL_PAGE)
+        if answer.status == 200:
+            for line in answer.body.split(b"\n"):
+                totals.add(line)
+        listener.record(totals.gauges(listener.pod.listener) if answer.status == 200 else _refusal(listener, answer))
     except Exception as error:  # noqa: BLE001 - a probe never raises; what is unexpected is logged with its traceback
-        return of_error(error)
+        if _too_long(error):
+            listener.large = True
+            return
+        listener.record(_failure(listener, error))
+    listener.asked_at = now
+
+
+async def _stream(transport: KubeTransport, listener: _Listener, totals: ListenerTotals) -> ListenerGauges | Failure:
+    try:
+        async with (
+            asyncio.timeout(STREAM_TIMEOUT),
+            transport.stream(listener.path, {}, limit_bytes=LARGEST_PAGE) as stream,
+        ):
+            if stream.status != 200:
+                return _refusal(listener, stream.answer)
+            async for line in stream.lines:
+                totals.add(line)
+    except Exception as error:  # noqa: BLE001 - a probe never raises; what is unexpected is logged with its traceback
+        if isinstance(error, TimeoutError):
+            return _unreadable(listener, f"reading them takes more than {STREAM_TIMEOUT:.0f}s; {_FEWER_SERIES}")
+        if _too_long(error) and totals.size > LARGEST_PAGE // 2:
+            return _unreadable(listener, f"they exceed {LARGEST_PAGE // MEBIBYTE} MiB; {_FEWER_SERIES}")
+        return _failure(listener, error)
+    return totals.gauges(listener.pod.listener)
+
+
+def _too_long(error: Exception) -> bool:
+    """Return whether the transport may have refused a response for its size."""
+    return isinstance(error, Transient) and error.cause is UnknownCause.UNREADABLE
+
+
+def _failure(listener: _Listener, error: Exception) -> Failure:
+    return _unreadable(listener, str(error)) if isinstance(error, BadSample) else of_error(error)
+
+
+def _unreadable(listener: _Listener, why: str) -> Failure:
+    return unknown(UnknownCause.UNREADABLE, f"can't read the metrics of listener {listener.pod.name}: {why}")
+
+
+def _refusal(listener: _Listener, answer: KubeAnswer) -> Failure:
+    namespace = listener.pod.namespace
     if answer.status in {404, 502, 503}:
         return unknown(
             UnknownCause.UNREADABLE,
-            f"a listener in namespace {pod.namespace} serves no metrics ({answer.status}): turn them on with "
+            f"a listener in namespace {namespace} serves no metrics ({answer.status}): turn them on with "
             "metrics.listenerAddr in the values of ARC's controller chart",
         )
-    if answer.status != 200:
-        return of_status(answer, f"get pods/proxy in namespace {pod.namespace}")
-    try:
-        text = answer.body.decode(errors="replace")
-        gauges, jobs = parse(text), count_jobs(text)
-    except (ValueError, IndexError, KeyError, TypeError) as error:
-        return unknown(UnknownCause.UNREADABLE, f"unreadable metrics of a listener: {type(error).__name__}")
-    return ListenerGauges(pod.listener, **gauges, jobs=jobs)
+    return of_status(answer, f"get pods/proxy in namespace {namespace}")

@@ -6,6 +6,7 @@ A cluster's timestamps are converted to our clock where the two clocks differ by
 import asyncio
 from collections import Counter
 from collections.abc import Sequence
+from contextlib import aclosing
 from dataclasses import replace
 from typing import Final, TypeVar
 
@@ -300,7 +301,8 @@ class KubernetesProbe:
         pods = [pod for pod in seen.listener_pods or () if pod.runs][:_ASKED]
         endpoints = {one.namespace: one.listener_endpoint for one in seen.controllers or ()}
         reader = Reader(self._transport, self._clock, limit)
-        gauges, _ = await ListenerMetricsReader().look(reader, pods, endpoints, self._now_there())
+        async with aclosing(ListenerMetricsReader()) as metrics:
+            gauges, _ = await metrics.look(reader, pods, endpoints, self._now_there())
         return any(one.running is not None for one in gauges)
 
     async def runs(self) -> frozenset[Run]:
@@ -324,6 +326,8 @@ class KubernetesProbe:
     async def close(self) -> None:
         """Close the connections."""
         await self._watch.close()
+        if self._metrics is not None:
+            await self._metrics.aclose()
         await self._transport.close()
 
     async def _story(

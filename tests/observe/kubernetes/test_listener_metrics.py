@@ -1,6 +1,7 @@
 """What listeners say of their own work, through the API server's pod proxy."""
 
 import asyncio
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 import pytest
@@ -15,7 +16,8 @@ from monitor.model.flow import JobCounts
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, UnknownCause
-from monitor.observe.kubernetes.listener_metrics import MOST, count_jobs, parse
+from monitor.observe.kubernetes.listener_metrics import MOST
+from monitor.observe.kubernetes.listener_totals import BadSample, ListenerTotals
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, KubeAnswer
 
@@ -31,6 +33,13 @@ SHOWN = (
     'gha_job_startup_duration_seconds_bucket{job_name="x",le="1"} 4\n'
     "go_goroutines 12\n"
 )
+
+
+def totals(text: str) -> ListenerGauges:
+    found = ListenerTotals()
+    for line in text.encode().split(b"\n"):
+        found.add(line)
+    return found.gauges(LISTENER)
 
 
 async def poll(cluster: Cluster, *, wanted: bool = True) -> ClusterObservation:
@@ -63,8 +72,8 @@ def test_jobs_are_counted_over_all_their_names() -> None:
         f'gha_job_execution_duration_seconds_sum{{{odd},job_result="succeeded"}} 1.2e+03\n'
         f"gha_started_jobs_total{{{odd}}} 41\ngha_started_jobs_total{{{job.format(name='lint')}}} 6\n"
     )
-    assert count_jobs(text) == JobCounts(started=47, succeeded=40, failed=3, failed_seconds=24.5)
-    assert count_jobs(SHOWN) is None
+    assert totals(text).jobs == JobCounts(started=47, succeeded=40, failed=3, failed_seconds=24.5)
+    assert totals(SHOWN).jobs is None
 
 
 def test_waits_are_counted_by_the_histogram_of_all_jobs() -> None:
@@ -80,7 +89,7 @@ def test_waits_are_counted_by_the_histogram_of_all_jobs() -> None:
         + buckets('le=\\"20\\"', "10:0 20:0 30:5 +Inf:5")
         + 'gha_job_startup_duration_seconds_sum{job_name="lint"} 31\ngha_started_jobs_total{job_name="lint"} 9\n'
     )
-    found = count_jobs(text)
+    found = totals(text).jobs
     assert found is not None
     assert found.waits == (1, 2, 5, *(0,) * 9, 1)
     assert found.start_within == 86400
@@ -167,32 +176,46 @@ async def test_a_slow_one_keeps_no_other_from_being_asked() -> None:
     assert [each.listener for each in (await poll(cluster)).listener_gauges or ()] == names
 
 
-ODD = [
-    "",
-    "\x00",
-    "gha_running_jobs NaN\n",
-    "gha_running_jobs -1\n",
-    "gha_running_jobs +Inf\n",
-    "gha_running_jobs_total 7\n",
-]
+@pytest.mark.parametrize("text", ["", "\x00", "gha_running_jobs_total 7\n", "go_goroutines NaN\n"])
+def test_metrics_that_are_not_in_use_are_ignored(text: str) -> None:
+    assert totals(text) == ListenerGauges(LISTENER)
 
 
-@pytest.mark.parametrize("text", ODD)
-def test_a_value_that_is_no_count_is_not_taken(text: str) -> None:
-    assert parse(text) == {}
+@pytest.mark.parametrize("value", ["1e999", "1e308", "NaN", "+Inf", "-1", "1e", "..."])
+@pytest.mark.parametrize(
+    "series",
+    [
+        "gha_running_jobs",
+        'gha_started_jobs_total{job_name="x"}',
+        'gha_completed_jobs_total{job_result="failed"}',
+        'gha_job_startup_duration_seconds_bucket{job_name="x",le="10"}',
+    ],
+)
+async def test_value_that_is_no_count_is_named_in_a_gap(series: str, value: str) -> None:
+    seen = await poll(serving(f"{SHOWN}{series} {value}\n".encode()))
+    (gap,) = seen.gaps
+    assert (seen.listener_gauges, gap.cause) == ((), UnknownCause.UNREADABLE)
+    assert f"{LISTENER}: {series.partition('{')[0][4:]} has the value {value}, which is not a count" in gap.reason
 
 
-def test_a_long_text_costs_only_the_lines_that_are_used() -> None:
-    bucket = 'gha_job_startup_duration_seconds_bucket{job_name="x",le="1"} 4\n'
-    assert parse(bucket * 20_000 + SHOWN)["running"] == 3
+def test_negative_sum_of_durations_does_not_lose_the_counts() -> None:
+    text = 'gha_job_execution_duration_seconds_sum{job_result="failed"} -6.3e+10\ngha_started_jobs_total 2\n'
+    assert totals(text).jobs == JobCounts(started=2)
+
+
+async def test_failed_listener_keeps_its_gap_while_others_have_their_turn() -> None:
+    names = [f"l{n:02}-listener" for n in range(3 * MOST)]
+    cluster = healthy(pods=listing("PodList", *(objects.pod(name, uid=name) for name in names)))
+    cluster.replies |= {f"{PODS_HERE}/{name}/proxy/metrics": SHOWN.encode() for name in names[1:]}
+    probe = KubernetesProbe(ClusterAccess("west", listener_metrics=True), cluster, Clock(), Timing())
+    for _ in range(3):
+        assert "listener_gauges" in {gap.part for gap in (await probe.poll()).gaps}
 
 
 @given(
     st.text(max_size=300)
-    | st.lists(st.sampled_from([*SHOWN.splitlines(), "gha_", "{", '"', "}", " ", "1e999"])).map("".join)
+    | st.lists(st.sampled_from([*SHOWN.splitlines(), "gha_", "{", '"', "}", " ", "\n", "1e999"])).map("".join)
 )
-def test_whatever_it_says_no_other_error_comes(text: str) -> None:
-    try:
-        assert all(value >= 0 for value in parse(text).values())
-    except (ValueError, IndexError, KeyError, TypeError):
-        return
+def test_any_text_gives_counts_or_a_bad_sample(text: str) -> None:
+    with suppress(BadSample):
+        assert (totals(text).running or 0) >= 0

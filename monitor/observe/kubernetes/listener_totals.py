@@ -1,0 +1,121 @@
+"""Add up a listener's metrics line by line, in constant memory.
+
+Names and labels are those of ARC's listener (cmd/ghalistener/metrics/metrics.go). A busy listener has a million lines,
+too many for a parser of the whole format.
+"""
+
+import re
+from collections import defaultdict
+from itertools import accumulate, pairwise
+from typing import Final
+
+from monitor.model.flow import WAITS, JobCounts
+from monitor.model.kubernetes import ListenerGauges
+
+_GAUGES: Final = {
+    b"gha_assigned_jobs": "assigned",
+    b"gha_running_jobs": "running",
+    b"gha_registered_runners": "registered",
+    b"gha_busy_runners": "busy",
+    b"gha_idle_runners": "idle",
+}
+_COUNTERS: Final = {
+    (b"gha_started_jobs_total", b""): "started",
+    (b"gha_completed_jobs_total", b"succeeded"): "succeeded",
+    (b"gha_completed_jobs_total", b"failed"): "failed",
+    (b"gha_job_execution_duration_seconds_sum", b"failed"): "failed_seconds",
+}
+"""By metric and ``job_result``."""
+
+_STARTUPS: Final = b"gha_job_startup_duration_seconds_bucket"
+_BOUNDS: Final = {f'{bound}"'.encode(): index for index, bound in enumerate((*WAITS[:-1], "+Inf"))}
+"""Position in ``WAITS`` by the end of a bucket's labels, of which ``le`` is the last."""
+
+_NAMES: Final = (*_GAUGES, *dict.fromkeys(name for name, _ in _COUNTERS))
+_PREFIXES: Final = (_STARTUPS, *(name + end for name in _NAMES for end in (b"{", b" ")))
+_SAMPLE: Final = re.compile(rb"(\w+)(\{.*\})? (\S+)(?: -?\d+)?\s*")
+# Quotes within a label's value are escaped, so that no job's name can look like a label of its own.
+_RESULT: Final = re.compile(rb'[{,]job_result="(\w*)"')
+_LARGEST: Final = 2.0**53
+"""Above this, a float can't count."""
+
+
+class BadSample(ValueError):  # noqa: N818 - named like the project's other errors
+    """A metric in use has a line that is malformed, or a value that is not a count."""
+
+
+class ListenerTotals:
+    """Totals of one metrics page, over all job names.
+
+    Attributes:
+        size: bytes added so far.
+    """
+
+    def __init__(self) -> None:
+        self.size = 0
+        self._gauges: defaultdict[str, int] = defaultdict(int)
+        self._counters: defaultdict[str, float] = defaultdict(float)
+        self._within = [0] * len(WAITS)
+
+    def add(self, line: bytes) -> None:
+        """Add one line, without its line break; raise BadSample if it is in use and unreadable."""
+        self.size += len(line) + 1
+        if not line.startswith(_PREFIXES):
+            return
+        if line.startswith(_STARTUPS):
+            bound, _, value = line.rpartition(b'le="')[2].partition(b"} ")
+            if bound in _BOUNDS:
+                self._within[_BOUNDS[bound]] += int(_number(_STARTUPS, value.partition(b" ")[0]))
+            return
+        sample = _SAMPLE.fullmatch(line)
+        if sample is None:
+            name = next(name for name in _NAMES if line.startswith(name))
+            raise BadSample(f"a line of {_shown(name)} is not in the Prometheus text format")
+        name, labels, value = sample.groups(b"")
+        if name in _GAUGES:
+            self._gauges[_GAUGES[name]] += int(_number(name, value))
+            return
+        result = _RESULT.search(labels)
+        if field := _COUNTERS.get((name, result[1] if result else b"")):
+            # ARC before 0.15 subtracts timestamps that GitHub may omit, so a sum of durations can be negative.
+            self._counters[field] += max(0.0, _number(name, value, signed=field == "failed_seconds"))
+
+    def gauges(self, listener: str) -> ListenerGauges:
+        """Return the totals; metrics that the page lacks are None."""
+        return ListenerGauges(listener, **self._gauges, jobs=self._jobs())
+
+    def _jobs(self) -> JobCounts | None:
+        if not self._counters:
+            return None
+        return JobCounts(
+            started=int(self._counters["started"]),
+            succeeded=int(self._counters["succeeded"]),
+            failed=int(self._counters["failed"]),
+            failed_seconds=self._counters["failed_seconds"],
+            waits=self._waits(),
+        )
+
+    def _waits(self) -> tuple[int, ...]:
+        """Return the started jobs by how long they had waited; () if the listener has no such histogram.
+
+        A histogram with other buckets than ARC's default makes waits look longer rather than shorter.
+        """
+        counts = [jobs - before for before, jobs in pairwise([0, *accumulate(self._within, max)])]
+        while counts and not counts[-1]:
+            counts.pop()
+        return tuple(counts)
+
+
+def _number(name: bytes, text: bytes, *, signed: bool = False) -> float:
+    try:
+        value = float(text)
+    except ValueError:
+        value = _LARGEST
+    if not abs(value) < _LARGEST or (value < 0 and not signed):
+        raise BadSample(f"{_shown(name)} has the value {text[:24].decode(errors='replace')}, which is not a count")
+    return value
+
+
+def _shown(name: bytes) -> str:
+    """Return a metric's name without ``gha_``, which redaction takes for the start of a token."""
+    return name.decode().removeprefix("gha_")
