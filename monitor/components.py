@@ -15,7 +15,8 @@ from monitor.act.gate_writer import Guard
 from monitor.act.gates import make_gates
 from monitor.act.reconciler import Reconciler
 from monitor.act.starter import SwitchStarter
-from monitor.act.stranded_jobs import Stranded, StrandedJobFollowUp, StrandedJobSearch
+from monitor.act.stranded_follow_up import StrandedJobFollowUp
+from monitor.act.stranded_jobs import Stranded, StrandedJobSearch
 from monitor.model.fleet import Pool, Timing
 from monitor.model.ports import Clock, ClusterProbe, GitHubProbe, Lease, StatusProbe, Store
 from monitor.model.settings import ClusterAccess, Settings, TlsFiles

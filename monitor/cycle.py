@@ -163,6 +163,7 @@ class Cycle:
             await self._act(assessment, decisions, situation, snapshot)
             self._waited_since(began)
             decisions = self._as_it_stands(assessment, decisions, situation, now)
+        self._reconciler.note_cycle(snapshot, assessment, self._situation, leads=self._leads)
         reporting_since = self._clock.now()
         status = await self._status(snapshot, assessment, decisions)
         await self._note_changes(status)

@@ -193,7 +193,7 @@ class PollSchedule:
         if paced != self._paced:
             self._schedule.every(timing.cycle, CYCLE, daemon.take_turn, spread=False)
             self._schedule.every(timing.lease * RETRY_SHARE, LEASE, daemon.renew)
-            self._schedule.every(timing.poll, FOLLOW_UP, daemon.follow_up)
+            self._schedule.every(timing.cycle, FOLLOW_UP, daemon.follow_up)
             self._paced = paced
         if daemon.settings.log != self._log:
             configure(daemon.settings.log)

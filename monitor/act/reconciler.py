@@ -11,13 +11,14 @@ from monitor.act.executor import Executor
 from monitor.act.gate_writer import Stopped
 from monitor.act.plan import Cause
 from monitor.act.starter import SwitchStarter
-from monitor.act.stranded_jobs import StrandedJobFollowUp
+from monitor.act.stranded_follow_up import StrandedJobFollowUp
 from monitor.decide import Situation
 from monitor.decide.drains import due
 from monitor.decide.manual import losses
 from monitor.decide.moves import Move, plan_move
 from monitor.decide.pace import Impact, in_order
 from monitor.decide.returns import Rejoin, rejoins
+from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError, Refused
 from monitor.model.fleet import Fleet
 from monitor.model.ports import Clock, Store
@@ -95,12 +96,14 @@ class Reconciler:
         await self._begin_what_is_due(assessment)
         waiting = in_order(await self._store.running(), impact)
         self.moved |= await self._executor.advance_all(waiting, assessment)
-        situation = await self._recall()
-        await self._enforcer.enforce(situation, assessment)
-        self._follow_up.update(situation, assessment)
+        await self._enforcer.enforce(await self._recall(), assessment)
+
+    def note_cycle(self, snapshot: Snapshot, assessment: Assessment, situation: Situation, *, leads: bool) -> None:
+        """Pass the result of a cycle to the search for stranded jobs. Followers call this too, to be ready to lead."""
+        self._follow_up.update(snapshot, assessment, situation, leads=leads)
 
     async def follow_up(self) -> None:
-        """Search for stranded jobs of ended switches, in parallel to the cycle; this only reads."""
+        """Search for stranded jobs, in parallel to the cycle; this only reads from GitHub and the clusters."""
         await self._follow_up.look()
 
     async def _carry_out(self, decisions: Iterable[Decision], assessment: Assessment) -> None:

@@ -23,9 +23,11 @@ class StrandedJob:
         member: the member that it is most likely assigned to; ``why`` is the evidence in one sentence.
         since: when it was queued; ``run_since`` when its run was created.
         begun: whether a job of its run has started.
-        rescue: whether its run can be cancelled and re-run without loss: no job of the run has started, and another
-            member of its pool is open and healthy.
+        rescue: whether its run can be re-run now without loss.
         freed_at: when it was first seen not to be stranded any more; None while it is.
+        obstacle: why ``stranded --rescue`` would not re-run it now, as a clause; empty if it would.
+        automatic: whether the daemon re-runs it without an operator, now or when the other jobs of its run have ended.
+        superseded: whether a newer run has replaced its run, so that nobody waits for it.
     """
 
     id: int
@@ -41,11 +43,16 @@ class StrandedJob:
     begun: bool
     rescue: bool = False
     freed_at: float | None = None
+    obstacle: str = ""
+    automatic: bool = False
+    superseded: bool = False
 
     @property
     def command(self) -> str:
-        """Shell command that makes it run elsewhere."""
-        return free_line(self.place, self.run_id)
+        """Shell command that makes it run elsewhere, or cancels it if it is superseded."""
+        if self.superseded and self.status != "completed":
+            return f"gh run cancel {self.run_id} -R {self.place}"
+        return free_line(self.place, self.run_id, cancelled=self.status == "completed")
 
     @property
     def place(self) -> str:
@@ -63,12 +70,20 @@ class LeftBehind:
         jobs: oldest first, including those that have been freed since.
         more: number of further jobs, which are not stored.
         unknown: what could not be found out, each as a line of text.
+        unlisted: how many of the ``more`` jobs are still stranded.
+        undecided: number of queued jobs that may be stranded, but may also be assigned to another member.
+        partial: whether the search is known to have missed repositories or runs.
+        kept_up: by closed member, the time before which it had started every job that it was assigned.
     """
 
     at: float
     jobs: tuple[StrandedJob, ...] = ()
     more: int = 0
     unknown: tuple[str, ...] = ()
+    unlisted: int = 0
+    undecided: int = 0
+    partial: bool = False
+    kept_up: Mapping[str, float] = field(default_factory=dict)
 
     @property
     def standing(self) -> tuple[StrandedJob, ...]:
@@ -284,7 +299,7 @@ class Intent:
         unanswered: gates with a request that got no response and may still take effect.
         canaries: members for which a canary workflow was dispatched, once each.
         canary_runs: web addresses of these runs by member, if GitHub returned them.
-        stranded: its stranded jobs, searched after its end; None while they are unknown.
+        stranded: its stranded jobs, searched once it has closed a gate; None while they are unknown.
         tried_at: when a request for it was last sent or refused; None before the first, and in older stores.
     """
 

@@ -10,7 +10,8 @@ from sim_clock import FakeClock
 from structlog.contextvars import merge_contextvars
 from structlog.testing import capture_logs
 
-from monitor.act.stranded_jobs import TOO_SOON, StrandedJobFollowUp, StrandedJobSearch
+from monitor.act.stranded_follow_up import TOO_SOON, StrandedJobFollowUp
+from monitor.act.stranded_jobs import StrandedJobSearch
 from monitor.model.errors import MonitorError, Transient
 from monitor.model.fleet import Fleet
 from monitor.model.github import Job, Run, Unfinished
@@ -56,7 +57,7 @@ class Looks:
         """A cycle's end, and the look that follows."""
         states = {"linux": replace(self.scene.states["linux"], open=("us-east",))}
         situation = replace(self.scene.with_states(), pools=states, intents=(self.world.switch,))
-        self.follow_up.update(situation, self.scene.assessment)
+        self.follow_up.update(None, self.scene.assessment, situation, leads=True)
         await self.follow_up.look()
         return self.world.switch.stranded
 

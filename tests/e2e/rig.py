@@ -212,7 +212,7 @@ class Rig:
                 for target in self.daemon.targets:
                     self.world.step()
                     await self.daemon.poll(target)
-                await self.daemon.follow_up()
+            await self.daemon.follow_up()
             self.status = await self.daemon.cycle()
             if watch is not None:
                 watch(self.status)
