@@ -30,7 +30,7 @@ from monitor.decide.situation import Situation
 from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef
 from monitor.model.ports import Clock, Store
-from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest
+from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest, without_line_breaks
 from monitor.model.switch import Course, HistoryEntry, Intent, Outcome, Pause, StepAction
 from monitor.model.text import date, reach
 from monitor.model.verdict import Assessment, BlockCode
@@ -195,7 +195,7 @@ class Commands:
             one.id: known[one.id] if one.id in known else sender_behind(one, looked_before, self._looked_at)
             for one in requests
         }
-        for request in (by_our_clock(one, self._sender_behind[one.id]) for one in requests):
+        for request in (by_our_clock(without_line_breaks(one), self._sender_behind[one.id]) for one in requests):
             answered = await self._answered(request, latest, looked_before)
             if answered != request:
                 moved = True

@@ -14,7 +14,7 @@ from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Pool
 from monitor.model.switch import PoolState, SwitchKind
-from monitor.model.text import is_command, listed, quoted
+from monitor.model.text import inline, is_command, listed, quoted
 from monitor.model.verdict import Assessment, BlockCode, Check, Decision, GateState, Health, Reaction
 
 NOT_NAMED = "unknown-target"
@@ -332,7 +332,8 @@ def way_out(fleet: Fleet, decision: Decision, assessment: Assessment, situation:
         if pool.name in wanted.pools and not losses(fleet, wanted, assessment):
             there = tuple(member.cluster for member in pool.members if member.gate in wanted.opens)
             drains = [fence for fence in state.fences if fence.cluster in there and fence.kind is SwitchKind.DRAIN]
-            return WayOut(command, there, "".join(f"{one.by} drained {one.cluster} ({one.reason})" for one in drains))
+            drained = "".join(f"{one.by} drained {one.cluster} ({one.reason})" for one in drains)
+            return WayOut(command, there, inline(drained))
     return None
 
 

@@ -5,6 +5,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
+from monitor.model.text import one_line
+
 
 class Verb(StrEnum):
     """Kind of an operator's request."""
@@ -84,6 +86,12 @@ OUTDATED = "outdated"
 def digest(plan: str) -> str:
     """Return what identifies the answer to a dry run."""
     return hashlib.sha256(plan.encode()).hexdigest()[:32]
+
+
+def without_line_breaks(request: Request) -> Request:
+    """Return the request with its name and reason on one line each, because plans and answers quote them."""
+    arguments = {name: one_line(text) if name == "reason" else text for name, text in request.arguments.items()}
+    return replace(request, by=one_line(request.by), arguments=arguments)
 
 
 def with_times_moved(request: Request, seconds: float) -> Request:

@@ -109,9 +109,19 @@ def quoted(name: str) -> str:
 
 
 def plain(text: str) -> str:
-    """Return the text without control characters, which a terminal would interpret."""
-    text = text.replace(_ISOLATE, "").replace(_ISOLATE_END, "")
-    return "".join(sign if sign.isprintable() or sign == "\n" else "\N{REPLACEMENT CHARACTER}" for sign in text)
+    """Return the text as one line without control characters, so that it can't pose as lines of our own output."""
+    text = one_line(text).replace(_ISOLATE, "").replace(_ISOLATE_END, "")
+    return "".join(sign if sign.isprintable() else "\N{REPLACEMENT CHARACTER}" for sign in text)
+
+
+def one_line(text: str) -> str:
+    """Return the text with a space in place of each line break."""
+    return " ".join(text.splitlines())
+
+
+def inline(text: str) -> str:
+    """Return users' text for use in a sentence: one line, single spaces, and no backticks, which mark our commands."""
+    return " ".join(text.split()).replace("`", "'")
 
 
 def _two(whole: int, unit: int, name: str, smaller: int, small_name: str) -> str:

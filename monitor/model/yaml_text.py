@@ -6,6 +6,7 @@ aliases takes minutes to parse. ``check_limits`` reads the file's events first, 
 
 import re
 import unicodedata
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Final
 
@@ -21,6 +22,9 @@ MAX_DEPTH: Final = 50
 
 MAX_VALUES: Final = 300_000
 """Keys and values, with aliases expanded; a fleet of 10,000 members has 100,000."""
+
+MAX_DIGITS: Final = 1000
+"""Characters of a number or date. PyYAML takes quadratic time for numbers in base 60, such as ``1:1:1``."""
 
 _SAFE: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _PLAIN: Any = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
@@ -60,6 +64,30 @@ class YamlError(ValueError):
         self.message = message
 
 
+class _Loader(_SAFE):  # type: ignore[misc]
+    """The safe loader, with an error for each scalar that is not a value of its type."""
+
+
+def _checked(construct: Callable[[Any, yaml.Node], object], kind: str) -> Callable[[Any, yaml.Node], object]:
+    """Return a constructor that raises YamlError with the position; PyYAML's own ones assume valid text."""
+
+    def checked(loader: Any, node: yaml.Node) -> object:
+        place = node.start_mark.line + 1, node.start_mark.column + 1
+        if len(loader.construct_scalar(node)) > MAX_DIGITS:
+            raise YamlError(*place, f"not valid YAML: a {kind} of more than {MAX_DIGITS:,} characters; quote it")
+        try:
+            return construct(loader, node)
+        except Exception:  # noqa: BLE001 - whichever error the invalid text causes first
+            raise YamlError(*place, f"not valid YAML: no such {kind}") from None
+
+    return checked
+
+
+for _name, _kind in {"bool": "boolean", "int": "number", "float": "number", "timestamp": "date"}.items():
+    _tag = f"tag:yaml.org,2002:{_name}"
+    _Loader.add_constructor(_tag, _checked(_SAFE.yaml_constructors[_tag], _kind))
+
+
 def decode(content: str | bytes) -> str:
     """Return a file's text, decoded from UTF-8, UTF-16 or UTF-32 without byte order mark.
 
@@ -86,11 +114,9 @@ def load(content: str | bytes) -> Any:
     text = decode(content)
     check_limits(text)
     try:
-        return yaml.load(text, _SAFE)  # noqa: S506 - a safe loader
+        return yaml.load(text, _Loader)  # noqa: S506 - a safe loader
     except yaml.YAMLError as error:
         raise _explained(error, text) from None
-    except ValueError:
-        raise YamlError(1, 1, "not valid YAML: no such date, or a number of thousands of digits") from None
 
 
 def compose(content: str | bytes) -> yaml.Node | None:

@@ -22,7 +22,7 @@ from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock
 from monitor.model.request import Verb
 from monitor.model.status import Status
-from monitor.model.text import quoted
+from monitor.model.text import inline, quoted
 from monitor.report.notify.alert import ACTION_URL, AlertUpdate, OfferedCommand
 
 PATH = "/act"
@@ -109,7 +109,7 @@ def offers(status: Status) -> tuple[Offer, ...]:
             found.append(Offer(text, ()))
     found += [
         Offer(
-            one.sentence[:1].upper() + one.sentence[1:],
+            inline(one.sentence[:1].upper() + one.sentence[1:]),
             tuple(offered(f"{verb} {one.id}", one.pool, status) for verb in (Verb.APPROVE, Verb.DENY)),
         )
         for one in status.proposals
@@ -117,7 +117,7 @@ def offers(status: Status) -> tuple[Offer, ...]:
     ]
     found += [
         Offer(
-            f"Automation of {one.pool or 'every pool'} is paused by {one.owner}: {one.reason}",
+            inline(f"Automation of {one.pool or 'every pool'} is paused by {one.owner}: {one.reason}"),
             (OfferedCommand(f"unpause {quoted(one.pool)}" if one.pool else "unpause", pause_premise(one)),),
         )
         for one in status.pauses

@@ -5,6 +5,7 @@ import pytest
 from monitor.model import yaml_text
 from monitor.model.yaml_text import ESCAPE, YamlError, load
 
+TOO_LONG = "not valid YAML: a number of more than 1,000 characters; quote it"
 LAUGHS = "a: &a [x, x, x, x, x, x, x, x, x]\n" + "".join(
     f"{new}: &{new} [{', '.join([f'*{old}'] * 9)}]\n" for old, new in zip("abcdefg", "bcdefgh", strict=True)
 )
@@ -41,7 +42,16 @@ def test_a_file_is_read_however_an_editor_saves_it(encoding: str, end: str) -> N
         ('a: "C:\\temp\\"\nb: c', 1, 7, f"not valid YAML: {ESCAPE}"),
         ('a: "b', 1, 6, "not valid YAML: while scanning a quoted scalar, found unexpected end of stream"),
         ("a: b\u2019s\nb: c: d", 2, 5, "not valid YAML: mapping values are not allowed in this context"),
-        ("a: 2024-13-45", 1, 1, "not valid YAML: no such date, or a number of thousands of digits"),
+        ("a: 2024-13-45", 1, 4, "not valid YAML: no such date"),
+        ("a: 1\nb: !!bool ", 2, 4, "not valid YAML: no such boolean"),
+        ("a: !!int ", 1, 4, "not valid YAML: no such number"),
+        ("a: !!float ''", 1, 4, "not valid YAML: no such number"),
+        ("a: !!timestamp x", 1, 4, "not valid YAML: no such date"),
+        ("a: !!timestamp {=: x}", 1, 4, "not valid YAML: no such date"),
+        ("a: " + "1:" * 400 + "1.5", 1, 4, "not valid YAML: no such number"),
+        pytest.param("a: " + "1:" * 131_000 + "1", 1, 4, TOO_LONG, id="base 60"),
+        pytest.param("a: !!int {=: '" + "1:" * 131_000 + "1'}", 1, 4, TOO_LONG, id="base 60 in a mapping"),
+        pytest.param("? 0x" + "f" * 5000, 1, 3, TOO_LONG, id="too long to print"),
         ("```yaml\na: 1\n```", 1, 1, "a Markdown fence; copy the lines between the two fences"),
         (b"a: 1\nb: \xe9", 2, 1, "not UTF-8 text; save the file as UTF-8"),
     ],

@@ -14,7 +14,7 @@ from report.test_notify import failed
 from monitor.model.settings import SlackAccess, SlackBot
 from monitor.report.notify.alert import Alert, AlertUpdate, Incident, group_of
 from monitor.report.notify.delivery import EventReceiver
-from monitor.report.notify.slack import Slack
+from monitor.report.notify.slack import Slack, message
 
 pytestmark = pytest.mark.anyio
 TOKEN = "xoxb-planted-secret"
@@ -112,10 +112,26 @@ async def test_news_arrive_whatever_slack_refuses(tmp_path: Path, errors: dict[s
     assert TOKEN not in str(logged)
 
 
-async def test_a_changed_message_fits(tmp_path: Path) -> None:
-    """``chat.update`` refuses more than 4,000 bytes, counted after escaping."""
+async def test_edit_and_reply_fit_and_keep_their_links(tmp_path: Path) -> None:
+    """Above 4,000 bytes after escaping, ``chat.update`` refuses a text and ``chat.postMessage`` splits it."""
     workspace = Workspace()
     long = in_incident(failed("&\N{GREEK SMALL LETTER ALPHA}" * 300, "east"), "page", thread="C1/16.5")
     await tell(slack(tmp_path, workspace), AlertUpdate(long, NOW))
     [(_, state), (_, news)] = workspace.taken()
-    assert len(state["text"].encode()) <= 4000 < len(news["text"].encode())
+    assert state["parse"] == "none"
+    for text in (state["text"], news["text"]):
+        assert len(text.encode()) <= 4000
+        assert "<https://x|Runbook>" in text
+
+
+@pytest.mark.parametrize("filler", ["word ", "<&>", "\N{GREEK SMALL LETTER ALPHA}"])
+@pytest.mark.parametrize("clusters", [1, 60])
+def test_long_message_is_shortened_but_keeps_commands_and_links(filler: str, clusters: int) -> None:
+    remedy = f"west can run the jobs, though {filler * 2000}: `arc-monitor failover linux`"
+    told = {"description": f"{remedy}\n{filler * 3000}\n$ arc-monitor explain linux", "action_url": "https://x/act"}
+    alerts = [failed("linux", f"east-{number}") for number in range(clusters)]
+    text = message([AlertUpdate(replace(one, annotations={**one.annotations, **told}), NOW) for one in alerts], "")
+    assert len(text.encode()) <= 4000
+    for part in ("`arc-monitor failover linux`\n", "\n`arc-monitor explain linux`", "<https://x/act|Take action>"):
+        assert part in text
+    assert ("more; `arc-monitor status` lists them all" in text) == (clusters > 1)

@@ -137,4 +137,4 @@ def test_spans_have_at_most_two_units(seconds: float, words: str) -> None:
 
 def test_instants_are_before_after_or_unknown() -> None:
     assert (ago(10.0, 70.0), ago(70.0, 10.0), ago(None, 10.0)) == ("1 min ago", "in 1 min", "unknown")
-    assert plain("a\x1bb\nc") == "a\N{REPLACEMENT CHARACTER}b\nc"
+    assert plain("a\x1bb\nc") == "a\N{REPLACEMENT CHARACTER}b c"

@@ -11,7 +11,7 @@ import msgspec
 
 from monitor.model.errors import Permanent
 from monitor.model.job_place import JobPlace, JobReading, Option
-from monitor.model.text import ago, span
+from monitor.model.text import ago, inline, span
 from monitor.report.document.schema import (
     CheckDoc,
     ClusterDoc,
@@ -402,7 +402,7 @@ MOST = 8
 def job_text(reading: JobReading, place: JobPlace, now: float) -> Iterator[Line]:
     """Return the explanation for people, the answer first."""
     job, run = reading.job, reading.run
-    name = job.name if job else f"run {run.id}"
+    name = inline(job.name) if job else f"run {run.id}"
     yield Line(f"{place.sentence}.", lead=f"{name}: ", style="yellow" if place.stuck else "green", lead_style=HEAD)
     yield Line(f"{run.repository}, {_status(reading)}", indent=2, style=QUIET)
     yield Line(job.url if job and job.url else run.url, indent=2, style=QUIET, whole=True)
@@ -417,7 +417,7 @@ def job_text(reading: JobReading, place: JobPlace, now: float) -> Iterator[Line]
     yield from _part("Runners for it", [_option(one) for one in place.options])
     yield from _part(
         "Other unfinished jobs of this run",
-        [Line(one.url, indent=4, lead=f"{one.name} ({one.status})  ", whole=True) for one in reading.others],
+        [Line(one.url, indent=4, lead=f"{inline(one.name)} ({one.status})  ", whole=True) for one in reading.others],
     )
     if place.unknown:
         yield from head("Not known")
@@ -439,7 +439,7 @@ def _status(reading: JobReading) -> str:
     job = reading.job
     if job is None:
         return f"the run is {reading.run.conclusion or reading.run.status} and has no job yet"
-    asked = f", asks for {', '.join(job.labels)}" if job.labels else ", names only a runner group"
+    asked = f", asks for {inline(', '.join(job.labels))}" if job.labels else ", names only a runner group"
     return f"{job.conclusion or job.status.replace('_', ' ')}{asked}"
 
 

@@ -34,6 +34,9 @@ from monitor.report.incident.timeline import (
 
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>#|!~])")
 
+_CODE_SPAN = re.compile(r"(?<!`)`([^`\s][^`]*)`(?!`)")
+"""Text between single backticks. Markdown pairs longer runs of backticks differently, so those are escaped."""
+
 _WEB = re.compile(r"https?://[!#-;=?-\[\]-{}~]+")
 """A web address without characters that would end a link or a table's cell."""
 
@@ -55,9 +58,7 @@ def code(words: str) -> str:
 
 def remarked(words: str) -> str:
     """Return foreign text in which commands stand in backticks."""
-    parts = words.split("`")
-    if len(parts) % 2 == 0:
-        return prose(words)
+    parts = _CODE_SPAN.split(plain(words))
     return "".join(f"`{code(part)}`" if number % 2 else _spaced(part) for number, part in enumerate(parts))
 
 

@@ -7,7 +7,7 @@ from monitor.decide.manual import joint_remedy
 from monitor.model.fleet import HOSTED, Fleet, Policy
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
-from monitor.model.text import duration, is_command, listed, quoted, reach
+from monitor.model.text import duration, inline, is_command, listed, one_line, quoted, reach
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
 from monitor.report.actions import command_in, offered
 from monitor.report.alerts import (
@@ -123,7 +123,7 @@ def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) ->
     if own is None:
         return alert
     together = [one for one in status.decisions.values() if one.source == own.source]
-    remedy = joint_remedy(status.fleet, status.pools, together) or own.remedy
+    remedy = one_line(joint_remedy(status.fleet, status.pools, together) or own.remedy)
     description = f"{remedy}\n{alert.annotations['description']}"
     annotations = {**alert.annotations, "remedy": remedy, "description": description}
     command = command_in(remedy)
@@ -232,7 +232,7 @@ def _alert(labels: Mapping[str, str], title: str, description: str, since: float
     return Alert(
         labels,
         {
-            "summary": headline(title, [labels]),
+            "summary": one_line(headline(title, [labels])),
             "description": description,
             "runbook_url": runbook or runbook_url(SLUGS[labels["alertname"]]),
         },
@@ -277,10 +277,10 @@ def _of_finding(finding: Finding, labels: Mapping[str, str], now: float) -> Aler
 
 def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], lapses: float | None) -> Alert:
     sentence = decision.sentence[:1].upper() + decision.sentence[1:]
-    lines = [sentence, *(f"- {block.code}: {block.sentence}" for block in decision.blocks)]
+    details = [f"- {block.code}: {block.sentence}" for block in decision.blocks]
     hints: tuple[str, ...] = decision.hints
     if decision.proposal:
-        lines.append(_effect(decision) + (f"; it expires at {rfc3339(lapses)}" if lapses is not None else ""))
+        details.append(_effect(decision) + (f"; it expires at {rfc3339(lapses)}" if lapses is not None else ""))
         hints = (
             f"arc-monitor approve {decision.proposal}",
             f"arc-monitor deny {decision.proposal}",
@@ -290,7 +290,7 @@ def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], lapse
     leaves = {"cluster": ",".join(decision.source)} if decision.source else {}
     severity = Severity.TICKET if decision.back else Severity.PAGE
     own = {"alertname": name, "pool": decision.pool, **leaves, "severity": severity}
-    description = _description("\n".join(lines), decision.evidence, hints)
+    description = _description(sentence, decision.evidence, hints, details)
     return _alert({**labels, **own}, _TITLES[name], description, decision.at)
 
 
@@ -301,6 +301,8 @@ def _effect(decision: Decision) -> str:
     return f"It {opens}shuts {', '.join(decision.source)}{scope}{others}"
 
 
-def _description(sentence: str, evidence: Sequence[Evidence], hints: Sequence[str]) -> str:
+def _description(sentence: str, evidence: Sequence[Evidence], hints: Sequence[str], details: Sequence[str] = ()) -> str:
+    """Return one line for each part. Any of them may quote users' text, which must not start a line of its own."""
     facts = [f"- {item.text} ({item.path}, {rfc3339(item.at)})" for item in evidence]
-    return "\n".join([sentence, *facts, *(f"{'$' if is_command(hint) else '-'} {hint}" for hint in hints)])
+    steps = [f"$ {one_line(hint)}" if is_command(hint) else f"- {inline(hint)}" for hint in hints]
+    return "\n".join([*map(inline, (sentence, *details, *facts)), *steps])

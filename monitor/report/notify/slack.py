@@ -8,6 +8,7 @@ incident more urgent is also shown in the channel (https://docs.slack.dev/refere
 https://docs.slack.dev/reference/methods/chat.postMessage).
 """
 
+import re
 from collections.abc import Collection, Mapping, Sequence
 from urllib.parse import urlsplit
 
@@ -38,17 +39,18 @@ from monitor.report.notify.delivery import Http, OpenHttp, judge, secret
 _log = structlog.get_logger(__name__)
 
 _AT_A_TIME = 100
-_LONGEST = 2500
-_LONGEST_OF_ALL = 12_000
-"""Characters of one message; Slack truncates after 40,000, and recommends up to 4,000."""
+_LONGEST = 4000
+"""Bytes of a message after escaping. Slack splits a longer post, and ``chat.update`` refuses a longer text."""
+_LONGEST_SUMMARY = 400
+_LONGEST_DETAILS = 2000
+_LONGEST_LINKS = 1400
+_MORE = "... and {} more; `arc-monitor status` lists them all."
+_COMMAND = re.compile(r"(`[^`\n]+`)")
 _WHEN = {"page": "Needs attention now", "ticket": "Can wait for working hours", "info": "For information"}
 _MARKS = {"page": ":rotating_light:", "ticket": ":warning:", "info": ":information_source:"}
 
 
 API = "https://slack.com"
-
-_LONGEST_CHANGED = 4000
-"""Bytes of a text that ``chat.update`` accepts, counted after escaping."""
 
 _PLAIN: Mapping[str, object] = {"unfurl_links": False}
 """Keeps Slack from showing a preview of each link."""
@@ -122,7 +124,8 @@ class Slack:
         channel, _, ts = thread.partition("/")
         try:
             if text:
-                await self._call(bot, "chat.update", {"channel": channel, "ts": ts, "text": _fitting(text)})
+                # Unlike a post, an edit defaults to ``parse: client``, which turns ``<url|label>`` into plain text.
+                await self._call(bot, "chat.update", {"channel": channel, "ts": ts, "text": text, "parse": "none"})
         except Permanent as error:
             _log.info("slack does not change the incident's message, sending a new one", reason=str(error))
             return False
@@ -185,14 +188,6 @@ class _Answer(msgspec.Struct):
 _decoder = msgspec.json.Decoder(_Answer)
 
 
-def _fitting(text: str) -> str:
-    """Return as many whole lines of a text as ``chat.update`` accepts."""
-    lines = text.split("\n")
-    while len("\n".join(lines).encode()) > _LONGEST_CHANGED and len(lines) > 1:
-        lines.pop()
-    return "\n".join(lines).encode()[:_LONGEST_CHANGED].decode(errors="ignore")
-
-
 def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> list[AlertUpdate]:
     """Return the updates with one end for each incident: that of its most urgent alert, once no other one is left.
 
@@ -234,39 +229,78 @@ def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key
             alike.setdefault(what, []).append(one)
     explained: set[object] = {*known}
     parts: list[str] = []
-    left = _LONGEST_OF_ALL
+    left = _LONGEST - len(_MORE.format(len(alike)))
     for number, same in enumerate(alike.values()):
         incident = same[0].alert.incident
         told = {group_of(same[0].alert.key), incident.id if incident else ""} - {""}
         new = not told & explained and not same[0].over and same[0].was is None
         if new:
             explained |= told
-        part = _paragraph(same, min(_LONGEST, left // 2) if new else 0, page_url)
-        if len(part) > left:
-            return "\n\n".join([*parts, f"... and {len(alike) - number} more; `arc-monitor status` lists them all."])
+        part = _paragraph(same, min(_LONGEST_DETAILS, left // 2) if new else 0, page_url)
+        left -= _size(part) + 2
+        if left < 0:
+            return "\n\n".join([*parts, _MORE.format(len(alike) - number)])
         parts.append(part)
-        left -= len(part) + 2
     return "\n\n".join(parts)
 
 
 def _paragraph(same: Sequence[AlertUpdate], longest: int, page_url: str) -> str:
     first = same[0]
-    alert, summary = first.alert, _text(summary_of([one.alert for one in same]))
+    alert, summary = first.alert, _shortened(summary_of([one.alert for one in same]), _LONGEST_SUMMARY)
     if first.over:
         page = alert.annotations.get("incident")
         return f":white_check_mark: Over: {summary}" + (f" · <{_text(page)}|Incident>" if page else "")
     line = f"{_MARKS[alert.severity] if alert.ends else ':white_check_mark:'} *{summary}*"
     if first.was is not None:
-        remedy, url = _text(alert.annotations.get("remedy", "")), alert.annotations.get(ACTION_URL)
+        remedy, url = _details(alert.annotations.get("remedy", ""), _LONGEST_DETAILS), alert.annotations.get(ACTION_URL)
         remedy += f"\n<{_text(url)}|{TAKE_ACTION}>" if url else ""
         return f"{line}\n{_WHEN[alert.severity]} (before: {_WHEN[first.was].lower()}). {remedy}".rstrip()
     if not longest:
         return line
-    description = outline(alert.annotations["description"])
-    short = description if len(description) <= longest else description[:longest] + " ..."
+    details = _details(outline(alert.annotations["description"]), longest)
     places = links([one.alert for one in same]) | ({"Status page": place(alert, page_url)} if page_url else {})
-    where = " · ".join(f"<{_text(url)}|{word}>" for word, url in places.items())
-    return f"{line}\n{_WHEN[alert.severity]}. {_text(short)}\n{where}"
+    return f"{line}\n{_WHEN[alert.severity]}. {details}\n{_link_line(places)}"
+
+
+def _link_line(places: Mapping[str, str]) -> str:
+    """Return the links that fit, the most important first."""
+    line = ""
+    for word, url in places.items():
+        longer = f"{line}{' · ' if line else ''}<{_text(url)}|{word}>"
+        if _size(longer) <= _LONGEST_LINKS:
+            line = longer
+    return line
+
+
+def _details(text: str, room: int) -> str:
+    """Return the text escaped and at most ``room`` bytes long. Sentences are shortened; a command is never cut."""
+    if _size(_text(text)) <= room:
+        return _text(text)
+    parts = _COMMAND.split(text)
+    kept = [""] * len(parts)
+    # Commands have odd indexes and get their room first; short sentences leave theirs to the long ones.
+    for index in range(1, len(parts), 2):
+        if _size(_text(parts[index])) <= room:
+            kept[index] = _text(parts[index])
+            room -= _size(kept[index])
+    sentences = sorted(range(0, len(parts), 2), key=lambda index: len(parts[index]))
+    for done, index in enumerate(sentences):
+        kept[index] = _shortened(parts[index], room // (len(sentences) - done))
+        room -= _size(kept[index])
+    return "".join(kept)
+
+
+def _shortened(text: str, room: int) -> str:
+    """Return the text escaped and at most ``room`` bytes long, without its middle if necessary."""
+    shown, keep = _text(text), min(len(text), room) // 2
+    while _size(shown) > room:
+        shown = _text(f"{text[:keep]} ... {text[-keep:]}") if keep else ""
+        keep = keep * 9 // 10
+    return shown
+
+
+def _size(text: str) -> int:
+    return len(text.encode("utf-8", "replace"))
 
 
 def outline(description: str) -> str:
