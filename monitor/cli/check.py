@@ -20,6 +20,8 @@ from monitor.cli.options import (
     UsageError,
     find_config,
     load_settings,
+    refuse_beside_config,
+    refuse_options,
 )
 from monitor.model.errors import Permanent, Unauthorised
 
@@ -52,11 +54,14 @@ def check(
         option = "--context" if contexts else "--all-contexts"
         raise UsageError(f"{option} inspects clusters without a configuration, so it can't be combined with --config")
     if contexts or every or (missing := _missing(config)):
+        why = "it lists the passed checks of a configuration, and none is used; did you mean --all-contexts?"
+        refuse_options(why, all=everything)
         try:
             wanted = look_for(contexts, kubeconfig, token_file, every=every)
         except Unauthorised as error:
             raise Permanent(str(error) if contexts or every else f"{missing}; and {error}") from None
         _look(wanted, output)
+    refuse_beside_config(config, kubeconfig=kubeconfig, token_file=token_file)
     import asyncio
 
     from monitor.cli.options import print_data, print_table
@@ -66,7 +71,7 @@ def check(
     rows = preflight(asyncio.run(_gather(load_settings(config))))
     result = worst(rows)
     if output is Output.TABLE:
-        print_table(table(rows, everything=everything))
+        print_table(table(rows, everything=everything), crop=False)
     else:
         print_data(data(rows, result), output)
     raise typer.Exit({Result.FAIL: Exit.CHECK_FAILED, Result.UNKNOWN: Exit.CHECK_UNKNOWN}.get(result, Exit.OK))

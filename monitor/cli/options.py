@@ -130,6 +130,8 @@ ACT = "Changes, carried out by the leader"
 
 USUAL_PLACES = ("config.yaml", "/etc/arc-monitor/config.yaml")
 VARIABLE = "ARC_MONITOR_CONFIG"
+TOKEN_VARIABLE = "ARC_MONITOR_TOKEN_FILE"  # noqa: S105 - a variable's name
+CA_VARIABLE = "ARC_MONITOR_CA_FILE"
 
 
 class UsageError(Permanent):
@@ -214,7 +216,7 @@ TokenFileOption = Annotated[
     Path | None,
     typer.Option(
         "--token-file",
-        envvar="ARC_MONITOR_TOKEN_FILE",
+        envvar=TOKEN_VARIABLE,
         readable=False,
         help="file with the token for --url",
     ),
@@ -223,7 +225,7 @@ CaFileOption = Annotated[
     Path | None,
     typer.Option(
         "--ca-file",
-        envvar="ARC_MONITOR_CA_FILE",
+        envvar=CA_VARIABLE,
         readable=False,
         help="PEM bundle to trust for --url; default: the system's",
     ),
@@ -235,6 +237,28 @@ AsOption = Annotated[
 YesOption = Annotated[bool, typer.Option("--yes", "-y", help="skip the confirmation")]
 DryRunOption = Annotated[bool, typer.Option("--dry-run", help="print the exact requests and send none")]
 WaitOption = Annotated[float, typer.Option("--timeout", min=0.0, help="seconds to wait for the daemon's answer")]
+
+
+def refuse_options(why: str, /, **options: object) -> None:
+    """Raise UsageError if any of these options was given, because it would be ignored.
+
+    Args:
+        why: the reason, as a clause that follows "because".
+        options: their values, by name with underscores for hyphens.
+    """
+    given = [f"--{name.replace('_', '-')}" for name, value in options.items() if value]
+    if given:
+        raise UsageError(f"{' and '.join(given)} would be ignored, because {why}")
+
+
+def refuse_beside_config(config: Path | None, /, **options: object) -> None:
+    """Raise UsageError if there is a configuration, and options were given that only apply without one."""
+    try:
+        found = find_config(config)
+    except Permanent:
+        return
+    advice = "to work without a configuration, use --context NAME or --all-contexts"
+    refuse_options(f"the configuration {found} names the credentials; {advice}", **options)
 
 
 def need_unix(command: str) -> None:
@@ -286,8 +310,8 @@ _ENDLESS = 100_000
 """Width in columns for output that is not wrapped."""
 
 
-def print_table(table: "RenderableType") -> None:
-    """Print a table.
+def print_table(table: "RenderableType", *, crop: bool = True) -> None:
+    """Print a table; without ``crop``, lines that must not be wrapped may be wider than the terminal.
 
     In a pipe or file each row is one line, so that ``grep`` finds it, unless COLUMNS is set.
     """
@@ -297,7 +321,7 @@ def print_table(table: "RenderableType") -> None:
     if not console.is_terminal and "COLUMNS" not in os.environ:
         console = Console(width=_ENDLESS)
     with console.capture() as captured:
-        console.print(table)
+        console.print(table, crop=crop)
     # Tables pad their last column with spaces, which would wrap when pasted.
     print(re.sub(r" +$", "", captured.get(), flags=re.MULTILINE), end="")
 

@@ -20,12 +20,11 @@ from monitor.cli.options import (
     print_table,
 )
 from monitor.model.errors import Permanent, Refused
-from monitor.model.fleet import Fleet
-from monitor.model.settings import Settings
 
 if TYPE_CHECKING:
     from monitor.model.board import Frame
     from monitor.model.fleet import Fleet
+    from monitor.model.settings import Settings
     from monitor.replay import DecisionChange
 
 
@@ -35,7 +34,7 @@ PAST = 1800.0
 STALE_AFTER = 60.0
 
 
-def what_if(settings: Settings, faults: Sequence[str], subject: str, output: Output) -> None:
+def what_if(settings: "Settings", faults: Sequence[str], subject: str, output: Output) -> None:
     """Print the decisions, poll by poll, if these faults existed from the next poll on.
 
     ``subject`` is a pool, or a member, cluster or region for the pools there; empty for all.
@@ -72,7 +71,7 @@ def what_if(settings: Settings, faults: Sequence[str], subject: str, output: Out
         print_data(imagined_data(simulated), output)
 
 
-def _pools(fleet: Fleet, subject: str) -> tuple[str, ...]:
+def _pools(fleet: "Fleet", subject: str) -> tuple[str, ...]:
     """Return the pools that a name refers to, in configuration order."""
     from monitor.decide.manual import members_named
 

@@ -6,7 +6,9 @@ from typing import Annotated
 
 import typer
 
-from monitor.cli.options import ConfigOption, Exit, UsageError, load_settings, need_unix
+from monitor.cli.options import ConfigOption, Exit, UsageError, load_settings, need_unix, refuse_options
+
+SPEED = 20.0
 
 
 def register(app: typer.Typer) -> None:
@@ -29,7 +31,7 @@ def demo(
     serve: Annotated[
         bool, typer.Option("--serve", help="keep the simulation and the status page running afterwards")
     ] = False,
-    speed: Annotated[float, typer.Option("--speed", min=1.0, max=60.0, help="divide all durations by this")] = 20.0,
+    speed: Annotated[float, typer.Option("--speed", min=1.0, max=60.0, help="divide all durations by this")] = SPEED,
     port: Annotated[
         int, typer.Option("--port", min=0, max=65535, help="port of the status page; 0 uses a free one")
     ] = 0,
@@ -47,6 +49,8 @@ def demo(
     if scenario and (serve or report):
         raise UsageError("--serve and --report can't be combined with --scenario")
     if listed:
+        chosen = {"serve": serve, "speed": speed != SPEED, "port": port, "scenario": scenario, "report": report}
+        refuse_options("--list plays nothing", **chosen)
         show_scenarios()
         return
     need_unix("demo")

@@ -1,5 +1,6 @@
 """Read-only commands: status, explanations, history and reports."""
 
+import os
 import time
 from collections.abc import Mapping
 from enum import StrEnum
@@ -10,7 +11,9 @@ import typer
 
 from monitor import __version__
 from monitor.cli.options import (
+    CA_VARIABLE,
     LOOK,
+    TOKEN_VARIABLE,
     AllContextsOption,
     CaFileOption,
     ConfigOption,
@@ -27,9 +30,10 @@ from monitor.cli.options import (
     print_data,
     print_lines,
     print_table,
+    refuse_beside_config,
+    refuse_options,
 )
 from monitor.model.errors import MonitorError, Permanent
-from monitor.model.urls import JobAddress
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -67,6 +71,7 @@ def status(
     """
     from monitor.cli.status_source import Remote, newest
 
+    _check_remote(url, token_file, ca_file)
     remote = Remote(url, token_file, ca_file)
     if watch:
         _watch(config, remote, output, long=long)
@@ -133,25 +138,45 @@ def explain(
     For cron: exit status 6 if it is not healthy, or a job does not go on by itself; 9 if a drift check failed, 5 if the
     data are over a minute old.
     """
+    from monitor.model.urls import JobAddress
+
+    for_job = {
+        "context": contexts,
+        "all_contexts": every,
+        "kubeconfig": kubeconfig,
+        "github_token_file": github_token_file,
+    }
+    _check_remote(url, token_file, ca_file, "; for GitHub's token, use --github-token-file")
     if imagined and url:
         raise UsageError("--if uses the recording on this machine, so it can't be combined with --url")
     if imagined:
         from monitor.cli.replay import what_if
 
+        refuse_options("--if uses the recording", **for_job)
         what_if(load_settings(config), imagined, subject, output)
         return
     if not subject:
         raise UsageError("explain needs a subject: a pool, member, cluster, region, connection or arc-monitor; or --if")
-    if subject[:1].isupper() and _runbook(subject):
+    if subject[:1].isupper() and (guide := _runbook(subject)):
+        refuse_options("a runbook is part of this program", url=url, **for_job)
+        _print_runbook(subject, guide, output)
         return
-    if JobAddress.parse(subject) or contexts or every or kubeconfig or github_token_file:
+    if JobAddress.parse(subject):
         from monitor.cli.job import explain_job
 
+        if not (contexts or every):
+            refuse_beside_config(config, kubeconfig=kubeconfig)
         explain_job(subject, config, url, contexts or (), every, kubeconfig, github_token_file, output)
+    refuse_options(f"{subject} is not the address of a job", **for_job)
     from monitor.cli.status_source import Remote, newest
+
+    _explain_verdict(newest(config, Remote(url, token_file, ca_file)), subject, output)
+
+
+def _explain_verdict(document: "StatusDocument", subject: str, output: Output) -> None:
+    """Print what the daemon's status says about a subject, and exit with the result."""
     from monitor.report.explain import answer, data, text
 
-    document = newest(config, Remote(url, token_file, ca_file))
     found = answer(document, subject)
     if output is Output.TABLE:
         print_lines(text(found))
@@ -165,13 +190,30 @@ def explain(
         raise typer.Exit(Exit.DRIFTED)
 
 
-def _runbook(code: str) -> bool:
-    """Print the runbook for a finding's code; return False if there is none."""
+def _check_remote(url: str, token_file: Path | None, ca_file: Path | None, advice: str = "") -> None:
+    """Refuse a token or a CA that would not be used. Those from the environment are only defaults."""
+    token, authority = (
+        None if file == Path(os.environ.get(variable, "")) else file
+        for file, variable in ((token_file, TOKEN_VARIABLE), (ca_file, CA_VARIABLE))
+    )
+    if not url:
+        refuse_options(f"no daemon is named with --url{advice if token else ''}", token_file=token, ca_file=authority)
+    elif url.startswith("http://"):
+        refuse_options("--url does not begin with https://", ca_file=authority)
+
+
+def _print_runbook(code: str, guide: str, output: Output) -> None:
+    if output is Output.TABLE:
+        print(guide, end="")
+    else:
+        print_data({"code": code, "runbook": guide}, output)
+
+
+def _runbook(code: str) -> str:
+    """Return the runbook for a finding's code; empty if there is none."""
     from monitor.report.alerts import runbook_of
 
-    guide = runbook_of(code)
-    print(guide, end="")
-    return bool(guide)
+    return runbook_of(code)
 
 
 def history(

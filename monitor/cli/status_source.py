@@ -10,10 +10,11 @@ import msgspec
 from monitor import __version__
 from monitor.cli.options import find_config, load_settings
 from monitor.model.errors import Permanent, Transient, Unauthorised
-from monitor.model.state_file import DEFAULT_FILE, absolute
+from monitor.model.text import plain
 from monitor.model.yaml_text import YamlError
 from monitor.model.yaml_text import load as load_yaml
 from monitor.observe.files import read_text
+from monitor.paths import DEFAULT_FILE, absolute
 from monitor.report.document.schema import StatusDocument, decode, written_by
 
 if TYPE_CHECKING:
@@ -149,10 +150,17 @@ async def _over_http(remote: Remote) -> StatusDocument:
     if answer.status == 401:
         raise Unauthorised(f"{url} needs a token; " + _TOKEN[bool(headers)])
     if answer.status == 503:
-        raise Transient(f"{url} has no status yet: {answer.body.decode(errors='replace').strip()[:200]}")
+        raise Transient(f"{url} has no status yet: {_reason(answer.body)}")
+    if answer.status in {403, 421}:
+        raise Unauthorised(f"{url} refused the request with {answer.status}: {_reason(answer.body)}")
     if answer.status != 200:
         raise Transient(f"{url} answered {answer.status}; is this arc-monitor?")
     return _decoded(answer.body, url)
+
+
+def _reason(body: bytes) -> str:
+    """Return the start of an error's body as one line; a proxy may have written it."""
+    return " ".join(plain(body[:300].decode(errors="replace")).split()) or "it gave no reason"
 
 
 def _decoded(data: bytes, place: str) -> StatusDocument:

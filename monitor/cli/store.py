@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from monitor.cli.options import Group, UsageError
+from monitor.cli.options import Group, UsageError, refuse_options
 from monitor.cli.submit import duration
 from monitor.model.text import count
 
 if TYPE_CHECKING:
     from monitor.model.settings import StoreSettings
-    from monitor.store.copying import Contents
+    from monitor.store.contents import Contents
 
 app = typer.Typer(cls=Group, help="Copy the daemon's stored state.", no_args_is_help=True)
 
@@ -42,6 +42,11 @@ def copy(
     from monitor.store.copying import copy_store, is_empty
 
     old, new = (_place(text, kubeconfig, context, in_cluster=in_cluster) for text in (source, target))
+    if in_cluster:
+        # Not refused between two files: the Helm chart passes it for every copy.
+        refuse_options("--in-cluster uses the pod's service account", kubeconfig=kubeconfig, context=context)
+    if old.kubernetes is None and new.kubernetes is None:
+        refuse_options("both stores are files", kubeconfig=kubeconfig, context=context)
     if old == new:
         raise UsageError(f"{source} is used for both stores; name another one to write")
     clock = SystemClock()

@@ -61,8 +61,8 @@ from monitor.model.settings import (
     WebhookSettings,
     WebSettings,
 )
-from monitor.model.state_file import DEFAULT_FILE, absolute
 from monitor.model.urls import GitHubUrl, Scope
+from monitor.paths import DEFAULT_FILE, absolute
 
 _SLOW_ENOUGH = 5.0
 

@@ -4,44 +4,16 @@ import asyncio
 import time
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
-from dataclasses import dataclass
 from typing import Final, Protocol
 
 from monitor.model.errors import MonitorError, Refused
 from monitor.model.fleet import Timing
 from monitor.model.ports import Clock, Lease
-from monitor.model.request import Request
 from monitor.model.settings import StoreSettings
-from monitor.model.status import Notice
-from monitor.model.switch import HistoryEntry, Intent, Pause, PoolState, Proposal
+from monitor.store.contents import Contents, Filed
 from monitor.store.opening import open_lease, open_store
 
-
-@dataclass(frozen=True, slots=True)
-class Filed:
-    """A stored request, with the time of its last answer."""
-
-    request: Request
-    answered_at: float | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class Contents:
-    """Content of a store; ordered parts start with the oldest item.
-
-    Attributes:
-        published: the newest status document and when it was written; None if there is none.
-    """
-
-    pools: tuple[PoolState, ...] = ()
-    intents: tuple[Intent, ...] = ()
-    history: tuple[HistoryEntry, ...] = ()
-    requests: tuple[Filed, ...] = ()
-    pauses: tuple[Pause, ...] = ()
-    proposals: tuple[Proposal, ...] = ()
-    notices: tuple[Notice, ...] = ()
-    published: tuple[float, bytes] | None = None
-
+__all__ = ["Contents", "Filed", "copy_store", "is_empty"]
 
 _LOOK_EVERY: Final = 1.0
 """Seconds between two attempts to get a lease, and between two renewals."""

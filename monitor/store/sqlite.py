@@ -21,7 +21,7 @@ from monitor.model.request import Request
 from monitor.model.status import Notice
 from monitor.model.switch import HistoryEntry, Intent, LeftBehind, Pause, PoolState, Proposal
 from monitor.store.codec import decode, encode
-from monitor.store.copying import Contents, Filed
+from monitor.store.contents import Contents, Filed
 from monitor.store.invariants import (
     check_answer,
     check_begin,

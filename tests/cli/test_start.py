@@ -25,11 +25,21 @@ SERVERS = {"aiohttp", "asyncio", "httpx", "kubernetes", "starlette", "structlog"
 """What the daemon needs."""
 
 
+def modules(*arguments: str) -> list[str]:
+    """Return the modules that a command loads."""
+    done = subprocess.run([sys.executable, "-c", LOADED, *arguments], capture_output=True, text=True, check=True)
+    return json.loads(done.stderr)
+
+
 def loaded(*arguments: str) -> set[str]:
     """Return the packages that a command loads, and the rooms of our own."""
-    done = subprocess.run([sys.executable, "-c", LOADED, *arguments], capture_output=True, text=True, check=True)
-    names = [name.split(".") for name in json.loads(done.stderr)]
+    names = [name.split(".") for name in modules(*arguments)]
     return {name[0] for name in names} | {".".join(name[:2]) for name in names if name[0] == "monitor"}
+
+
+def test_version_loads_only_the_small_modules_of_the_model() -> None:
+    found = {name.removeprefix("monitor.model.") for name in modules("--version") if name.startswith("monitor.model.")}
+    assert found <= {"errors", "request", "signal", "text"}
 
 
 def test_the_help_loads_the_commands_alone() -> None:

@@ -1,4 +1,4 @@
-"""Location of the daemon's SQLite file. Separate from ``settings``, so that ``status`` need not import them."""
+"""Resolve the paths in a configuration. Outside ``config``, so that ``status`` need not load the schema."""
 
 import os
 from pathlib import Path

@@ -1,0 +1,95 @@
+"""An option that a command would ignore is refused, and the reason of a daemon's refusal is shown."""
+
+import json
+from functools import partial
+
+import pytest
+from starlette.responses import PlainTextResponse
+from web.test_web_app import Clock
+
+from monitor.cli.options import Exit
+from monitor.observe import http
+from monitor.web.app import app
+from monitor.web.auth import AccessRules
+from monitor.web.publisher import Publisher
+
+JOB = "http://127.0.0.1:1/acme/web/actions/runs/1/job/2"
+URL = "http://127.0.0.1:1"
+
+IGNORED = {
+    "check --kubeconfig k --token-file t": "--kubeconfig and --token-file",
+    "check --config config.yaml --kubeconfig k": "--kubeconfig",
+    "check --context eu --all": "--all",
+    "status --token-file t": "--token-file",
+    "status --ca-file c": "--ca-file",
+    f"status --url {URL} --ca-file c": "--ca-file",
+    "explain linux --token-file t": "--token-file",
+    "explain linux --context eu": "--context",
+    f"explain 17 --url {URL} --all-contexts": "--all-contexts",
+    f"explain {JOB} --token-file t": "--token-file",
+    f"explain {JOB} --kubeconfig k": "--kubeconfig",
+    "explain --if region=eu:dark --context eu --github-token-file t": "--context and --github-token-file",
+    f"explain RunnersPending --url {URL}": "--url",
+    "explain RunnersPending --kubeconfig k": "--kubeconfig",
+    "store copy a.db b.db --context eu": "--context",
+    "store copy a.db kubernetes:a/b --in-cluster --kubeconfig config.yaml": "--kubeconfig",
+    "demo --list --serve --speed 5": "--serve and --speed",
+    "demo --list --scenario A1": "--scenario",
+}
+
+
+@pytest.fixture(autouse=True)
+def beside_a_configuration(tmp_path, monkeypatch):
+    (tmp_path / "config.yaml").write_text("{clusters: {}, pools: {}, store: {sqlite: state.db}}")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "none"))
+    monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)
+
+
+@pytest.mark.parametrize(("command", "options"), IGNORED.items(), ids=IGNORED)
+def test_option_without_effect_is_refused(here, command, options):
+    said = here(*command.split())
+    assert (said.code, said.out) == (Exit.USAGE, "")
+    assert f": {options} would be ignored, because " in said.line
+
+
+@pytest.mark.parametrize("variable", ["ARC_MONITOR_TOKEN_FILE", "ARC_MONITOR_CA_FILE"])
+def test_default_from_the_environment_is_not_refused(here, monkeypatch, variable):
+    monkeypatch.setenv(variable, "./file")
+    assert here("explain", "RunnersPending").code == Exit.OK
+
+
+def test_runbook_is_printed_as_json(here):
+    text = here("explain", "RunnersPending").out
+    assert json.loads(here("explain", "RunnersPending", "-o", "json").out) == {
+        "code": "RunnersPending",
+        "runbook": text,
+    }
+
+
+def from_another_pod(served):
+    async def relay(scope, receive, send):
+        await served(scope | {"client": ("10.1.2.3", 1)}, receive, send)
+
+    return relay
+
+
+@pytest.mark.parametrize(
+    ("served", "reason"),
+    [
+        (
+            lambda: from_another_pod(app(Publisher(), Clock(), access=AccessRules(local_only=True))),
+            "403: without a token this is only shown to local clients: use kubectl port-forward, set web.token_file",
+        ),
+        (lambda: app(Publisher(), Clock(), access=AccessRules(own_names=frozenset)), "421: this name is not known"),
+        (lambda: PlainTextResponse("denied\n$ rm\x1b[2J", 403), "403: denied"),
+        (lambda: PlainTextResponse("", 403), "403: it gave no reason"),
+    ],
+    ids=["closed page", "unknown name", "proxy", "no body"],
+)
+def test_status_shows_why_it_was_refused(here, monkeypatch, served, reason):
+    monkeypatch.setattr(http, "HttpClient", partial(http.HttpClient, app=served()))
+    said = here("status", "--url", "http://monitor.example:9630")
+    assert said.code == Exit.ERROR
+    assert reason in said.line
+    assert "\x1b" not in said.err
