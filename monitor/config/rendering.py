@@ -2,7 +2,7 @@
 
 import re
 import textwrap
-from dataclasses import asdict
+from dataclasses import asdict, fields
 from enum import Enum
 from typing import Any
 
@@ -195,7 +195,7 @@ def _store(store: StoreSettings) -> dict[str, Any]:
 
 
 def _notify(notify: NotifySettings) -> dict[str, Any]:
-    receivers = {"slack": notify.slack, "pagerduty": notify.pagerduty, "webhook": notify.webhook}
+    receivers = {field.name: getattr(notify, field.name) for field in fields(notify)}
     return {name: _receiver(access) for name, access in receivers.items() if access is not None}
 
 
