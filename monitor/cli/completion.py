@@ -7,7 +7,6 @@ description, then ``:0`` if file names fit, else ``:4``. Errors print nothing, a
 
 import os
 import shlex
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from enum import Enum, StrEnum
@@ -102,13 +101,6 @@ def register(app: typer.Typer) -> None:
 def completion(shell: Annotated[Shell, typer.Argument(help="shell to complete in")]) -> None:
     """Print the completion script for a shell; for bash, put `source <(arc-monitor completion bash)` into ~/.bashrc."""
     print(_SCRIPTS[shell], end="")
-
-
-def for_kubectl() -> None:
-    """Answer ``kubectl_complete-arc_monitor``, which kubectl runs to complete ``kubectl arc-monitor``."""
-    from monitor.cli.main import app
-
-    answer(typer.main.get_command(app), sys.argv[1:])
 
 
 def answer(root: Any, words: Sequence[str]) -> None:

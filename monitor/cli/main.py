@@ -128,6 +128,11 @@ def main() -> None:
         sys.exit(Exit.ERROR)
 
 
+def complete_for_kubectl() -> None:
+    """Answer ``kubectl_complete-arc_monitor``, which kubectl runs to complete ``kubectl arc-monitor``."""
+    completion.answer(typer.main.get_command(app), sys.argv[1:])
+
+
 def _typed_name() -> str:
     """Return the command as the operator typed it; kubectl runs ``kubectl-arc_monitor`` as its plugin."""
     return "kubectl arc-monitor" if Path(sys.argv[0]).name.startswith("kubectl-") else "arc-monitor"

@@ -27,7 +27,7 @@ CONFIG = {
 PROGRAMS = {
     "arc-monitor": "from monitor.cli.main import main as run",
     "kubectl-arc_monitor": "from monitor.cli.main import main as run",
-    "kubectl_complete-arc_monitor": "from monitor.cli.completion import for_kubectl as run",
+    "kubectl_complete-arc_monitor": "from monitor.cli.main import complete_for_kubectl as run",
 }
 TIMEOUT = 120.0
 
