@@ -117,6 +117,7 @@ class QueuedJobs:
         contested: label lists of jobs that scale sets of other pools may take too, as they have the same labels.
         own: number of the other jobs, the oldest since ``own_oldest_at``; only set if some are contested.
         created: when they began to wait, oldest first; evenly chosen ones where there are many, () where not known.
+        partial: more jobs may wait, as a limit was reached or a source is incomplete; ``count`` is a lower bound.
     """
 
     label: str
@@ -127,6 +128,7 @@ class QueuedJobs:
     own: int = 0
     own_oldest_at: float | None = None
     created: tuple[float, ...] = ()
+    partial: bool = False
 
     def between(self, begin: float, end: float) -> "QueuedJobs":
         """Return the jobs that began to wait after ``begin`` and no later than ``end``; all where that is not known."""
@@ -134,7 +136,7 @@ class QueuedJobs:
             return self
         found = tuple(at for at in self.created if begin < at <= end)
         if not found:
-            return QueuedJobs(self.label, 0, None)
+            return QueuedJobs(self.label, 0, None, partial=self.partial)
         share = len(found) / len(self.created)
         own = round(self.own * share)
         return replace(
@@ -343,6 +345,8 @@ class GitHubObservation:
             that it was not asked for are missing.
         waits: by runner group, jobs of the sentinel repositories that were seen to have started since the last poll, by
             how long they had waited, as in ``JobCounts.waits``.
+        overtaken: by runner group, when the newest job of the sentinel repositories that started there was created,
+            without canaries; as ``JobFeed.created``.
     """
 
     connection: str
@@ -361,6 +365,7 @@ class GitHubObservation:
     feed: JobFeed | None = None
     runner_version_ends: Mapping[str, VersionEnd | None] = field(default_factory=dict)
     waits: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+    overtaken: Mapping[str, float] = field(default_factory=dict)
 
 
 class ServiceStatus(StrEnum):

@@ -43,7 +43,7 @@ from monitor.observe.github.gates import GroupReader, Part, VariableReader
 from monitor.observe.github.queued_jobs import QueueReader, Waiting, WaitingJob, queue_of
 from monitor.observe.github.responses import gap_of, signal_of
 from monitor.observe.github.schemas import MetaShape
-from monitor.observe.github.webhook_jobs import WorkflowJobs
+from monitor.observe.github.webhook_jobs import MAX_WAITING, WorkflowJobs
 
 PART = "scale_sets"
 
@@ -284,7 +284,7 @@ class RestProbe:
         pace = max(0.0, timing.freshness - timing.poll)
         self._scale_sets = ScaleSetReader(client.service, members, clock, pace)
         self._variables = VariableReader(client, access.url, members, self._sentinels, clock, pace)
-        self._queues = QueueReader(client, self._sentinels, clock)
+        self._queues = QueueReader(client, self._sentinels, clock, self._canaries)
         self._version_ends = VersionEndReader(client, access.url, clock)
         self._busy_polls = Counter[str]()
         self._names: dict[int, str] = {}
@@ -338,6 +338,7 @@ class RestProbe:
             feed=self._feed(),
             runner_version_ends=self._version_ends.ends,
             waits=self._queues.started(),
+            overtaken=self._queues.overtaken,
         )
 
     async def close(self) -> None:
@@ -400,6 +401,8 @@ class RestProbe:
         if self._sentinels:  # which has a gap already
             return queue_of(waiting, self._routing, whole=False) or None
         why = "none has arrived yet" if feed.since is None else "they arrived for too short a time, or too long ago"
+        if jobs.overflowed:
+            why = f"more than {MAX_WAITING:,} jobs were queued"
         return self._by_scale_set(waiting, f"webhooks can't show that yet: {why}", part)
 
     def _unwatched(self) -> frozenset[str]:

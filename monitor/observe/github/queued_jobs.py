@@ -112,6 +112,9 @@ that time, if only from ``waiting`` to ``queued``. So the job has waited since t
 HELD_FOR = 180.0
 """Seconds for which the last result is reused if there is no budget; after that, waiting jobs are unknown."""
 
+QUEUED_AT_MOST = 86400.0
+"""Seconds after which a queued job is ignored: GitHub cancels it then, though it may list it as queued for weeks."""
+
 _LISTED_AT_MOST = 1000
 _MOST_ASKED = 1000
 """Combinations of labels that are remembered; some workflows generate them."""
@@ -195,9 +198,17 @@ class QueueReader:
         client: client of the connection.
         repositories: full names.
         clock: current time.
+        canaries: folded names of repositories whose jobs may run behind a closed gate.
+
+    Attributes:
+        overtaken: as in ``GitHubObservation``.
     """
 
-    def __init__(self, client: GitHubClient, repositories: tuple[str, ...], clock: Clock) -> None:
+    def __init__(
+        self, client: GitHubClient, repositories: tuple[str, ...], clock: Clock, canaries: frozenset[str] = frozenset()
+    ) -> None:
+        self.overtaken: Mapping[str, float] = {}
+        self._canary_paths = tuple(f"/repos/{name}/" for name in canaries)
         self._client = client
         self._repositories = repositories
         self._routing = JobRouting(())
@@ -269,10 +280,20 @@ class QueueReader:
             begun = frozenset(one.id for one in jobs if self._begun(one, last, now))
             self._opened[path] = _Opened(now, {job.id: job.created_at for job in found.values()}, begun)
             waiting |= found
+            self._note_overtaking(path, jobs)
         unread = sum(not self._known(path, now, math.inf) for path in held)
         unread += sum(not self._known(path, now, HELD_FOR) for path in listed)
         unlisted = sum(max(0, one.total - len(one.paths)) for one in lists)
         return Waiting(now, tuple(waiting.values()), unread + unlisted)
+
+    def _note_overtaking(self, run: str, jobs: Iterable[JobShape]) -> None:
+        if run.casefold().startswith(self._canary_paths):
+            return
+        for job in jobs:
+            if job.status != "queued" and job.runner_group_name and job.created_at is not None:
+                created = by_our_clock(job.created_at, self._client.skew)
+                if created > self.overtaken.get(job.runner_group_name, -math.inf):
+                    self.overtaken = {**self.overtaken, job.runner_group_name: created}
 
     async def _lists(self, statuses: tuple[str, ...]) -> list[_Runs]:
         """Return the runs of each repository in each status."""
@@ -311,12 +332,15 @@ class QueueReader:
         last = math.ceil(min(page.total_count, _LISTED_AT_MOST) / PER_PAGE)
         if last > 1:
             runs = runs + (await self._read(path, {**params, "page": last}, RunsShape)).workflow_runs
-        runs = sorted(runs, key=lambda run: run.created_at, reverse=status == "in_progress")
+        # Filtered lists lag, and a run that has ended may keep a queued job for ever.
+        unfinished = [run for run in runs if run.status != "completed"]
+        total = page.total_count - (len(runs) - len(unfinished))
+        runs = sorted(unfinished, key=lambda run: run.created_at, reverse=status == "in_progress")
         changed = {
             f"{path}/{run.id}": by_our_clock(run.updated_at, self._client.skew) if run.updated_at else math.inf
             for run in runs
         }
-        return _Runs(changed, page.total_count)
+        return _Runs(changed, total)
 
     async def _jobs(self, run: str) -> tuple[JobShape, ...]:
         params: dict[str, str | int] = {"filter": "latest", "per_page": PER_PAGE}
@@ -365,7 +389,10 @@ class QueueReader:
             return None
         created_at = by_our_clock(job.created_at, self._client.skew)
         queued_at = created_at if now - created_at < PROMPT and not exact else max(created_at, since)
-        return WaitingJob(before.get(job.id, queued_at), job.id, frozenset(job.labels), job.html_url or "")
+        queued_at = before.get(job.id, queued_at)
+        if now - queued_at >= QUEUED_AT_MOST:
+            return None
+        return WaitingJob(queued_at, job.id, frozenset(job.labels), job.html_url or "")
 
 
 def queue_of(waiting: Iterable[WaitingJob], routing: JobRouting, *, whole: bool = True) -> dict[str, QueuedJobs]:
@@ -383,13 +410,13 @@ def queue_of(waiting: Iterable[WaitingJob], routing: JobRouting, *, whole: bool 
         for name in candidates.fit:
             found[name].append(job)
     return {
-        name: _queued(name, found[name], routing)
+        name: _queued(name, found[name], routing, partial=not whole)
         for name in sorted(routing.names)
         if name in found or (whole and name not in unread)
     }
 
 
-def _queued(name: str, jobs: list[WaitingJob], routing: JobRouting) -> QueuedJobs:
+def _queued(name: str, jobs: list[WaitingJob], routing: JobRouting, *, partial: bool) -> QueuedJobs:
     """Return the jobs that a scale set may take, oldest first."""
     contested = {tuple(sorted(job.labels)) for job in jobs if routing.contested(name, job.labels)}
     own = [job for job in jobs if tuple(sorted(job.labels)) not in contested] if contested else []
@@ -402,4 +429,5 @@ def _queued(name: str, jobs: list[WaitingJob], routing: JobRouting) -> QueuedJob
         own=len(own),
         own_oldest_at=own[0].created_at if own else None,
         created=tuple(job.created_at for job in jobs[:: math.ceil(len(jobs) / _TIMES) or 1]),
+        partial=partial,
     )

@@ -103,6 +103,7 @@ class RunShape(msgspec.Struct, frozen=True):
     id: int
     created_at: datetime
     updated_at: datetime | None = None
+    status: str | None = None
 
 
 class RunsShape(msgspec.Struct, frozen=True):
@@ -235,6 +236,7 @@ class WorkflowJobShape(msgspec.Struct, frozen=True):
 
     id: int
     status: str
+    run_id: int | None = None
     created_at: Instant | None = None
     started_at: Instant | None = None
     completed_at: Instant | None = None

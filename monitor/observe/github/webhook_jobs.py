@@ -2,20 +2,22 @@
 
 GitHub guarantees neither delivery nor order, and does not resend by itself; ``completed`` is missing now and then
 (actions/runner#4309). So a delivery is trusted for a limited time: a job that waits for longer is read by its id, a few
-at each poll, the oldest first. Memory is bounded: if too many jobs wait, the oldest are kept, so the count is too low
-but the longest wait is right.
+at each poll, the oldest first. Memory is bounded: beyond ``MAX_WAITING`` jobs the newest are dropped, so the count is a
+lower bound but the longest wait is right.
 
 A job waits for a runner only while it is ``queued``. One with a protected environment is reported as ``queued``, then
 ``waiting`` until it is approved, and ``queued`` again (CloudSnorkel/cdk-github-runners#382). As these may arrive in any
 order, a job that was ever reported as held is read before it counts.
 """
 
+import math
 import re
 from collections import Counter, OrderedDict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
+from itertools import islice
 from typing import TypeVar
 
 import msgspec
@@ -28,8 +30,8 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.urls import Scope
 from monitor.observe.clock import by_our_clock
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.queued_jobs import PROMPT, WaitingJob
-from monitor.observe.github.schemas import DeliveryShape, WorkflowJobShape
+from monitor.observe.github.queued_jobs import PROMPT, QUEUED_AT_MOST, WaitingJob
+from monitor.observe.github.schemas import DeliveryShape, RunShape, WorkflowJobShape
 
 CONFIRM_AFTER = 300.0
 """Seconds for which a delivery or a response about a waiting job is trusted; then the job is read again."""
@@ -38,8 +40,6 @@ TRUSTED_FOR = 900.0
 """Seconds after which a waiting job that could not be confirmed no longer counts."""
 
 CONFIRMED_PER_POLL = 4
-FORGOTTEN_AFTER = 25 * 3600.0
-"""Seconds after which a waiting job is dropped: GitHub cancels jobs that have waited for 24 hours."""
 
 WARM_AFTER = 900.0
 QUIET_AFTER = 3600.0
@@ -153,6 +153,12 @@ class WorkflowJobs:
         self._steady_since = 0.0
         self._busy: frozenset[int] | None = None
         self._start_seen_at = 0.0
+        self._dropped_at = -math.inf
+
+    @property
+    def overflowed(self) -> bool:
+        """Whether jobs that were dropped for lack of room may still wait."""
+        return self._clock.now() - self._dropped_at < WARM_AFTER
 
     def watch(self, routing: JobRouting) -> None:
         """Set the watched scale sets, and drop jobs that can't go to any of them."""
@@ -245,7 +251,7 @@ class WorkflowJobs:
         warm = feed.since is not None and now - self._steady_since >= WARM_AFTER
         # A job has started, and no delivery tells of it: webhooks fail.
         deaf = heard_at + CONFIRM_AFTER < self._start_seen_at <= now - CONFIRM_AFTER
-        whole = warm and now - heard_at < QUIET_AFTER and not deaf
+        whole = warm and now - heard_at < QUIET_AFTER and not deaf and not self.overflowed
         return replace(feed, whole=whole, waiting=len(self.waiting()), starts=starts, created=created, ended=ended)
 
     async def confirm(self, client: GitHubClient) -> None:
@@ -257,8 +263,10 @@ class WorkflowJobs:
         self._skew = client.skew or 0.0
         now = self._clock.now()
         self._waiting = {
-            number: one for number, one in self._waiting.items() if now - one.job.created_at < FORGOTTEN_AFTER
+            number: one for number, one in self._waiting.items() if now - one.job.created_at < QUEUED_AT_MOST
         }
+        if self.overflowed and len(self._waiting) > MAX_WAITING // 10:
+            self._dropped_at = now
         # Those that do not count yet come first.
         due = sorted(
             (one for one in self._waiting.values() if now >= one.ask_after),
@@ -289,6 +297,8 @@ class WorkflowJobs:
             # Its approval is reported by another delivery.
             self._waiting.pop(one.job.id, None)
             self._hold(one.job.id)
+        elif reply.at - one.job.created_at >= CONFIRM_AFTER and await _run_ended(client, one.repository, job):
+            self._fold(job, _RANKS["completed"], one.repository, reply.at)
         elif one.job.id in self._waiting:
             self._held.pop(one.job.id, None)
             self._waiting[one.job.id] = replace(one, known_at=reply.at, ask_after=reply.at + CONFIRM_AFTER)
@@ -349,7 +359,9 @@ class WorkflowJobs:
         waiting = WaitingJob(since, job.id, frozenset(job.labels), job.html_url or "")
         self._waiting[job.id] = _Waiting(waiting, repository, known_at, ask_after)
         if len(self._waiting) > MAX_WAITING:
-            del self._waiting[max(self._waiting.values(), key=lambda one: one.job).job.id]
+            # Deliveries arrive roughly in order, so the newest job is one of the last two.
+            del self._waiting[max(one.job for one in islice(reversed(self._waiting.values()), 2)).id]
+            self._dropped_at = at
 
     def _hold(self, job_id: int) -> None:
         """Remember that a job was held, so that a delivery which calls it queued may be an old one."""
@@ -405,6 +417,17 @@ class WorkflowJobs:
     def _unreadable(self) -> Taken:
         self.refuse()
         return Taken.UNREADABLE
+
+
+async def _run_ended(client: GitHubClient, repository: str, job: WorkflowJobShape) -> bool:
+    """Return whether a job's run has ended; GitHub may call its jobs queued for weeks (tuist/tuist#12673)."""
+    if job.run_id is None:
+        return False
+    try:
+        run = await client.get(f"/repos/{repository}/actions/runs/{job.run_id}", shape=RunShape)
+    except Unauthorised:
+        return False
+    return run.data.status == "completed"
 
 
 def _shorten(kept: OrderedDict[K, V], most: int) -> None:

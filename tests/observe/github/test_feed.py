@@ -295,7 +295,7 @@ def test_memory_is_bounded_and_the_oldest_jobs_stay(monkeypatch: pytest.MonkeyPa
     for number in range(10):
         seen.tell("queued", job(number, "queued", START - number))
         seen.tell("in_progress", started(100 + number, START, START, group=number + 1))
-    assert seen.waiting == [7, 8, 9]
+    assert seen.waiting == [0, 1, 9]
     assert len(seen.jobs.value({}).starts) == 3
     assert [seen.jobs.taken_up(100 + number) for number in (0, 9)] == [False, True]
 
@@ -352,13 +352,14 @@ def test_the_queue_is_not_complete_if_a_job_starts_without_a_delivery() -> None:
 async def test_a_job_that_waits_for_long_is_asked_for_and_counts_on() -> None:
     scene, jobs, probe = heard(TestClock(), delivery("queued", job(1, "queued", START)))
     scene.github.on(f"{JOB}/1", tagged(job(1, "queued", START)))
+    scene.github.on("GET /repos/acme/web/actions/runs/7", tagged({"id": 7, "created_at": "2026-09-21T14:00:00Z"}))
     for _ in range(int(2 * TRUSTED_FOR / 15)):
         await probe.poll()
         scene.clock.at += 15
     assert [one.id for one in jobs.waiting()] == [1]
     times = [seen.at - START for seen in scene.github.asked(f"{JOB}/1")]
     assert times == [60, 360, 660, 960, 1260, 1560]
-    assert scene.client.counters.counted == 3
+    assert scene.client.counters.counted == 4
 
 
 async def test_a_job_without_a_webhook_for_its_end_is_looked_up() -> None:

@@ -49,13 +49,13 @@ def runs(*numbers: int) -> dict[str, object]:
         "workflow_runs": [
             {"id": n, "created_at": at, "updated_at": at, "status": "queued"}
             for n in numbers
-            for at in [f"2026-01-01T00:{n % 60:02d}:00Z"]
+            for at in [f"2026-09-21T00:{n % 60:02d}:00Z"]
         ],
     }
 
 
 def job(number: int, status: str = "queued", *labels: str, minute: int = 0) -> dict[str, object]:
-    return {"id": number, "status": status, "created_at": f"2026-01-01T01:{minute:02d}:00Z", "labels": list(labels),
+    return {"id": number, "status": status, "created_at": f"2026-09-21T01:{minute:02d}:00Z", "labels": list(labels),
             "html_url": f"https://github.com/acme/web/job/{number}", "runner_id": None}  # fmt: skip
 
 
@@ -338,7 +338,7 @@ async def test_waiting_jobs_are_exported_by_label() -> None:
     assert seen.gaps == ()
     assert seen.queue is not None
     linux, big = seen.queue["arc-linux"], seen.queue["arc-big"]
-    assert (linux.count, linux.oldest_at) == (3, 1767229200.0)
+    assert (linux.count, linux.oldest_at) == (3, 1789952400.0)
     assert linux.urls == tuple(f"https://github.com/acme/web/job/{number}" for number in (5, 2, 1))
     assert (big.count, big.oldest_at, big.urls) == (0, None, ())
     assert set(seen.queue) == {"arc-linux", "arc-big"}
@@ -384,7 +384,7 @@ async def test_an_idle_repository_costs_two_free_requests_a_poll_and_three_a_min
 async def test_of_a_long_queue_the_oldest_runs_are_looked_at() -> None:
     scene = bench(sentinels=("web",))
     script(scene, "eu")
-    stamps = [f"2026-01-01T{at // 60:02d}:{at % 60:02d}:00Z" for at in range(250)]
+    stamps = [f"2026-09-21T{at // 60:02d}:{at % 60:02d}:00Z" for at in range(250)]
     waiting = [{"id": at + 1, "created_at": stamps[at]} for at in reversed(range(250))]
 
     def listed(request: Request) -> Response:
