@@ -17,6 +17,7 @@ from monitor.model.verdict import GateState
 from monitor.replay.takeover import Present, takeovers
 from monitor.report.preflight.access import cluster_rows, connection_rows, surroundings_rows
 from monitor.report.preflight.pools import pool_rows, scale_set_rows
+from monitor.report.preflight.recommendations import recommendation_rows
 from monitor.report.preflight.results import Area, Facts, Result, Row, worst
 from monitor.report.preflight.time_to_switch import fleet_rows, time_rows
 
@@ -53,6 +54,7 @@ def _rows(facts: Facts) -> Iterator[Row]:
     yield from fleet_rows(fleet)
     yield from surroundings_rows(facts)
     yield from (Area("configuration").warned("advice", advice) for advice in facts.advice)
+    yield from recommendation_rows(fleet)
 
 
 def _failover(present: Present) -> Iterator[Row]:

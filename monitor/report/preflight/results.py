@@ -1,12 +1,13 @@
 """What ``check`` has found, as facts, and the rows of its table."""
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
 from rich.console import Group, RenderableType
+from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
@@ -15,7 +16,7 @@ from monitor.model.github import GitHubObservation, StatusObservation
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.runner_versions import VersionEnd
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings
-from monitor.model.text import plain
+from monitor.model.text import is_command, plain
 
 
 class Result(StrEnum):
@@ -36,6 +37,7 @@ class Row:
         check: what was checked, in two or three words.
         text: what was found, in one line.
         hint: what to do about it, with exact commands; empty if there is nothing to do.
+        steps: sentences and commands that follow the hint, in order.
     """
 
     area: str
@@ -43,6 +45,12 @@ class Row:
     result: Result
     text: str
     hint: str = ""
+    steps: tuple[str, ...] = ()
+
+    @property
+    def recommends(self) -> bool:
+        """Whether the check passed, and still has advice."""
+        return self.result is Result.PASS and bool(self.hint)
 
 
 _WORST = (Result.FAIL, Result.UNKNOWN, Result.WARN)
@@ -72,13 +80,17 @@ class Area:
         """Return a row for a check without a problem."""
         return Row(self.name, check, Result.PASS, text)
 
+    def recommended(self, check: str, text: str, hint: str) -> Row:
+        """Return a row for something that works and could work better. It counts as passed."""
+        return Row(self.name, check, Result.PASS, text, hint)
+
     def warned(self, check: str, text: str, hint: str = "") -> Row:
         """Return a row for something that works, but may cause a problem later."""
         return Row(self.name, check, Result.WARN, text, hint)
 
-    def failed(self, check: str, text: str, hint: str = "") -> Row:
+    def failed(self, check: str, text: str, hint: str = "", steps: tuple[str, ...] = ()) -> Row:
         """Return a row for something that does not work."""
-        return Row(self.name, check, Result.FAIL, text, hint)
+        return Row(self.name, check, Result.FAIL, text, hint, steps)
 
     def unknown(self, check: str, text: str, hint: str = "") -> Row:
         """Return a row for something that could not be found out."""
@@ -100,22 +112,44 @@ _STYLES = {Result.PASS: "green", Result.WARN: "bold yellow", Result.FAIL: "bold 
 def table(rows: Sequence[Row], *, everything: bool = True) -> RenderableType:
     """Return the rows by area, each with its hint beneath, and the totals last.
 
-    Without ``everything`` passed checks are only counted.
+    Without ``everything`` passed checks are only counted, except recommendations.
     """
-    shown = [row for row in rows if everything or row.result is not Result.PASS]
+    shown = [row for row in rows if everything or row.recommends or row.result is not Result.PASS]
     parts: list[RenderableType] = []
     for area in dict.fromkeys(row.area for row in shown):
-        made = Table.grid(padding=(0, 1))
-        made.add_column(width=7)
-        made.add_column(min_width=20)
-        made.add_column(ratio=1, overflow="fold")
-        for row in (row for row in shown if row.area == area):
-            made.add_row(Text(row.result, style=_STYLES[row.result]), Text(plain(row.check)), Text(plain(row.text)))
-            if row.hint:
-                made.add_row("", "", Text(f"-> {plain(row.hint)}", style="dim"))
-        parts += [Text(plain(area), style="bold"), made, Text()]
+        parts += [Text(plain(area), style="bold"), *_grids([row for row in shown if row.area == area]), Text()]
     hidden = "" if len(shown) == len(rows) else "; --all shows every check"
     return Group(*parts, Text(f"{tally(rows)}{hidden}"))
+
+
+def _grids(rows: Sequence[Row]) -> Iterator[RenderableType]:
+    """Return the rows as a grid, interrupted by steps: a command that is wrapped could be pasted in part."""
+    grid = _grid()
+    for row in rows:
+        mark = Text("hint", style="cyan") if row.recommends else Text(row.result, style=_STYLES[row.result])
+        grid.add_row(mark, Text(plain(row.check)), Text(plain(row.text)))
+        if row.hint:
+            grid.add_row("", "", Text(f"-> {plain(row.hint)}", style="dim"))
+        if row.steps:
+            yield grid
+            yield from map(_step, row.steps)
+            grid = _grid()
+    if grid.row_count:
+        yield grid
+
+
+def _grid() -> Table:
+    grid = Table.grid(padding=(0, 1))
+    grid.add_column(width=7)
+    grid.add_column(min_width=20)
+    grid.add_column(ratio=1, overflow="fold")
+    return grid
+
+
+def _step(step: str) -> RenderableType:
+    if is_command(step):
+        return Text(f"        $ {plain(step)}", no_wrap=True, overflow="ignore")
+    return Padding(Text(f"- {plain(step)}"), (0, 0, 0, 8), expand=False)
 
 
 def tally(rows: Sequence[Row]) -> str:
@@ -132,7 +166,13 @@ def data(rows: Sequence[Row], result: Result) -> dict[str, Any]:
         "result": str(result),
         "counts": {str(one): found[one] for one in Result},
         "checks": [
-            {"area": row.area, "check": row.check, "result": str(row.result), "text": row.text, "hint": row.hint}
+            {
+                "area": row.area,
+                "check": row.check,
+                "result": str(row.result),
+                "text": row.text,
+                "hint": "\n".join((row.hint, *row.steps)),
+            }
             for row in rows
         ],
     }
@@ -224,12 +264,13 @@ class ConnectionFacts:
         runner_versions: versions of the registered runners, by group id.
         service: the Actions service; None if it is not used.
         hourly: requests per hour at rest that count against the limit, and those that are free.
-        busy: most requests that count in an hour with many runs in the sentinel repositories.
+        busy: requests per hour that count at the organisation's present activity.
         pinned: workflow files that request a runner group by name, by folded name of the group.
         workflows_of: full names of the sentinel repositories whose workflows could be read.
         canaries: by pool, for those that have a canary workflow.
         renamed: current full names of renamed repositories, by the name in the configuration.
         runner_version_ends: until when GitHub accepts the versions of runners and scale sets, as far as it tells.
+        partial_lists: visible entries by name of the groups whose access list the credentials may see only in part.
     """
 
     access: GitHubAccess
@@ -247,6 +288,7 @@ class ConnectionFacts:
     canaries: Mapping[str, CanaryFacts] = field(default_factory=dict)
     renamed: Mapping[str, str] = field(default_factory=dict)
     runner_version_ends: Mapping[str, VersionEnd | None] = field(default_factory=dict)
+    partial_lists: Mapping[str, int] = field(default_factory=dict)
 
     @property
     def name(self) -> str:

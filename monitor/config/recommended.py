@@ -1,0 +1,29 @@
+"""The settings that ``config init`` and ``check`` recommend for pools in mode ``auto``."""
+
+from dataclasses import dataclass
+
+from monitor.model.fleet import Overflow, RescueMode
+
+
+@dataclass(frozen=True, slots=True)
+class Recommended:
+    """A key of a pool, its recommended value, and what that gains and costs, in whole sentences."""
+
+    key: str
+    value: str
+    gain: str
+    cost: str
+
+
+OVERFLOW = Recommended(
+    "overflow",
+    Overflow.ON_LOAD,
+    "Jobs start sooner, because the standby also opens while the active cluster is full or slow.",
+    "At peak times you pay for runners in the standby, and jobs run there without an outage.",
+)
+RESCUE = Recommended(
+    "rescue",
+    RescueMode.AUTO,
+    "Jobs stranded on a failed cluster are re-run without an operator, instead of waiting for up to a day.",
+    "The daemon cancels and re-runs workflow runs. It needs 'Actions: write' and automation.rescue_repositories.",
+)
