@@ -111,7 +111,7 @@ async def discover(wanted: Wanted, clock: Clock, seams: Seams, tell: Tell = lamb
             return found
         metrics = await asyncio.gather(*(probes[name].offers_metrics(seen[name]) for name in used))
         drafted = tuple(
-            FoundCluster(name, facts[name].access.context, installed[name], wanted.kubeconfig, offered)
+            FoundCluster(name, facts[name].access.context, installed[name], wanted.kubeconfig, offered, seen[name])
             for name, offered in zip(used, metrics, strict=True)
         )
         found = await _ask_github(drafted, found, wanted, clock, seams, tell)

@@ -9,10 +9,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from urllib.parse import urlsplit
 
+from monitor.config.recommended import OVERFLOW, RESCUE
 from monitor.config.rendering import flow
 from monitor.config.settings import github_url
 from monitor.model.github import RunnerGroup, Visibility
-from monitor.model.kubernetes import ScaleSet
+from monitor.model.kubernetes import ClusterObservation, ScaleSet
+from monitor.model.session import listening_since
 from monitor.model.text import listed, plain
 from monitor.model.urls import GitHubUrl, Scope
 
@@ -27,6 +29,9 @@ SENTINELS = 3
 
 MOST_SENTINELS = 5
 """Watched repositories if fewer would leave a pool without one."""
+
+MOST_CANARIES = 5
+"""A runner group that lists more repositories is in real use, so it is not taken for a standby."""
 
 _LONGEST_NAME = 63
 _HEADER = """\
@@ -45,6 +50,7 @@ class FoundCluster:
         name: for the configuration; see ``short_names``.
         kubeconfig: path as given; empty for the default places.
         metrics: whether its listeners show their metrics.
+        seen: shows which installation of a scale set holds the session; None if the cluster was not read.
     """
 
     name: str
@@ -52,6 +58,7 @@ class FoundCluster:
     scale_sets: tuple[ScaleSet, ...]
     kubeconfig: str = ""
     metrics: bool = False
+    seen: ClusterObservation | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +95,21 @@ class _Member:
     cluster: str
     group: str
     scale_set: str
-    namespace: str = ""
+    rank: tuple[float, float]
+    """Of several installations of one scale set, the one with the lowest rank holds the session."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Reach:
+    """What a runner group serves; ``names`` is its access list, and empty unless the visibility is ``selected``."""
+
+    visibility: Visibility
+    names: frozenset[str] = frozenset()
+
+    @property
+    def width(self) -> tuple[bool, bool, int]:
+        """A sort key: the more the group serves, the greater."""
+        return self.visibility is Visibility.ALL, self.visibility is Visibility.PRIVATE, len(self.names)
 
 
 @dataclass(slots=True)
@@ -158,6 +179,8 @@ def draft(
         *_clusters(clusters),
         *_missing(missing or {}),
         "",
+        *_recommended(),
+        "",
         "pools:",
         *(line for pool in pools for line in _pool(pool, urls, answers)),
         "",
@@ -193,6 +216,7 @@ def _pools(clusters: Sequence[FoundCluster], urls: Mapping[str, GitHubUrl]) -> l
     """Return the pools: scale sets with the same name and connection; duplicates become one member."""
     places = {(url.host, url.path.casefold()): name for name, url in urls.items()}
     pools: dict[tuple[str, str], _Pool] = {}
+    found: dict[tuple[str, str], list[_Member]] = defaultdict(list)
     taken = {cluster.name.casefold() for cluster in clusters}
     for cluster in clusters:
         for one in cluster.scale_sets:
@@ -203,8 +227,18 @@ def _pools(clusters: Sequence[FoundCluster], urls: Mapping[str, GitHubUrl]) -> l
             key = connection, one.scale_set_name.casefold()
             if key not in pools:
                 pools[key] = _Pool(connection, _free(_name(one.scale_set_name), connection, taken))
-            _join(pools[key], _Member(cluster.name, _group(one, url), one.scale_set_name, one.namespace))
+            rank = listening_since(cluster.seen, one), one.created_at
+            found[key].append(_Member(cluster.name, _group(one, url), one.scale_set_name, rank))
+    for key, members in found.items():
+        for member in _holders_first(members):
+            _join(pools[key], member)
     return list(pools.values())
+
+
+def _holders_first(members: Sequence[_Member]) -> list[_Member]:
+    """Return the installations by runner group, in the order found; in each group the session's holder is first."""
+    groups = list(dict.fromkeys(member.group.casefold() for member in members))
+    return sorted(members, key=lambda member: (groups.index(member.group.casefold()), member.rank))
 
 
 def _free(name: str, connection: str, taken: set[str]) -> str:
@@ -230,7 +264,8 @@ def _join(pool: _Pool, member: _Member) -> None:
         where = "twice in" if twin is here else f"in {twin.cluster} and in"
         pool.questions.append(
             f"{member.scale_set} is installed {where} {member.cluster} for {group}, and GitHub allows one listener for"
-            " both. Give each cluster its own runner group, then add the member here."
+            " both. Give each cluster its own runner group with the steps that 'arc-monitor check' prints, not by"
+            " editing spec.runnerGroup. Then add the member here."
         )
     elif here is not None:
         pool.questions.append(f"{member.cluster} also has {member.scale_set} in runner group {member.group}.")
@@ -321,31 +356,41 @@ def _missing(reasons: Mapping[str, str]) -> Iterator[str]:
         yield f"  # ? not watched: {contexts}: {' '.join(plain(reason).split())}"
 
 
+def _recommended() -> Iterator[str]:
+    yield "# Recommended once pools are in mode auto. To use a key, remove the '#' before it and before 'defaults'."
+    yield "#defaults:"
+    for setting in (OVERFLOW, RESCUE):
+        yield f"  # Gain: {setting.gain}"
+        yield f"  # Cost: {setting.cost}"
+        yield f"  #{setting.key}: {setting.value}"
+
+
 def _pool(pool: _Pool, urls: Mapping[str, GitHubUrl], answers: GitHubAnswers) -> Iterator[str]:
+    scope = urls[pool.connection].scope
     yield f"  {flow(pool.name)}:"
     if len(urls) > 1:
         yield f"    github: {flow(pool.connection)}"
-    if urls[pool.connection].scope is Scope.REPOSITORY:
+    if scope is Scope.REPOSITORY:
         yield "    # a repository has no runner groups: a variable that workflows use in runs-on replaces them"
         yield "    gate: runs-on-variable"
         yield f"    variable: {re.sub(r'[^A-Z0-9]+', '_', pool.name.upper()).strip('_')}_RUNNER"
-    lists = _lists(pool, answers)
-    members = [member for member, _ in lists] or pool.members
-    canaries = _canaries([one for _, one in lists])
-    if _open_to_all(pool, answers):
-        yield "    serve: all  # the runner groups serve every repository"
-    elif len(lists) > 1 and canaries is None:
-        if len({frozenset(one) for _, one in lists}) == 1:
-            yield "    serve: all  # the runner groups serve the same repositories"
-        else:
+    served = _served(pool, answers)
+    reaches = [reach for _, reach in served]
+    canaries = _canaries(reaches)
+    if len(reaches) > 1 and canaries is None:
+        if len(set(reaches)) > 1:
             yield "    # ? the runner groups serve different repositories; which ones should serve the same?"
+        elif reaches[0].visibility is Visibility.ALL:
+            yield "    serve: all  # the runner groups serve every repository"
+        else:
+            yield "    serve: all  # the runner groups serve the same repositories"
     yield "    members:"
-    for member in members:
+    for member in [member for member, _ in served] or pool.members:
         yield f"      - {flow(_keys(member, pool.name))}"
     yield from (f"    # ? {question}" for question in pool.questions)
     if canaries:
         yield "    # have access to every member, so that a standby can be tested"
-        yield f"    canary_repositories: {flow(canaries)}"
+        yield f"    canary_{'organizations' if scope is Scope.ENTERPRISE else 'repositories'}: {flow(canaries)}"
 
 
 def _keys(member: _Member, pool: str) -> dict[str, str]:
@@ -355,27 +400,32 @@ def _keys(member: _Member, pool: str) -> dict[str, str]:
     return keys | ({"scale_set": member.scale_set} if member.scale_set.casefold() != pool.casefold() else {})
 
 
-def _lists(pool: _Pool, answers: GitHubAnswers) -> list[tuple[_Member, set[str]]]:
-    """Return the members with the repositories of their groups, longest list first; () unless all are known."""
-    groups = {name.casefold(): one for name, one in answers.groups.get(pool.connection, {}).items()}
-    found: list[tuple[_Member, set[str]]] = []
+def _served(pool: _Pool, answers: GitHubAnswers) -> list[tuple[_Member, _Reach]]:
+    """Return the members with what their groups serve, the widest first; empty unless all are known."""
+    groups = {name.casefold(): group for name, group in answers.groups.get(pool.connection, {}).items()}
+    found: list[tuple[_Member, _Reach]] = []
     for member in pool.members:
         group = groups.get(member.group.casefold())
-        if group is None or group.visibility is not Visibility.SELECTED or group.repositories is None:
+        if group is None:
             return []
-        found.append((member, {one.full_name.rpartition("/")[2] for one in group.repositories}))
-    return sorted(found, key=lambda pair: -len(pair[1]))
+        if group.visibility is not Visibility.SELECTED:
+            found.append((member, _Reach(group.visibility)))
+        elif group.repositories is None:
+            return []
+        else:
+            names = frozenset(entry.full_name.rpartition("/")[2] for entry in group.repositories)
+            found.append((member, _Reach(group.visibility, names)))
+    return sorted(found, key=lambda pair: pair[1].width, reverse=True)
 
 
-def _canaries(lists: Sequence[set[str]]) -> list[str] | None:
-    """Return the repositories of standbys, if they are a subset of the active member's; None if there is no standby."""
-    standbys = [one for one in lists[1:] if len(one) < len(lists[0])]
-    shared = set().union(*standbys)
-    return sorted(shared) if standbys and shared < lists[0] else None
+def _canaries(reaches: Sequence[_Reach]) -> list[str] | None:
+    """Return the repositories that the standbys share with the active member, which is first; None without a standby.
 
-
-def _open_to_all(pool: _Pool, answers: GitHubAnswers) -> bool:
-    """Return whether every member's runner group serves all repositories."""
-    groups = {name.casefold(): one for name, one in answers.groups.get(pool.connection, {}).items()}
-    found = [groups.get(member.group.casefold()) for member in pool.members]
-    return len(found) > 1 and all(one is not None and one.visibility is Visibility.ALL for one in found)
+    A standby's group lists nothing, or only a few of the repositories that the active member serves.
+    """
+    standbys = [reach for reach in reaches[1:] if reach.width < reaches[0].width]
+    if not standbys or any(reach.visibility is not Visibility.SELECTED for reach in standbys):
+        return None
+    shared = frozenset[str]().union(*(reach.names for reach in standbys))
+    covered = reaches[0].visibility is not Visibility.SELECTED or shared < reaches[0].names
+    return sorted(shared) if covered and len(shared) <= MOST_CANARIES else None

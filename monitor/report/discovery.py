@@ -10,6 +10,7 @@ import msgspec
 from monitor.assess import RULES, Memory
 from monitor.assess.matching import group_of, place
 from monitor.assess.rule import COMPARE_CLUSTERS
+from monitor.assess.rules.sessions import SHARED_SCALE_SET_ID
 from monitor.assess.view import steady_after
 from monitor.model.fleet import Thresholds
 from monitor.model.github import GitHubObservation
@@ -292,7 +293,9 @@ def _findings(found: Discovery) -> Iterator[Problem]:
             if finding.code in _TOLD or finding.subject.kind is SubjectKind.OBSERVER:
                 continue
             if finding.severity is not Severity.INFO or finding.code in _NOTED:
-                shown.setdefault((finding.code, str(finding.subject)), finding)
+                # Both scale sets with one id have a finding, with the same repair.
+                shared = finding.code == SHARED_SCALE_SET_ID.code
+                shown.setdefault((finding.code, str(finding.hints if shared else finding.subject)), finding)
     for finding in sorted(shown.values(), key=lambda one: (_RANK[one.code], str(one.subject))):
         facts = tuple(item.text for item in finding.evidence[:_SHOWN])
         # These ask the daemon, which does not run yet.

@@ -6,7 +6,7 @@ import pytest
 
 from monitor.config import parse
 from monitor.config.draft import FoundCluster, GitHubAnswers, draft, sentinels, short_names
-from monitor.model.fleet import GateStrategy, Mode, Serve
+from monitor.model.fleet import GateStrategy, Mode, Overflow, RescueMode, Serve
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ScaleSet
 
@@ -66,8 +66,20 @@ def test_a_scale_set_that_is_installed_twice_is_a_member_once():
         (group("arc-eu", "web", "api"), group("arc-us", "web", "api"), Serve.ALL, ()),
         (group("arc-eu", visibility=Visibility.ALL), group("arc-us", visibility=Visibility.ALL), Serve.ALL, ()),
         (group("arc-eu", "web"), group("arc-us", "api"), Serve.ONE, ()),
+        (group("arc-eu", visibility=Visibility.ALL), group("arc-us", "canary"), Serve.ONE, ("acme/canary",)),
+        (group("arc-eu", visibility=Visibility.PRIVATE), group("arc-us", "canary"), Serve.ONE, ("acme/canary",)),
+        (group("arc-eu", visibility=Visibility.PRIVATE), group("arc-us", visibility=Visibility.PRIVATE), Serve.ALL, ()),
     ],
-    ids=["a standby with a canary", "a standby", "both serve", "both serve everybody", "they differ"],
+    ids=[
+        "a standby with a canary",
+        "a standby",
+        "both serve",
+        "both serve everybody",
+        "they differ",
+        "all and a canary",
+        "private and a canary",
+        "both private",
+    ],
 )
 def test_a_standby_is_recognised_by_the_repositories_of_its_group(eu, us, serve, canaries):
     found = (cluster("us", scale_set(group="arc-us")), cluster("eu", scale_set(group="arc-eu")))
@@ -93,6 +105,46 @@ def test_a_standby_is_recognised_by_the_repositories_of_its_group(eu, us, serve,
 )
 def test_sentinels_are_repositories_whose_jobs_use_the_pools(users, chosen):
     assert sentinels(users, [pool for pool in users if pool != "gone"]) == chosen
+
+
+def drafted(eu, us, url=ACME):
+    found = (cluster("us", scale_set(group="arc-us", url=url)), cluster("eu", scale_set(group="arc-eu", url=url)))
+    text = draft(found, "/token", GitHubAnswers({"acme": {"arc-eu": eu, "arc-us": us}}))
+    return text, parse(text, "config.yaml").fleet.pools["linux"]
+
+
+def test_group_for_all_is_preferred_to_an_empty_standby():
+    text, pool = drafted(group("arc-eu", visibility=Visibility.ALL), group("arc-us"))
+    assert ([member.cluster for member in pool.members], pool.policy.serve) == (["eu", "us"], Serve.ONE)
+    assert "different repositories" not in text
+
+
+@pytest.mark.parametrize(
+    ("eu", "us"),
+    [
+        (group("arc-eu", visibility=Visibility.ALL), group("arc-us", *"abcdef")),
+        (group("arc-eu", *"abcdefg"), group("arc-us", *"abcdef")),
+        (group("arc-eu", visibility=Visibility.ALL), group("arc-us", visibility=Visibility.PRIVATE)),
+    ],
+)
+def test_group_in_real_use_is_not_taken_for_a_standby(eu, us):
+    text, pool = drafted(eu, us)
+    assert not pool.canary_repositories
+    assert "# ? the runner groups serve different repositories" in text
+
+
+def test_enterprise_standby_has_canary_organizations():
+    groups = group("arc-eu", visibility=Visibility.ALL), group("arc-us", "lab")
+    text, _ = drafted(*groups, url="https://github.com/enterprises/acme")
+    assert "canary_organizations: [lab]" in text
+
+
+def test_recommended_keys_are_comments_that_can_be_switched_on():
+    text, pool = drafted(group("arc-eu", "web"), group("arc-us"))
+    assert (pool.policy.overflow, pool.policy.rescue) == (Overflow.ON_FAILURE, RescueMode.MANUAL)
+    assert (text.count("# Gain: "), text.count("# Cost: ")) == (2, 2)
+    policy = parse(re.sub(r"#(defaults|overflow|rescue):", r"\1:", text), "config.yaml").fleet.pools["linux"].policy
+    assert (policy.overflow, policy.rescue) == (Overflow.ON_LOAD, RescueMode.AUTO)
 
 
 def test_a_pool_that_no_known_job_uses_is_a_question():

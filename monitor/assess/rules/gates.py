@@ -199,6 +199,7 @@ BOTH_OPEN = Rule(
         "Shut the gate that should not serve at GitHub, as docs/by-hand.md shows. If {target} should serve instead:",
         "arc-monitor switchover {pool} --to {target} --dry-run",
         "If both should serve, set serve: all in the pool's policy.",
+        "If a standby's group lists only repositories that test it, name them in the pool's canary_repositories.",
     ),
     sources=("ARC#4004",),
     runbook="both-open",

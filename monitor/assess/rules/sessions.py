@@ -1,7 +1,7 @@
 """Rules about session conflicts. GitHub allows one session for each scale set and refuses others with 409."""
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from monitor.assess.conflict import (
     SHOWN,
@@ -23,9 +23,10 @@ from monitor.assess.flow import aged, user_impact
 from monitor.assess.listener_memory import last_words, restarts
 from monitor.assess.matching import Holder, group_of, identity, in_order
 from monitor.assess.outages import common_faults
-from monitor.assess.rule import COMPARE_CLUSTERS, KEEP_SCALE_SET, RESTART_LISTENER, Rule
+from monitor.assess.rule import COMPARE_CLUSTERS, KEEP_SCALE_SET, RESTART_LISTENER, Rule, filled
 from monitor.assess.view import ListenerView, MemberView, View
 from monitor.model.kubernetes import ExitCause, Listener
+from monitor.model.session import listening_since
 from monitor.model.text import listed, span
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind
 
@@ -97,7 +98,7 @@ def _unwatched(view: View, member: MemberView) -> Iterator[Finding]:
 
 def _waiting(view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...]) -> Finding:
     sentence = f"{_twice(member, others)}: only one listener can hold the session, and the other one keeps crashing."
-    stays, goes = sorted((mine, others[0]), key=lambda one: standing(view, one))
+    stays, goes = _holder_first(view, (mine, others[0]))
     return DUPLICATE_SCALE_SET.finding(
         member.name,
         sentence,
@@ -121,6 +122,33 @@ def _keeper(
         health=Health.HEALTHY,
         names=member.names | _names_of_both(view, losing[0], mine),
     )
+
+
+def _holder_first(view: View, holders: Sequence[Holder]) -> list[Holder]:
+    """Sort the installations of one scale set by how likely each is to hold the session."""
+    return sorted(
+        holders,
+        key=lambda one: (
+            holder_loses(view, one),
+            listening_since(view.clusters[one.cluster].observation, one.scale_set),
+            standing(view, one),
+        ),
+    )
+
+
+def duplicate_repair(view: View, holders: Sequence[Holder]) -> tuple[str, ...]:
+    """Return the steps of ``DuplicateScaleSet`` for these installations, whether or not one is a member."""
+    stays, *_, goes = _holder_first(view, holders)
+    return filled(DUPLICATE_SCALE_SET.hints, _names_of_both(view, goes, stays))
+
+
+def shared_id_repair(view: View, holders: Sequence[Holder]) -> tuple[str, ...]:
+    """Return the steps of ``SharedScaleSetId`` for these installations, whether or not one is a member."""
+    return filled(SHARED_SCALE_SET_ID.hints, _names_of_wrong_id(view, holders))
+
+
+def _names_of_wrong_id(view: View, holders: Sequence[Holder]) -> dict[str, str]:
+    return names_for(view, max(holders, key=lambda one: standing(view, one)))
 
 
 def _names_of_both(view: View, goes: Holder, stays: Holder) -> dict[str, str]:
@@ -212,7 +240,7 @@ def _shared_scale_set_id(view: View) -> Iterator[Finding]:
             facts += (restarts(member, listener),)
         health = Health.DEGRADED if losing else Health.HEALTHY
         holders = (Holder(member.member.cluster, own, identity(own)), *others)
-        wrong = names_for(view, max(holders, key=lambda one: standing(view, one)))
+        wrong = _names_of_wrong_id(view, holders)
         yield SHARED_SCALE_SET_ID.finding(member.name, sentence, facts, health=health, names=wrong)
 
 

@@ -4,9 +4,10 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 
 from monitor.assess.checks import capacity, difference, listening, registered, regrouped
-from monitor.assess.gates import find_group, lets_in, variable_of, variable_proof
+from monitor.assess.gates import find_group, lets_in, serving, variable_of, variable_proof
 from monitor.assess.matching import Holder, group_of, release
 from monitor.assess.rules.clusters import ONE_CLUSTER_TWICE
+from monitor.assess.rules.sessions import duplicate_repair, shared_id_repair
 from monitor.assess.rules.versions import WARN_BEFORE, odd_releases
 from monitor.assess.runner_versions import until
 from monitor.assess.view import MemberView, View
@@ -27,9 +28,10 @@ _REGISTERED_ONCE = (
     "ARC registers labels only when it creates the scale set (ARC#4424): uninstall it and install it again; GHES "
     "3.18 to 3.20 accepts them only with the feature flag DistributedTask.AllowRunnerScaleSetCustomLabels"
 )
-_SHARED = (
-    "uninstall one of the two, or give it another runnerGroup; deleting an AutoscalingRunnerSet deletes the scale set"
-    " at GitHub for both"
+_SHARED = "follow these steps; just deleting an AutoscalingRunnerSet deletes the scale set at GitHub for both"
+_OWN_GROUP = (
+    "create a runner group for this cluster, then uninstall the scale set and install it again in that group. Do not"
+    " edit spec.runnerGroup of a live set. If it is installed twice, follow the steps of 'one set, one cluster' first"
 )
 
 
@@ -53,11 +55,11 @@ def _twice(view: View) -> Iterator[Row]:
     for places in view.by_identity.values():
         first = places[0].scale_set
         text = f"{first.scale_set_name} in runner group {group_of(first)} is installed twice: {_where(places)}"
-        yield _FLEET.failed("one set, one cluster", text, _SHARED)
+        yield _FLEET.failed("one set, one cluster", text, _SHARED, duplicate_repair(view, places))
     for (_, number), places in view.by_id.items():
         if len({one.identity for one in places}) > 1:
             text = f"two scale sets hold id {number} at GitHub: {_where(places)}"
-            yield _FLEET.failed("one set, one cluster", text, _SHARED)
+            yield _FLEET.failed("one set, one cluster", text, _SHARED, shared_id_repair(view, places))
     installed = sum(len(cluster.memory.inventory) for cluster in view.clusters.values())
     if installed and not view.by_identity:
         yield _FLEET.passed("one set, one cluster", f"{installed} scale sets, no name and group twice")
@@ -284,13 +286,11 @@ def _exists(area: Area, member: Member, group: RunnerGroup | None, url: GitHubUr
         return area.failed(check, text, "create a group of the organisation, or connect to the enterprise")
     if group.default:
         text = f"{member.name}: it is the default group, which every new runner and repository is in"
-        return area.warned(check, text, "give the scale set a group of its own: runnerGroup in its Helm values")
+        return area.warned(check, text, _OWN_GROUP)
     if group.visibility is not Visibility.SELECTED:
         what = f"{group.visibility} repositories may use it; a switch must change its visibility as well"
         text = f"{member.name}: {what}{_fixed(group)}"
-        hint = (
-            f"choose the repositories of group {group.name} one by one: Organisation settings, Actions, Runner groups"
-        )
+        hint = f"if Terraform or another tool manages group {group.name}, let it ignore visibility (docs/gitops.md)"
         return area.warned(check, text, hint)
     if group.repositories is None:
         return area.unknown(check, f"{member.name}: its access list could not be read")
@@ -323,23 +323,23 @@ def _lists(area: Area, pool: Pool, found: dict[str, RunnerGroup]) -> Iterator[Ro
     check = "same repositories"
     if len({group.id for group in found.values()}) < 2:
         return
-    kinds = {group.visibility for group in found.values()}
-    if kinds != {Visibility.SELECTED}:
+    canaries = frozenset(name.casefold() for name in pool.canary_repositories)
+    # A switch copies a group's access list; with the other gates the list stays unchanged.
+    shut_too = pool.policy.serve is Serve.ALL or any(
+        member.gate.strategy is not GateStrategy.RUNNER_GROUP_ACCESS for member in pool.members
+    )
+    if any(group.visibility is not Visibility.SELECTED for group in found.values()):
+        kinds = {group.visibility for group in found.values() if shut_too or not _is_closed(group, canaries)}
         if len(kinds) > 1:
             yield area.warned(check, f"its groups serve {' and '.join(sorted(kinds))} repositories")
         return
     if any(group.repositories is None for group in found.values()):
         yield area.unknown(check, "an access list could not be read")
         return
-    canaries = {name.casefold() for name in pool.canary_repositories}
     served = {
         name: {one.full_name for one in group.repositories or () if one.full_name.casefold() not in canaries}
         for name, group in found.items()
     }
-    # A switch copies a group's access list; with the other gates the list stays unchanged.
-    shut_too = pool.policy.serve is Serve.ALL or any(
-        member.gate.strategy is not GateStrategy.RUNNER_GROUP_ACCESS for member in pool.members
-    )
     judged = {name: names for name, names in served.items() if names or shut_too}
     union = set().union(*judged.values())
     short = {name: union - names for name, names in judged.items() if union - names}
@@ -355,6 +355,10 @@ def _lists(area: Area, pool: Pool, found: dict[str, RunnerGroup]) -> Iterator[Ro
         return
     text = f"{len(judged)} of {len(found)} groups are open, with {len(union)} repositories"
     yield area.passed(check, text if not shut_too else f"every group has the same {len(union)} repositories")
+
+
+def _is_closed(group: RunnerGroup, canaries: frozenset[str]) -> bool:
+    return group.visibility is Visibility.SELECTED and serving(group, canaries) == frozenset()
 
 
 def _canaries(area: Area, pool: Pool, found: dict[str, RunnerGroup]) -> Iterator[Row]:
