@@ -340,7 +340,7 @@ spec:
       expr: time() - max by (pool, kind) (arc_monitor_switch_start_timestamp_seconds) > 1800
       for: 1m
       labels:
-        severity: page
+        severity: '{{ if match "^(drill|overflow|overflow-end)$" $labels.kind }}ticket{{ else }}page{{ end }}'
       annotations:
         summary: '{{ $labels.kind }} of {{ $labels.pool }} has been running for {{ $value | humanizeDuration }}'
         description: The {{ $labels.kind }} of {{ $labels.pool }} has not ended; it has been running for {{ $value | humanizeDuration }}.
@@ -350,7 +350,7 @@ spec:
       expr: time() - max by (pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
       for: 0m
       labels:
-        severity: page
+        severity: '{{ if or (match "^(drill|overflow|overflow-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
       annotations:
         summary: '{{ $labels.kind }} of {{ $labels.pool }} ended {{ $labels.outcome }}'
         description: The {{ $labels.kind }} of {{ $labels.pool }} ended {{ $labels.outcome }} {{ $value | humanizeDuration }} ago. Its report lists what is left to do.

@@ -429,7 +429,7 @@ groups:
         expr: time() - max by (pool, kind) (arc_monitor_switch_start_timestamp_seconds) > 1800
         for: 1m
         labels:
-          severity: page
+          severity: '{{ if match "^(drill|overflow|overflow-end)$" $labels.kind }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: '{{ $labels.kind }} of {{ $labels.pool }} has been running for {{ $value | humanizeDuration }}'
           description: >-
@@ -440,7 +440,8 @@ groups:
         expr: time() - max by (pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
         for: 0m
         labels:
-          severity: page
+          # A ticket for drills and overflows, and for a planned move that no job followed.
+          severity: '{{ if or (match "^(drill|overflow|overflow-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: '{{ $labels.kind }} of {{ $labels.pool }} ended {{ $labels.outcome }}'
           description: >-

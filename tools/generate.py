@@ -106,13 +106,22 @@ A fault of one cluster that affects several pools is one message: the example gr
 names the pools. Alerts that begin within two cycles are sent together. A blocked or proposed switch is grouped with
 the cluster that it would leave.
 
-For Slack and PagerDuty an outage is one **incident**, whatever its faults are called. Further faults of its pools
-change its text and urgency. PagerDuty's incident ends when jobs run again, not when a fault gets another name. With
+For Slack and PagerDuty an outage is one **incident**, whatever its faults are called. PagerDuty's incident ends
+when jobs run again, not when a fault gets another name. With
 `alertmanager.page_url`, every message links to the incident's page, `/incidents/ID`: what is left to do, and the
 timeline from the first symptom to the return. The page works after the end, for as long as the history reaches;
 `arc-monitor report ID` writes the same. With `notify.slack.bot`, Slack has one message for each incident, which shows
 the present, with the news in its thread; more urgent news are also shown in the channel. Alerts for Alertmanager and
 the webhook have the page's address as the annotation `incident`.
+
+A further event for an open PagerDuty incident notifies nobody. So with `notify.pagerduty`, an outage that gets worse
+opens a new incident there and resolves the previous one. That happens when:
+
+- its severity rises;
+- jobs start to queue more than 5 minutes after the page;
+- the command that the page offered no longer helps, for example because the standby has failed too.
+
+Slack splits long messages, so they are shortened to 4,000 bytes. Sentences are shortened first.
 
 With `alertmanager.incidents: true`, Alertmanager gets one alert for each incident, too: `ArcMonitorIncident`, with the
 label `incident` and the text of its most urgent fault. Its severity is that of the incident; when that changes, one
@@ -442,6 +451,8 @@ def _alert_row(rule: Mapping[str, Any]) -> str:
     page = url.rsplit("/", 1)[-1]
     link = "that of the code" if "{{" in url else f"[{page}](runbooks/{page})"
     severity = rule.get("labels", {}).get("severity", "the finding's")
+    if "{{" in severity:
+        severity = "page or ticket, by the kind of switch"
     return f"| `{rule['alert']}` | {severity} | {rule.get('for', 'at once')} | {_fires_in(rule['alert'])} | {link} |"
 
 

@@ -182,6 +182,61 @@ tests:
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 75m
     alertname: ArcMonitorSwitchIncomplete
+- name: 'ArcMonitorSwitchIncomplete: routine switches and planned moves without proof are tickets'
+  interval: 1m
+  input_series:
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="a",kind="switchover",outcome="incomplete",job="arc-monitor",instance="a:9630"}
+    values: _x9 600x90
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="b",kind="switchover",outcome="abandoned",job="arc-monitor",instance="a:9630"}
+    values: _x9 600x90
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="c",kind="drill",outcome="incomplete",job="arc-monitor",instance="a:9630"}
+    values: _x9 600x90
+  - series: arc_monitor_last_switch_end_timestamp_seconds{pool="d",kind="overflow",outcome="rolled-back",job="arc-monitor",instance="a:9630"}
+    values: _x9 600x90
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: ArcMonitorSwitchIncomplete
+    exp_alerts:
+    - exp_labels:
+        severity: ticket
+        pool: a
+        kind: switchover
+        outcome: incomplete
+      exp_annotations:
+        summary: switchover of a ended incomplete
+        description: The switchover of a ended incomplete 10m 0s ago. Its report lists what is left to do.
+        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        dashboard: /d/arc-monitor-switches?var-pool=a
+    - exp_labels:
+        severity: page
+        pool: b
+        kind: switchover
+        outcome: abandoned
+      exp_annotations:
+        summary: switchover of b ended abandoned
+        description: The switchover of b ended abandoned 10m 0s ago. Its report lists what is left to do.
+        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        dashboard: /d/arc-monitor-switches?var-pool=b
+    - exp_labels:
+        severity: ticket
+        pool: c
+        kind: drill
+        outcome: incomplete
+      exp_annotations:
+        summary: drill of c ended incomplete
+        description: The drill of c ended incomplete 10m 0s ago. Its report lists what is left to do.
+        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        dashboard: /d/arc-monitor-switches?var-pool=c
+    - exp_labels:
+        severity: ticket
+        pool: d
+        kind: overflow
+        outcome: rolled-back
+      exp_annotations:
+        summary: overflow of d ended rolled-back
+        description: The overflow of d ended rolled-back 10m 0s ago. Its report lists what is left to do.
+        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        dashboard: /d/arc-monitor-switches?var-pool=d
 - name: ArcMonitorNeedsHuman
   interval: 1m
   input_series:

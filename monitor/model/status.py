@@ -95,6 +95,7 @@ class Notice:
         incident: id of its incident; empty for an alert of an older version.
         group: labels from which the incident's key at the receivers is made.
         thread: its message at Slack, as ``CHANNEL/TS``; empty if there is none that can be changed.
+        escalation: how often its incident has become worse; part of the key at PagerDuty.
     """
 
     labels: Mapping[str, str]
@@ -103,6 +104,7 @@ class Notice:
     incident: str = ""
     group: Mapping[str, str] = field(default_factory=dict)
     thread: str = ""
+    escalation: int = 0
 
 
 class Service(StrEnum):

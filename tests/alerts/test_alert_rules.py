@@ -121,8 +121,9 @@ def test_an_alert_uses_known_metrics_and_says_what_to_do(name: str) -> None:
     assert set(METRIC.findall(text)) <= known_series()
     assert rule["annotations"].keys() == {"summary", "description", "runbook_url", "dashboard"}
     assert rule["annotations"]["dashboard"].removeprefix("/d/").partition("?")[0].partition("{")[0] in DASHBOARD_UIDS
-    severity = rule.get("labels", {}).get("severity")
-    assert severity in {"page", "ticket", "info"} or rule["expr"].startswith("subject:arc_monitor_finding:max")
+    severities = set(re.sub(r"{{.*?}}", " ", rule.get("labels", {}).get("severity", "")).split())
+    assert severities <= {"page", "ticket", "info"}
+    assert severities or rule["expr"].startswith("subject:arc_monitor_finding:max")
 
 
 @pytest.mark.parametrize("name", ALERTS)

@@ -71,6 +71,7 @@ class Alert:
         title: what is wrong, without where; empty for an alert that was read back from the store.
         incident: None for an alert that is no reason for one, and before it was grouped.
         action: what its link does; None if it has none.
+        escalation: how often its incident has become worse; only counted for PagerDuty.
     """
 
     labels: Mapping[str, str]
@@ -83,6 +84,7 @@ class Alert:
     title: str = ""
     incident: Incident | None = None
     action: OfferedCommand | None = None
+    escalation: int = 0
 
     @property
     def key(self) -> Key:

@@ -51,6 +51,9 @@ DAILY = 86_400.0
 NEWS = 60.0
 """Seconds after its end in which a successful switch is reported."""
 
+_ROUTINE = frozenset({"drill", "overflow", "overflow-end"})
+"""Kinds of switches that leave the active cluster as it is, so that no outcome of theirs is a page."""
+
 _TITLES = {SWITCH_BLOCKED: "A switch is needed and blocked", SWITCH_PROPOSED: "A switch waits for approval"}
 
 _ENDED = {
@@ -186,8 +189,17 @@ def _needs_human(state: PoolState, labels: Mapping[str, str], now: float) -> Ale
     return _alert({**labels, **own}, "Automation has stopped", _description(sentence, (), commands), now)
 
 
+def severity_of_end(end: SwitchEnd) -> Severity:
+    """Return the severity of a switch that did not succeed, as in the Prometheus rule.
+
+    A planned move may end without proof only because no job came. If jobs are queued, their own finding pages.
+    """
+    planned_without_proof = end.outcome is Outcome.INCOMPLETE and end.kind is not SwitchKind.FAILOVER
+    return Severity.TICKET if end.kind in _ROUTINE or planned_without_proof else Severity.PAGE
+
+
 def _incomplete(end: SwitchEnd, pool: str, labels: Mapping[str, str]) -> Alert:
-    own = {"pool": pool, "kind": end.kind.value, "outcome": end.outcome.value, "severity": Severity.PAGE}
+    own = {"pool": pool, "kind": end.kind.value, "outcome": end.outcome.value, "severity": severity_of_end(end)}
     sentence = f"The {end.kind} of {pool} ended after {duration(end.took)}: {end.outcome}. {_ENDED[end.outcome]}"
     return _alert(
         {**labels, "alertname": SWITCH_INCOMPLETE, **own},

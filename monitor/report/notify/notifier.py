@@ -1,6 +1,7 @@
 """Send the alerts of each cycle to all configured receivers, and remember across restarts which were sent."""
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Protocol
 
@@ -8,6 +9,7 @@ from monitor.model.errors import MonitorError
 from monitor.model.ports import Store
 from monitor.model.settings import Settings
 from monitor.model.status import Delivery, Notice, Status
+from monitor.model.verdict import Severity
 from monitor.report.actions import Links
 from monitor.report.alerts import LOUDNESS
 from monitor.report.notify.alert import (
@@ -22,6 +24,7 @@ from monitor.report.notify.alert import (
 )
 from monitor.report.notify.collect import alerts_of, ended_well, runs_again
 from monitor.report.notify.delivery import Channel, EventReceiver, OpenHttp
+from monitor.report.notify.escalation import Escalations
 from monitor.report.notify.incidents import Incidents, merged
 from monitor.report.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
 from monitor.report.notify.slack import Slack
@@ -168,8 +171,9 @@ class NoticeStore:
             self._written = wanted
 
 
-def _incidents(alerts: Mapping[Key, Alert]) -> Mapping[Key, Incident | None]:
-    return {key: alert.incident for key, alert in alerts.items()}
+def _incidents(alerts: Mapping[Key, Alert]) -> Mapping[Key, tuple[Incident | None, str, int]]:
+    """Return what the next process needs to know of each alert."""
+    return {key: (alert.incident, alert.labels["severity"], alert.escalation) for key, alert in alerts.items()}
 
 
 def _notice(alert: Alert) -> Notice:
@@ -181,6 +185,7 @@ def _notice(alert: Alert) -> Notice:
         incident=incident.id if incident else "",
         group=dict(incident.group) if incident else {},
         thread=incident.thread if incident else "",
+        escalation=alert.escalation,
     )
 
 
@@ -188,7 +193,9 @@ def _alert(notice: Notice) -> Alert:
     incident = (
         Incident(notice.incident, tuple(sorted(notice.group.items())), notice.thread) if notice.incident else None
     )
-    return Alert(notice.labels, {"summary": notice.summary}, notice.since, incident=incident)
+    return Alert(
+        notice.labels, {"summary": notice.summary}, notice.since, incident=incident, escalation=notice.escalation
+    )
 
 
 GATHERED = 2
@@ -233,6 +240,8 @@ class Notifications:
         self._direct = direct(settings, http)
         self._direct_ledger = Ledger(RESEND, thread_of)
         self._incidents = Incidents(settings.alertmanager.page_url)
+        pagerduty = settings.notify.pagerduty
+        self._escalations = Escalations(pagerduty.severity if pagerduty else Severity.PAGE)
         self._store = store
         self._notices = NoticeStore(store)
         self._receivers = (*self._peers, *self._direct)
@@ -282,13 +291,24 @@ class Notifications:
 
     async def _push_directly(self, updates: tuple[AlertUpdate, ...], status: Status, *, sends: bool) -> None:
         """Queue updates for the other receivers, with what an earlier process did not send."""
+        pages = updates
         if sends:
-            updates += await self._left_behind(status, news=bool(updates))
+            pages = await self._escalated(updates, status.at)
+            left = await self._left_behind(status, news=bool(pages))
+            updates += left
+            pages += tuple(replace(one, alert=self._escalations.numbered(one.alert)) for one in left)
         else:
             self._notices.shut(self._direct_ledger.active)
-        updates = self._linked(updates)
+            self._escalations.forget()
         for receiver in self._direct:
-            receiver.push(updates, sends=sends)
+            receiver.push(self._linked(pages if isinstance(receiver.channel, PagerDuty) else updates), sends=sends)
+
+    async def _escalated(self, updates: Sequence[AlertUpdate], now: float) -> tuple[AlertUpdate, ...]:
+        """Return the updates for PagerDuty, which pages again when an incident becomes worse."""
+        if not self._escalations.recalled:
+            with suppress(MonitorError):  # the next cycle tries again
+                self._escalations.recall(await self._store.notices(), now)
+        return self._escalations.update(self._direct_ledger.active.values(), updates, self._incidents.waiting, now)
 
     def _linked(self, updates: Sequence[AlertUpdate]) -> tuple[AlertUpdate, ...]:
         """Return the alerts with fresh links to actions, if they are allowed."""
@@ -299,7 +319,8 @@ class Notifications:
         policies = [pool.policy for pool in status.fleet.pools.values()]
         grace = max((policy.confirm_after + policy.clear_after for policy in policies), default=0.0)
         delivered = not news and not any(receiver.delivery.pending for receiver in self._direct)
-        return await self._notices.keep(self._direct_ledger.active, status.at, grace=grace, delivered=delivered)
+        active = {key: self._escalations.numbered(alert) for key, alert in self._direct_ledger.active.items()}
+        return await self._notices.keep(active, status.at, grace=grace, delivered=delivered)
 
     def _unexplained(self, alerts: Sequence[Alert]) -> list[Alert]:
         """Return the alerts for receivers without an Alertmanager: not suppressed by others, or sent already."""

@@ -10,7 +10,8 @@ Webhooks get the messages that Alertmanager sends to its own webhook receivers
 PagerDuty gets a deduplication key from the first alert of the incident: the labels that all alerts of its fault share.
 PagerDuty adds later events with the same key to the open incident and sends no new notification
 (https://developer.pagerduty.com/docs/events-api-v2/trigger-events,
-https://support.pagerduty.com/main/docs/event-management).
+https://support.pagerduty.com/main/docs/event-management). An incident that becomes worse therefore gets a new key, and
+the previous one is resolved; see ``escalation``.
 """
 
 import hashlib
@@ -187,9 +188,22 @@ class PagerDuty:
         others = (one for thread, one in begun.items() if thread not in ended)
         over = len(ended) == len(updates) and all(incident_of(one.alert) != group for one in others)
         sent = [one for one in updates if one.over == over]
-        if sent:
-            answer = await self._http.request("POST", EVENTS_PATH, headers={}, json=event(sent, key, self._page_url))
-            judge("pagerduty", answer, hide=key)
+        if not sent:
+            return
+        current = max(one.alert.escalation for one in sent)
+        known = (one.alert.escalation for one in begun.values() if incident_of(one.alert) == group)
+        # Without a record, an earlier process may have left the previous page open.
+        last = max(known, default=max(current - 1, 0))
+        replaced = (number for number in range(min(last, current), max(last, current) + 1) if number != current)
+        for message in (event(sent, key, self._page_url), *(_envelope(key, "resolve", group, one) for one in replaced)):
+            judge("pagerduty", await self._http.request("POST", EVENTS_PATH, headers={}, json=message), hide=key)
+
+
+def _envelope(routing_key: str, action: str, group: Key, escalation: int) -> dict[str, Any]:
+    """Return the fields that every event has."""
+    identity = repr((group, escalation) if escalation else group)
+    dedup_key = hashlib.sha256(identity.encode()).hexdigest()
+    return {"routing_key": routing_key, "event_action": action, "dedup_key": dedup_key}
 
 
 def event(same: Sequence[AlertUpdate], routing_key: str, page_url: str) -> dict[str, Any]:
@@ -197,11 +211,8 @@ def event(same: Sequence[AlertUpdate], routing_key: str, page_url: str) -> dict[
     update = min(same, key=lambda one: urgency(one.alert))
     alert = update.alert
     alike = [one.alert for one in same if one.alert.title == alert.title]
-    ours = {
-        "routing_key": routing_key,
-        "event_action": "resolve" if update.over else "trigger",
-        "dedup_key": hashlib.sha256(repr(incident_of(alert)).encode()).hexdigest(),
-    }
+    escalation = max(one.alert.escalation for one in same)
+    ours = _envelope(routing_key, "resolve" if update.over else "trigger", incident_of(alert), escalation)
     if update.over:
         return ours
     labels = dict(alert.labels)
