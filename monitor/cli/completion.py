@@ -6,6 +6,7 @@ description, then ``:0`` if file names fit, else ``:4``. Errors print nothing, a
 """
 
 import os
+import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -113,9 +114,20 @@ def answer(root: Any, words: Sequence[str]) -> None:
         print(_FILES if files else _NO_FILES)
         return
     # bash passes the program, the part after the last cut, and the word before it; it expects what follows the cut.
-    typed = _split(line[: int(os.environ.get("COMP_POINT") or len(line))])[1:] or [""]
-    cut = len(typed[-1]) - len(words[1] if len(words) > 1 else "")
-    print("".join(f"{value[cut:]}\n" for value, _ in _fitting(root, typed)[0]), end="")
+    typed, quote = _split(line[: int(os.environ.get("COMP_POINT") or len(line))])
+    typed = typed[1:] or [""]
+    replaced, _ = _split(quote + (words[1] if len(words) > 1 else ""))
+    cut = len(typed[-1]) - len("".join(replaced))
+    print("".join(f"{_escaped(value[cut:], quote)}\n" for value, _ in _fitting(root, typed)[0]), end="")
+
+
+def _escaped(value: str, quote: str) -> str:
+    """Return a value as bash must insert it after the open ``quote``, if any; unlike zsh and fish it quotes nothing."""
+    if quote == "'":
+        return value.replace("'", "'\\''")
+    if quote:
+        return re.sub(r'[$`"\\]', r"\\\g<0>", value).replace("!", '"\\!"')
+    return re.sub(r"[^\w@%+=:,./-]", r"\\\g<0>", value)
 
 
 def _fitting(root: Any, words: Sequence[str]) -> tuple[list[tuple[str, str]], bool]:
@@ -127,12 +139,14 @@ def _fitting(root: Any, words: Sequence[str]) -> tuple[list[tuple[str, str]], bo
     return [], False
 
 
-def _split(line: str) -> list[str]:
-    """Return the words of an unfinished command line, the last one empty after a blank."""
+def _split(line: str) -> tuple[list[str], str]:
+    """Return the words of an unfinished command line, the last one empty after a blank, and its open quote."""
     for closing in ("", "'", '"'):
         with suppress(ValueError):
-            return [*shlex.split(line + closing), *([""] if not closing and line[-1:].isspace() else [])]
-    return [""]
+            # A placeholder at the end joins the last word, or begins a new one after a blank.
+            *words, last = shlex.split(f"{line}_{closing}")
+            return [*words, last[:-1]], closing
+    return [""], ""
 
 
 def _values(command: Any, words: Sequence[str]) -> tuple[list[tuple[str, str]], bool]:

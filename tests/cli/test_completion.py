@@ -173,6 +173,24 @@ def test_the_tab_key_completes(shell, begin):
         terminal.close()
 
 
+@pytest.mark.parametrize("typed", ["x", "'x", '"x', "x\\$\\(touch\\ "])
+def test_bash_inserts_a_name_as_one_literal_word(folder, monkeypatch, typed):
+    name = "x$(touch y) `touch y` 'a' \"b\" !! \\ ;z"
+    (folder / "kubeconfig").write_text(yaml.safe_dump({"contexts": [{"name": name}]}))
+    monkeypatch.setenv("KUBECONFIG", str(folder / "kubeconfig"))
+    terminal = Terminal("bash", "--norc", "-i")
+    try:
+        # The function receives the completed line; completion itself still runs the program.
+        script = "source <(arc-monitor completion bash | sed 's/arc-monitor$/show/'); show() { printf %s \"$3\" >got; }"
+        terminal.type(f"{script}; echo re''ady\n", "ready")
+        terminal.type(f"show check --context {typed}\t", ";z")
+        terminal.type("\necho do''ne\n", "done")
+    finally:
+        terminal.close()
+    assert not (folder / "y").exists()
+    assert (folder / "got").read_text() == name
+
+
 @pytest.mark.real("fish")
 def test_fish_completes():
     script = "arc-monitor completion fish | source; complete -C \"arc-monitor drain --reason 'disk full' linux@e\""
