@@ -10,7 +10,7 @@ gets the job is unknown until a runner has it.
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from enum import StrEnum
+from enum import IntEnum, StrEnum
 from functools import lru_cache
 
 from monitor.model.fleet import Pool
@@ -345,6 +345,8 @@ class GitHubObservation:
             that it was not asked for are missing.
         waits: by runner group, jobs of the sentinel repositories that were seen to have started since the last poll, by
             how long they had waited, as in ``JobCounts.waits``.
+        unroutable: by scale set, queued jobs of the sentinel repositories that name it among their labels and match no
+            scale set; ``contested`` has their label lists.
         overtaken: by runner group, when the newest job of the sentinel repositories that started there was created,
             without canaries; as ``JobFeed.created``.
     """
@@ -366,6 +368,7 @@ class GitHubObservation:
     runner_version_ends: Mapping[str, VersionEnd | None] = field(default_factory=dict)
     waits: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     overtaken: Mapping[str, float] = field(default_factory=dict)
+    unroutable: Mapping[str, QueuedJobs] = field(default_factory=dict)
 
 
 class ServiceStatus(StrEnum):
@@ -395,6 +398,22 @@ class StatusObservation:
 
 FurtherLabels = Mapping[str, frozenset[str] | None]
 """Further labels of scale sets by member name, in lower case; None or missing if they were not read."""
+
+
+class Need(IntEnum):
+    """How much GitHub's list of a member's runners is needed.
+
+    ``LOW``: its cluster answers and shows no problem. ``DOUBT``: it has a problem, or a switch waits for a job there.
+    ``URGENT``: its cluster does not answer, so GitHub is the only source.
+    """
+
+    LOW = 0
+    DOUBT = 1
+    URGENT = 2
+
+
+Needs = Mapping[str, Need]
+"""By name of a cluster or a member; ``LOW`` for all others."""
 
 _KEPT = 4096
 
@@ -475,6 +494,13 @@ class JobRouting:
                 self._found.clear()
             found = self._found[wanted] = self._look(wanted) if wanted else Candidates()
         return found
+
+    def misaddressed(self, asked: Iterable[str]) -> frozenset[str]:
+        """Return the scale sets that a job names among its labels, if no scale set may take it."""
+        wanted = folded(asked)
+        if self.candidates(wanted):
+            return frozenset()
+        return frozenset[str]().union(*(names.get(label, ()) for names in self._by_labels.values() for label in wanted))
 
     def contested(self, name: str, asked: Iterable[str]) -> bool:
         """Return whether a job with these labels, which the scale set ``name`` may take, may go to another pool too."""

@@ -9,6 +9,7 @@ from monitor.model.github import (
     DispatchedRun,
     FurtherLabels,
     GitHubObservation,
+    Needs,
     Repository,
     Run,
     StatusObservation,
@@ -69,13 +70,17 @@ class GitHubProbe(Protocol):
     """Polls one GitHub connection. It never raises."""
 
     async def poll(
-        self, labels: FurtherLabels | None = None, runner_versions: RunnerVersions | None = None
+        self,
+        labels: FurtherLabels | None = None,
+        runner_versions: RunnerVersions | None = None,
+        needs: Needs | None = None,
     ) -> GitHubObservation:
         """Poll once.
 
         Args:
             labels: known labels of scale sets in addition to their names.
             runner_versions: versions whose end at GitHub should be known.
+            needs: where GitHub's runner lists are needed; None for everywhere.
         """
 
     async def close(self) -> None:

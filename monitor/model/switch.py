@@ -201,6 +201,7 @@ class GateImage:
         placement: only for ``scale-set-group``.
         variable: only for ``runs-on-variable``.
         workflow_restrictions_read_only: whether ``restricted_to_workflows`` and ``selected_workflows`` are read-only.
+        partial_view: the credentials may not see every entry of the list, so only single entries are changed.
     """
 
     gate: GateRef
@@ -214,6 +215,7 @@ class GateImage:
     placement: Placement | None = None
     variable: Variable | None = None
     workflow_restrictions_read_only: bool = field(default=False, compare=False)
+    partial_view: bool = field(default=False, compare=False)
 
     @property
     def setting(self) -> str:

@@ -13,8 +13,9 @@ import os
 import re
 import shutil
 from asyncio.subprocess import DEVNULL, PIPE
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from enum import StrEnum
 from pathlib import Path
@@ -37,6 +38,8 @@ RUNNERS = "organization_self_hosted_runners"
 REPOSITORY_RUNNERS = "administration"
 VARIABLES = "organization_actions_variables"
 REPOSITORY_VARIABLES = "actions_variables"
+
+_Asked = dict[str, str] | None
 
 
 def needed(access: GitHubAccess, *, switching: bool) -> dict[str, str]:
@@ -70,7 +73,7 @@ def reading(access: GitHubAccess) -> dict[str, str] | None:
     if access.variables:
         return None
     asked = {_runners(access): "read"}
-    if access.sentinel_repositories or access.webhook:
+    if access.sentinel_repositories or access.webhook or access.runs:
         asked |= {"actions": "read", "metadata": "read"}
     return asked
 
@@ -84,6 +87,12 @@ def writing(access: GitHubAccess) -> dict[str, str] | None:
     if access.variables:
         return None
     return {_runners(access): "write"} | ({"actions": "write", "metadata": "read"} if access.runs else {})
+
+
+def _choices(access: GitHubAccess, permissions: Callable[[GitHubAccess], _Asked]) -> tuple[_Asked, ...]:
+    """Return the permissions to request, then those without runs: a missing right to runs must not stop a switch."""
+    wanted, least = permissions(access), permissions(replace(access, runs=False))
+    return (wanted,) if wanted == least else (wanted, least)
 
 
 def _runners(access: GitHubAccess) -> str:
@@ -263,7 +272,7 @@ class AppCredentials:
         self._clock = clock
         self._time = time
         self._key_files = (key.private_key_file, *key.further_key_files)
-        self._asked = {Rights.READ: reading(access), Rights.WRITE: writing(access)}
+        self._asked = {Rights.READ: _choices(access, reading), Rights.WRITE: _choices(access, writing)}
         self._held: dict[Rights, _Installed] = {}
         self._again_at = -math.inf
         self._locks = {rights: asyncio.Lock() for rights in Rights}
@@ -331,8 +340,14 @@ class AppCredentials:
             raise Unauthorised(f"{error}{self._needs(rights)}") from None
 
     async def _ask(self, key_file: Path, rights: Rights, what: str) -> _Installed:
+        *wider, least = self._asked[rights]
+        for asked in wider:
+            with suppress(Permanent):
+                return await self._request(key_file, asked, what)
+        return await self._request(key_file, least, what)
+
+    async def _request(self, key_file: Path, asked: _Asked, what: str) -> _Installed:
         sent_at = self._clock.now()
-        asked = self._asked[rights]
         response = await self._http.request(
             "POST",
             f"/app/installations/{self._key.installation}/access_tokens",
@@ -366,7 +381,7 @@ class AppCredentials:
 
     def _needs(self, rights: Rights) -> str:
         """Name the permissions that were requested; the installation needs all of them."""
-        asked = self._asked[rights] or {}
+        asked = self._asked[rights][0] or {}
         permissions = ", ".join(f"{name}={level}" for name, level in asked.items())
         return f"; the installation needs the permissions {permissions}" if permissions else ""
 

@@ -22,6 +22,7 @@ from monitor.model.github import (
     GitHubObservation,
     JobFeed,
     JobRouting,
+    Needs,
     QueuedJobs,
     RunnerGroup,
     ScaleSetReading,
@@ -40,7 +41,7 @@ from monitor.observe.github.actions_service import ActionsService
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import PART as VARIABLES
 from monitor.observe.github.gates import GroupReader, Part, VariableReader
-from monitor.observe.github.queued_jobs import QueueReader, Waiting, WaitingJob, queue_of
+from monitor.observe.github.queued_jobs import QueueReader, Waiting, WaitingJob, queue_of, unroutable_of
 from monitor.observe.github.responses import gap_of, signal_of
 from monitor.observe.github.schemas import MetaShape
 from monitor.observe.github.webhook_jobs import MAX_WAITING, WorkflowJobs
@@ -288,11 +289,15 @@ class RestProbe:
         self._version_ends = VersionEndReader(client, access.url, clock)
         self._busy_polls = Counter[str]()
         self._names: dict[int, str] = {}
+        self._unroutable: dict[str, QueuedJobs] = {}
         self._version = ""
         self._version_at: float | None = None
 
     async def poll(
-        self, labels: FurtherLabels | None = None, runner_versions: RunnerVersions | None = None
+        self,
+        labels: FurtherLabels | None = None,
+        runner_versions: RunnerVersions | None = None,
+        needs: Needs | None = None,
     ) -> GitHubObservation:
         """Poll once, within two request timeouts. Errors are reported in the signal and the gaps."""
         self._learn(labels or {})
@@ -339,6 +344,7 @@ class RestProbe:
             runner_version_ends=self._version_ends.ends,
             waits=self._queues.started(),
             overtaken=self._queues.overtaken,
+            unroutable=self._unroutable,
         )
 
     async def close(self) -> None:
@@ -388,6 +394,7 @@ class RestProbe:
     async def _queue(self, part: Part) -> dict[str, QueuedJobs] | None:
         """Return waiting jobs by scale set, from the sentinel repositories and from webhooks."""
         polled = await part.read("queue", lambda: self._queues.read(self._routing)) if self._sentinels else None
+        self._unroutable = unroutable_of(polled.jobs if polled else (), self._routing)
         jobs = self._jobs
         if jobs is None:
             return None if polled is None else self._by_scale_set(polled.jobs, _unread(polled), part, self._unwatched())

@@ -145,7 +145,7 @@ class Waiting:
     """Result of one pass.
 
     Attributes:
-        jobs: those that may go to a watched scale set.
+        jobs: those that may go to a watched scale set, or that name one.
         unopened: runs whose jobs were not read recently; a scale set without a known job may have one there.
     """
 
@@ -385,7 +385,9 @@ class QueueReader:
             since: when a job of the run may have been queued last.
             exact: whether one was queued then, so that this time also holds for a job that was created just before.
         """
-        if job.status != "queued" or job.created_at is None or not self._routing.candidates(job.labels):
+        if job.status != "queued" or job.created_at is None:
+            return None
+        if not self._routing.candidates(job.labels) and not self._routing.misaddressed(job.labels):
             return None
         created_at = by_our_clock(job.created_at, self._client.skew)
         queued_at = created_at if now - created_at < PROMPT and not exact else max(created_at, since)
@@ -413,6 +415,21 @@ def queue_of(waiting: Iterable[WaitingJob], routing: JobRouting, *, whole: bool 
         name: _queued(name, found[name], routing, partial=not whole)
         for name in sorted(routing.names)
         if name in found or (whole and name not in unread)
+    }
+
+
+def unroutable_of(waiting: Iterable[WaitingJob], routing: JobRouting) -> dict[str, QueuedJobs]:
+    """Return the jobs that no scale set may take, by the scale set that they name."""
+    found: dict[str, list[WaitingJob]] = defaultdict(list)
+    for job in sorted(waiting):
+        for name in routing.misaddressed(job.labels):
+            found[name].append(job)
+    return {
+        name: replace(
+            _queued(name, jobs, routing, partial=False),
+            contested=tuple(sorted({tuple(sorted(job.labels)) for job in jobs})[:_MOST_KINDS]),
+        )
+        for name, jobs in sorted(found.items())
     }
 
 

@@ -84,3 +84,13 @@ async def test_queue_is_partial_after_webhooks_overflowed(monkeypatch):
         jobs.take(f"d-{number}", delivery("queued", job(number, "queued", scene.clock.at)))
         queue = (await probe.poll()).queue["arc-linux"]
         assert (queue.count, queue.partial) == expected
+
+
+async def test_job_that_names_a_scale_set_and_matches_none_is_unroutable():
+    scene = organisation(sentinels=("web",))
+    labels = (["ARC-linux", "self-hosted"], ["macos"], ["arc-linux"])
+    list_run(scene, [job(number, "queued", START - 30, labels=asked) for number, asked in enumerate(labels)])
+    seen = await scene.probe(pool("eu")).poll({"linux@eu": frozenset()})
+    (jobs,) = seen.unroutable.values()
+    assert (jobs.label, jobs.count, jobs.contested) == ("arc-linux", 1, (("ARC-linux", "self-hosted"),))
+    assert seen.queue["arc-linux"].count == 1

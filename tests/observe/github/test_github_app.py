@@ -2,6 +2,7 @@
 
 import asyncio
 import traceback
+from dataclasses import replace
 from pathlib import Path
 
 import jwt
@@ -17,6 +18,7 @@ from monitor.model.errors import Transient, Unauthorised
 from monitor.model.settings import AppKey, GitHubAccess
 from monitor.model.urls import GitHubUrl
 from monitor.observe.github.auth import Rights
+from monitor.observe.github.client import GitHubClient
 
 pytestmark = pytest.mark.anyio
 
@@ -314,3 +316,14 @@ async def test_a_permission_that_was_not_given_is_named(key_file: Path) -> None:
     scene.github.on(MINT, reply(told, 422))
     with pytest.raises(Unauthorised, match=r"not granted .* needs the permissions organization_self_hosted_runners=r"):
         await scene.client.get("/meta")
+
+
+async def test_missing_permission_for_runs_does_not_stop_reading_or_switching(key_file: Path) -> None:
+    scene = app_bench(key_file)
+    client = GitHubClient(replace(scene.access, runs=True), scene.http, scene.clock)
+    refusal, granted = reply({"message": "not granted"}, 422), scene.github.scripts[MINT][0]
+    scene.github.on(MINT, refusal, granted, refusal, granted)
+    await client.get("/meta")
+    await client.send("PUT", "/x", {})
+    asked = [seen.body["permissions"].get("actions") for seen in scene.github.asked(MINT)]
+    assert asked == ["read", None, "write", None]
