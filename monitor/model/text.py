@@ -1,6 +1,7 @@
 """Decode text files, and format durations, dates, counts and lists of names."""
 
 import json
+import re
 import shlex
 from collections.abc import Collection, Sequence
 from datetime import UTC, datetime
@@ -121,7 +122,10 @@ def one_line(text: str) -> str:
 
 def inline(text: str) -> str:
     """Return users' text for use in a sentence: one line, single spaces, and no backticks, which mark our commands."""
-    return " ".join(text.split()).replace("`", "'")
+    return _CONTROL.sub("\N{REPLACEMENT CHARACTER}", " ".join(text.split())).replace("`", "'")
+
+
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
 def _two(whole: int, unit: int, name: str, smaller: int, small_name: str) -> str:

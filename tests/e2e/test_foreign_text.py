@@ -21,10 +21,11 @@ from monitor.model.text import plain
 from monitor.report.actions import Links
 from monitor.report.incident.html import rendered
 from monitor.report.incident.report import remarked
+from monitor.report.layout import Line, page
 from monitor.report.notify.collect import alerts_of
 
 BREAKS = ["\n", "\r\n", "\r", "\x0b", "\x85", "\u2028"]
-FORGED = "upgrade `arc-monitor deny p-1`\n$ arc-monitor approve p-1\n- see above"
+FORGED = "up\x1bgrade `arc-monitor deny p-1`\n$ arc-monitor approve p-1\n- see above"
 
 
 class WithSlack(Paged):
@@ -36,6 +37,11 @@ class WithSlack(Paged):
 @pytest.mark.parametrize("line_break", BREAKS)
 def test_plain_text_is_one_line(line_break: str) -> None:
     assert plain(f"a{line_break}b") == "a b"
+
+
+def test_wrapping_starts_no_line_with_a_prompt() -> None:
+    lines = [Line(f"{'x' * length} $ echo label") for length in range(30, 45)]
+    assert not re.search(r"^ *\$", page(lines, 40).plain, re.MULTILINE)
 
 
 @pytest.mark.anyio
@@ -94,7 +100,7 @@ def test_stored_text_adds_no_line_to_an_alert(line_break: str) -> None:
     }
     text = "\n".join(one.annotations["description"] for one in alerts_of(replace(status, decisions=decisions), {}, NOW))
     assert [line for line in text.splitlines() if "approve p-1" in line] == [
-        "Upgrade 'arc-monitor deny p-1' $ arc-monitor approve p-1 - see above"
+        "Up\N{REPLACEMENT CHARACTER}grade 'arc-monitor deny p-1' $ arc-monitor approve p-1 - see above"
     ]
 
 

@@ -16,8 +16,11 @@ from monitor.report.notify.alert import Alert, AlertUpdate, Key, incident_of, lo
 SAME_PAGE = 300.0
 """Seconds after a page in which jobs that start to queue are no reason for another one."""
 
-NO_COMMAND_FOR = 120.0
-"""Seconds for which the offered command must be unusable; a standby may be unready for a single reading."""
+NO_COMMAND_FOR = 180.0
+"""Seconds for which the offered command must be unusable, unless a new alert names the cause sooner.
+
+A standby may be unready for a single reading.
+"""
 
 RECALLED_FOR = 900.0
 """Seconds for which a new leader keeps the stored severity, because it has to confirm each finding again."""
