@@ -14,6 +14,7 @@ from benchmarks import (
     github_at_rest,
     judging,
     large_fleet,
+    outages,
     page,
     poll_cycle,
     scrape,
@@ -41,14 +42,16 @@ QUICK = {
 }
 
 
-async def _run(names: list[str], *, quick: bool, clusters: int) -> None:
-    structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(50))
-    print(machine())
-    for name in names:
-        if clusters and name == "large_fleet":
-            await large_fleet.run(quick=quick, size=clusters)
-        else:
-            await (QUICK.get(name, BENCHMARKS[name]) if quick else BENCHMARKS[name])()
+NAMES = ("outages", *BENCHMARKS)
+
+
+def _run(name: str, arguments: argparse.Namespace) -> None:
+    if name == "outages":
+        outages.run(arguments)
+    elif arguments.clusters and name == "large_fleet":
+        asyncio.run(large_fleet.run(quick=arguments.quick, size=arguments.clusters))
+    else:
+        asyncio.run((QUICK.get(name, BENCHMARKS[name]) if arguments.quick else BENCHMARKS[name])())
 
 
 def main() -> None:
@@ -56,15 +59,19 @@ def main() -> None:
     parser.add_argument("name", nargs="*", metavar="NAME", help="which ones; all of them when none is named")
     parser.add_argument("--quick", action="store_true", help="fewer rounds and a smaller fleet: a few minutes in all")
     parser.add_argument("--clusters", type=int, default=0, metavar="N", help="the size of large_fleet")
+    outages.add_options(parser)
     arguments = parser.parse_args()
     names: list[str] = arguments.name
-    unknown = [name for name in names if name not in BENCHMARKS]
+    unknown = [name for name in names if name not in NAMES]
     if unknown:
-        parser.error(f"no such benchmark: {', '.join(unknown)}; there are {', '.join(BENCHMARKS)}")
+        parser.error(f"no such benchmark: {', '.join(unknown)}; there are {', '.join(NAMES)}")
     # What has been started is ended by the blocks that started it, however we are told to stop.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(50))
+    print(machine())
     try:
-        asyncio.run(_run(names or list(BENCHMARKS), quick=arguments.quick, clusters=arguments.clusters))
+        for name in names or NAMES:
+            _run(name, arguments)
     except KeyboardInterrupt:
         print("interrupted; the processes that were started are ended")
 

@@ -163,7 +163,7 @@ class Estate:
         self.timeline = timeline
         self.url = url
         self._base, self.organization = url.rstrip("/").rsplit("/", 1)
-        self._next: dict[str, int] = {"account": 1, "repository": 501, "scale set": 1, "runner": 21}
+        self._next: dict[str, int] = {"account": 1, "repository": 501, "scale set": 1, "runner": 21, "branch": 1}
         self.accounts: dict[str, Account] = {}
         self.repositories: dict[int, Repository] = {}
         self.former_names: dict[str, int] = {}

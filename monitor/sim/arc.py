@@ -5,11 +5,16 @@ from dataclasses import dataclass, replace
 from monitor.sim.arc_objects import RUNNER_IMAGE, UNLIMITED, Installation, behaviour
 from monitor.sim.cluster import KubeCluster
 from monitor.sim.github import GitHub
-from monitor.sim.kube_objects import deployment_status
+from monitor.sim.kube_objects import NODE_GRACE_SECONDS, deployment_status
 from monitor.sim.listener import Listener
 from monitor.sim.loglines import ListenerTexts
+from monitor.sim.nodes import NodePool, NodesPart
+from monitor.sim.runner import EphemeralRunner
 from monitor.sim.scale_set import RunnerScaleSet
 from monitor.sim.timeline import Timeline
+
+_RUNNERS = "arc-runners"
+_NEIGHBOUR, _NEIGHBOUR_SYSTEMS, _NEIGHBOUR_RUNNERS = "team", "team-systems", "team-runners"
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,6 +44,9 @@ class Arc:
         runners_failing: runner pods start, and fail two seconds later.
         runners_deaf: runners come online but get no jobs.
         runners_left_over: the EphemeralRunner of a finished runner stays, as if still running its job (ARC#4148).
+        nodes: its autoscaled nodes; None if every pod has a node with the image at once.
+        cordoned: pods are unschedulable because every node is cordoned.
+        job_slowdown: factor for the duration of the jobs that start here.
         runner_quota: limit of runner pods per scale set; None without a quota.
         node_room: how many runner pods fit on the nodes; None without a limit.
         jobs_fail_after: seconds after which jobs fail; None if jobs succeed. ``jobs_fail_share`` is how many do.
@@ -80,6 +88,9 @@ class Arc:
         self.runners_failing = False
         self.runners_deaf = False
         self.runners_left_over = False
+        self.nodes: NodePool | None = None
+        self.cordoned = False
+        self.job_slowdown = 1.0
         self.runner_quota: int | None = None
         self.node_room: int | None = None
         self.jobs_fail_after: float | None = None
@@ -126,7 +137,7 @@ class Arc:
         name: str,
         group: str = "",
         *,
-        namespace: str = "arc-runners",
+        namespace: str = _RUNNERS,
         scale_set_name: str = "",
         min_runners: int = 0,
         max_runners: int = 20,
@@ -155,19 +166,42 @@ class Arc:
         self.scale_sets[namespace, name] = made
         return made
 
-    def uninstall(self, name: str, *, namespace: str = "arc-runners", at_github: bool = True) -> None:
+    def uninstall(self, name: str, *, namespace: str = _RUNNERS, at_github: bool = True) -> None:
         """Delete an AutoscalingRunnerSet; no error if there is none."""
         gone = self.scale_sets.pop((namespace, name), None)
         if gone is not None:
             gone.uninstall(at_github=at_github)
 
-    def scale_set(self, name: str, namespace: str = "arc-runners") -> RunnerScaleSet:
+    def scale_set(self, name: str, namespace: str = _RUNNERS) -> RunnerScaleSet:
         """Return an AutoscalingRunnerSet by name; KeyError if there is none."""
         return self.scale_sets[namespace, name]
 
     def listeners(self) -> tuple[Listener, ...]:
         """Return all listeners of the cluster."""
         return tuple(one for scale_set in self.scale_sets.values() for one in scale_set.listeners.values())
+
+    def runners(self) -> tuple[EphemeralRunner, ...]:
+        """Return all runners of the cluster."""
+        return tuple(one for scale_set in self.scale_sets.values() for one in scale_set.runners.values())
+
+    def lose_node(self) -> None:
+        """Lose the node of all pods; the controller's Deployment shows it once the node counts as not ready."""
+        self.controller_down = True
+        for listener in self.listeners():
+            listener.lose_node()
+        for runner in self.runners():
+            runner.lose_node()
+        self.timeline.after(NODE_GRACE_SECONDS, self._write_controller)
+
+    def replace_node(self) -> None:
+        """Delete the pods of a lost node, and start the controller and the listeners on a new one."""
+        for runner in self.runners():
+            if runner.node_lost:
+                runner.delete()
+        self.start_controller()
+        for listener in self.listeners():
+            if listener.node_lost:
+                listener.wake_up()
 
     def stop_controller(self) -> None:
         """Stop the controller."""
@@ -184,6 +218,29 @@ class Arc:
         """Change the controller's ``--update-strategy``."""
         self.objects = replace(self.objects, update_strategy=strategy)
         self._write_controller()
+
+    def add_neighbour(self, replicas: int) -> None:
+        """Install a second controller for another namespace, and limit this one to the namespace of its runners."""
+        self.objects = replace(self.objects, watched_namespace=_RUNNERS)
+        self._write_controller()
+        status = deployment_status(replicas, replicas)
+        self.cluster.put("deployments", {**self._neighbour(replicas).controller(), "status": status})
+
+    def remove_neighbour(self) -> None:
+        """Delete the second controller."""
+        self.cluster.delete("deployments", _NEIGHBOUR_SYSTEMS, self._neighbour(0).controller()["metadata"]["name"])
+
+    def _neighbour(self, replicas: int) -> Installation:
+        return Installation(
+            self.version, _NEIGHBOUR_SYSTEMS, replicas, release=_NEIGHBOUR, watched_namespace=_NEIGHBOUR_RUNNERS
+        )
+
+    def autoscale(self, part: NodesPart) -> None:
+        """Run the runner pods that are created from now on on autoscaled nodes."""
+        self.nodes = NodePool(self.cluster.name, self.timeline, part, self._room)
+
+    def _room(self) -> int | None:
+        return 0 if self.dark or self.runners_stuck == "Unschedulable" else self.node_room
 
     def power_off(self) -> None:
         """Lose all nodes at once: listeners and runners end without closing sessions or deregistering."""

@@ -105,6 +105,8 @@ class Installation:
         excluded_prefixes: chart value ``flags.excludeLabelPropagationPrefixes``.
         update_strategy: chart value ``flags.updateStrategy``, up to 0.14.2: ``eventual`` delays changes of a scale set
             until its runners have ended.
+        release: name of the controller's Helm release.
+        watched_namespace: chart value ``flags.watchSingleNamespace``; empty for all namespaces.
     """
 
     version: str
@@ -113,6 +115,8 @@ class Installation:
     metrics: bool = False
     excluded_prefixes: tuple[str, ...] = ()
     update_strategy: str = "immediate"
+    release: str = "arc"
+    watched_namespace: str = ""
 
     @property
     def image(self) -> str:
@@ -125,12 +129,12 @@ class Installation:
     # Objects that Helm installs.
 
     def controller(self) -> Json:
-        """Return the Deployment of chart ``gha-runner-scale-set-controller``, installed as release ``arc``."""
-        name = "arc-gha-rs-controller"
+        """Return the Deployment of chart ``gha-runner-scale-set-controller``."""
+        name, watched = f"{self.release}-gha-rs-controller", self.watched_namespace
         selected = {
             "app.kubernetes.io/name": "gha-rs-controller",
             "app.kubernetes.io/namespace": self.namespace,
-            "app.kubernetes.io/instance": "arc",
+            "app.kubernetes.io/instance": self.release,
         }
         common = {**selected, "app.kubernetes.io/part-of": "gha-rs-controller", _VERSION: self.version}
         address, endpoint = (":8080", "/metrics") if self.metrics else ("0", "")
@@ -139,6 +143,7 @@ class Installation:
             *(["--enable-leader-election", f"--leader-election-id={name}"] if self.replicas > 1 else []),
             "--log-level=debug",
             "--log-format=text",
+            *([f"--watch-single-namespace={watched}"] if watched else []),
             *(["--runner-max-concurrent-reconciles=2"] if self._since(0, 10) else []),
             *([f"--update-strategy={self.update_strategy}"] if behaviour(self.version).has_strategy else []),
             f"--listener-metrics-addr={address}",
@@ -157,8 +162,9 @@ class Installation:
                     "helm.sh/chart": f"gha-rs-controller-{self.version}",
                     f"{GROUP}/controller-service-account-name": name,
                     f"{GROUP}/controller-service-account-namespace": self.namespace,
+                    **({f"{GROUP}/controller-watch-single-namespace": watched} if watched else {}),
                 },
-                "annotations": _release("arc", self.namespace),
+                "annotations": _release(self.release, self.namespace),
             },
             "spec": {
                 "replicas": self.replicas,

@@ -13,11 +13,17 @@ from monitor.sim.accounts import Account
 from monitor.sim.arc_objects import RUNNER_IMAGE
 from monitor.sim.cluster import expired
 from monitor.sim.dispatch import VARIABLE
+from monitor.sim.faults.group import ALL
 from monitor.sim.github import GitHub
+from monitor.sim.nodes import NodesPart
+from monitor.sim.traffic import Seconds, TrafficPart
 from monitor.sim.world import World
 
 CANARY = "canary"
 """Name of the repository that is on the access list of every group."""
+
+REPOSITORIES = ("web", "api", "worker")
+"""Default names of the users' repositories."""
 
 
 class Layout(StrEnum):
@@ -58,7 +64,7 @@ def build_world(
     pools: Sequence[str] = ("arc-linux",),
     layout: str = Layout.GROUP_PER_CLUSTER,
     open_clusters: Sequence[str] = (),
-    repositories: Sequence[str] = ("web", "api", "worker"),
+    repositories: Sequence[str] = REPOSITORIES,
     interval: float = 10.0,
     duration: float = 60.0,
     min_runners: int = 0,
@@ -66,6 +72,9 @@ def build_world(
     labels: Sequence[str] = (),
     arc_version: str = "0.14.2",
     runner_image: str = RUNNER_IMAGE,
+    traffic: Mapping[str, TrafficPart] | None = None,
+    nodes: Mapping[str, NodesPart] | None = None,
+    limits: Mapping[str, int] | None = None,
     pace: float = 1.0,
     seed: int = 0,
     url: str = "https://github.example/acme",
@@ -86,11 +95,15 @@ def build_world(
         labels: additional labels of every scale set, which jobs request instead of its name.
         arc_version: of every cluster.
         runner_image: of every scale set.
+        traffic: runs by pool, which such a pool gets instead of a job every ``interval``.
+        nodes: autoscaled nodes by cluster, or for ``all`` other clusters.
+        limits: other values of ``max_runners``, by ``pool@cluster``, pool or cluster, in this order.
         pace: speed of simulated time relative to the clock.
         seed: of the random numbers.
         url: the organisation's URL.
     """
     world = World(clock, pace=pace, seed=seed, url=url)
+    traffic, nodes, limits = traffic or {}, nodes or {}, limits or {}
     canary = world.github.add_repository(CANARY)
     known = (canary, *(world.github.add_repository(name) for name in repositories))
     by_region = regions if isinstance(regions, Mapping) else {name: (name,) for name in regions}
@@ -99,28 +112,36 @@ def build_world(
     for region, clusters in by_region.items():
         for cluster in clusters:
             arc = world.add_cluster(cluster, region, arc_version=arc_version)
+            if autoscaled := nodes.get(cluster, nodes.get(ALL)):
+                arc.autoscale(autoscaled)
             group = group_name(cluster, layout)
             if world.github.groups.named(group) is None:
                 serves = layout != Layout.GROUP_PER_CLUSTER or cluster in serving
                 world.github.add_group(group, known if serves else (canary,))
             for pool in pools:
+                own = (limits[key] for key in (f"{pool}@{cluster}", pool, cluster) if key in limits)
                 arc.install(
                     scale_set_name(pool, cluster, layout),
                     group,
                     min_runners=min_runners,
-                    max_runners=max_runners,
+                    max_runners=next(own, max_runners),
                     scale_set_labels=tuple(labels),
                     runner_image=runner_image,
                 )
-    runs_on = {pool: tuple(labels) for pool in pools}
-    if layout == Layout.NAME_PER_CLUSTER:
-        for pool in pools:
-            name = variable_name(pool)
-            world.github.home.variables.set(name, scale_set_name(pool, first[0], layout), visibility="all")
-            runs_on[pool] = (f"{VARIABLE}{name}",)
-    for pool in pools if interval else ():
-        world.add_workload(pool, tuple(repositories), interval=interval, duration=duration, runs_on=runs_on[pool])
+    for pool in pools:
+        runs_on = _variable(world, pool, first[0]) if layout == Layout.NAME_PER_CLUSTER else tuple(labels)
+        if pool in traffic:
+            world.add_traffic(pool, traffic[pool], runs_on)
+        elif interval:
+            world.add_workload(pool, tuple(repositories), interval=interval, duration=duration, runs_on=runs_on)
     return world
+
+
+def _variable(world: World, pool: str, cluster: str) -> tuple[str]:
+    """Create the variable that names a pool's scale set in a cluster, and return the ``runs-on`` that reads it."""
+    name = variable_name(pool)
+    world.github.home.variables.set(name, scale_set_name(pool, cluster, Layout.NAME_PER_CLUSTER), visibility="all")
+    return (f"{VARIABLE}{name}",)
 
 
 NO_ARC = "none"
@@ -187,12 +208,14 @@ class ClusterPart(_Part):
     Attributes:
         arc: release of ARC; ``none`` for a cluster without it.
         expired: the certificate that expired three days ago: the API server's or the one in the kubeconfig.
+        nodes: autoscaled nodes; without them every pod has a node with the image at once.
     """
 
     region: str = ""
     arc: str = "0.14.2"
     expired: Literal["", "server", "client"] = ""
     scale_sets: dict[str, ScaleSetPart] = {}
+    nodes: NodesPart | None = None
 
 
 class WorkloadPart(_Part):
@@ -209,11 +232,13 @@ class WorldPart(_Part):
 
     Attributes:
         organizations: at least one; the first is the default for scale sets and workloads.
+        traffic: random or recorded runs, by label.
         token: a classic token with all permissions.
         pace: speed of simulated time relative to the clock.
         stale_session: seconds after which a session expires if its listener ended without closing it.
         queue_token_life: seconds after which a listener must refresh its session.
         offline_after: seconds after which a lost runner is shown as offline.
+        cancel_delay: seconds between the request to cancel a run and its end.
         rate_limit: counted REST requests per token and hour.
         faults: started at once; each has its name as ``fault``, and its arguments.
     """
@@ -222,12 +247,14 @@ class WorldPart(_Part):
     enterprises: dict[str, EnterprisePart] = {}
     clusters: dict[str, ClusterPart] = {}
     workloads: dict[str, WorkloadPart] = {}
+    traffic: dict[str, TrafficPart] = {}
     token: str = "ghp_simulated"  # noqa: S105 - a sham
     seed: int = 0
     pace: float = 1.0
     stale_session: float = 120.0
     queue_token_life: float = 3600.0
     offline_after: float = 60.0
+    cancel_delay: Seconds = 0.0
     rate_limit: int = 5000
     faults: list[dict[str, Any]] = []
 
@@ -281,6 +308,8 @@ def build(part: WorldPart, clock: Callable[[], float], base: str) -> World:
                 duration=work.lasts,
                 runs_on=tuple(work.runs_on),
             )
+        for label, traffic in part.traffic.items():
+            world.add_traffic(label, traffic)
         for fault in part.faults:
             arguments = {key: one for key, one in fault.items() if key != "fault"}
             world.faults.start(str(fault.get("fault", "")), **arguments)
@@ -293,12 +322,14 @@ def build(part: WorldPart, clock: Callable[[], float], base: str) -> World:
 
 def _cluster(world: World, name: str, part: ClusterPart, now: float) -> None:
     if part.arc == NO_ARC:
-        if part.scale_sets:
-            raise BadWorld(f"clusters: {name}: scale sets need ARC")
+        if part.scale_sets or part.nodes:
+            raise BadWorld(f"clusters: {name}: {'scale sets' if part.scale_sets else 'nodes'} need ARC")
         cluster = world.add_plain_cluster(name, part.region)
     else:
         arc = world.add_cluster(name, part.region, arc_version=part.arc)
         cluster = arc.cluster
+        if part.nodes is not None:
+            arc.autoscale(part.nodes)
         for scale_set, one in part.scale_sets.items():
             _known(world.github, one)
             arc.install(
@@ -318,6 +349,7 @@ def _cluster(world: World, name: str, part: ClusterPart, now: float) -> None:
 def _github(github: GitHub, part: WorldPart) -> None:
     github.stale_session, github.queue_token_life = part.stale_session, part.queue_token_life
     github.offline_after, github.traffic.limit = part.offline_after, part.rate_limit
+    github.cancel_delay = part.cancel_delay
     for name, organization in part.organizations.items():
         account = github.accounts.get(name.lower()) or github.add_organization(name)
         account.enterprise = organization.enterprise

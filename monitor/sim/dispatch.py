@@ -7,12 +7,12 @@ Then the job is stuck until it is cancelled or that set has an idle runner.
 
 import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 
 from monitor.model.urls import GitHubUrl
 from monitor.sim.accounts import Estate
-from monitor.sim.jobs import HELD, Job, Jobs, JobState, Repository, RunsOn
+from monitor.sim.jobs import HELD, Job, Jobs, JobState, Repository, Run, RunsOn
 from monitor.sim.organization import WORKFLOW, Runner, ScaleSet, Session
 from monitor.sim.timeline import Timeline, rfc3339
 
@@ -72,6 +72,9 @@ class Dispatch(Estate):
         stale_session: simulated seconds after which a session expires if its listener ended without closing it.
         winner: cluster whose scale sets get jobs first; empty to prefer the scale set with the fewest jobs.
         unserved: clusters whose scale sets get no jobs.
+        ends_stranded: a job that no runner took after the last offer is cancelled, which fails its run.
+        cancel_delay: simulated seconds between the request to cancel a run and its end.
+        broken: seconds after which every job of a repository fails, by repository id.
         watchers: called with each job whose state has changed, as REST shows it.
         hosts_runners: whether there are GitHub-hosted runners, which a GitHub Enterprise Server lacks. A simulated
             GitHub on this machine has them.
@@ -85,6 +88,9 @@ class Dispatch(Estate):
         self.stale_session = 120.0
         self.winner = ""
         self.unserved: set[str] = set()
+        self.ends_stranded = False
+        self.cancel_delay = 0.0
+        self.broken: dict[int, float] = {}
         self.watchers: list[Callable[[Job], None]] = []
         address = GitHubUrl.parse(url)
         self.hosts_runners = address.hosted or address.host == "127.0.0.1"
@@ -109,6 +115,9 @@ class Dispatch(Estate):
         name: str = "build",
         state: JobState = JobState.QUEUED,
         pinned: str = "",
+        outcome: str = "success",
+        branch: str = "",
+        sha: str = "",
     ) -> Job:
         """Queue a job, which is cancelled if it does not start in 24 hours.
 
@@ -123,6 +132,9 @@ class Dispatch(Estate):
             name: a run's jobs need different ones.
             state: if it can't have a runner yet, it waits for ``release``.
             pinned: name of the only runner group that may run it.
+            outcome: its conclusion if it runs undisturbed.
+            branch: of a new run; empty for the default branch.
+            sha: commit of a new run; empty for one that all runs share.
         """
         asked = (runs_on,) if isinstance(runs_on, str) else runs_on
         labels = tuple(self._label(repository, label) for label in asked)
@@ -131,10 +143,54 @@ class Dispatch(Estate):
             repository, labels, duration, self.timeline.now,
             run=run, attempt=attempt, name=name, state=state, pinned=pinned,
         )  # fmt: skip
+        job.outcome = outcome
+        job.branch, job.sha = (run.branch, run.sha) if run else (branch, sha)
         self._changed(job)
         if state not in HELD:
             self._enqueue(job)
         return job
+
+    def add_ghost(self, repository: Repository, label: str, *, run_ended: bool = False) -> Job:
+        """Create a job that stays queued and is never offered to a scale set."""
+        job = self.jobs.new(repository, (label,), 0.0, self.timeline.now)
+        job.ghost, job.run_conclusion = True, "failure" if run_ended else ""
+        self._changed(job)
+        return job
+
+    def cancel(self, run: Run) -> None:
+        """End the unfinished jobs of a run after ``cancel_delay``; ghost jobs stay."""
+
+        def end() -> None:
+            # A running job comes last: no other job of the run may get its runner.
+            for job in sorted(run.jobs, key=lambda one: one.state is JobState.RUNNING):
+                if not job.ghost:
+                    self.end_job(job, "cancelled")
+
+        if self.cancel_delay:
+            self.timeline.after(self.cancel_delay, end)
+        else:
+            end()
+
+    def rerun(self, run: Run, jobs: Iterable[Job]) -> None:
+        """Queue jobs of a completed run again, as its next attempt."""
+        attempt = run.attempt + 1
+        for job in jobs:
+            self.queue_job(
+                job.repository, job.labels, job.duration, run=job, attempt=attempt, name=job.name, outcome=job.outcome
+            )
+
+    def withdraw(self, run_id: int, name: str) -> None:
+        """Cancel the newest attempt of a job for its author, who no longer needs it."""
+        run = self.jobs.run(run_id)
+        for job in run.jobs if run else ():
+            if job.name == name:
+                job.withdrawn_at = self.timeline.now
+                self.end_job(job, "cancelled")
+
+    def course(self, job: Job) -> tuple[float, str]:
+        """Return for how many simulated seconds a job runs on a healthy runner, and its conclusion."""
+        fails_after = self.broken.get(job.repository.id)
+        return (job.duration, job.outcome) if fails_after is None else (min(job.duration, fails_after), "failure")
 
     def release(self, job: Job) -> None:
         """Queue a job that could not have a runner, because it was approved or its concurrency group is free."""
@@ -184,7 +240,8 @@ class Dispatch(Estate):
         job.runner_id, job.runner_name = number, f"{HOSTED_GROUP} {number}"
         job.group_id, job.group_name, job.cluster = 0, HOSTED_GROUP, HOSTED_GROUP
         self._changed(job)
-        self.timeline.after(job.duration, partial(self.end_job, job, "success"))
+        seconds, conclusion = self.course(job)
+        self.timeline.after(seconds, partial(self.end_job, job, conclusion))
 
     def _choose(self, job: Job) -> ScaleSet | None:
         asked = {label.lower() for label in job.labels}
@@ -207,7 +264,8 @@ class Dispatch(Estate):
         return not wins, len(one.jobs), one.name, self.group_of(one).name
 
     def _serves(self, scale_set: ScaleSet, repository: Repository) -> bool:
-        account, group = self.owner(scale_set), self.group_of(scale_set)
+        account = self.owner(scale_set)
+        group = account.groups.routed(scale_set.group_id)
         if scale_set.repository_id:
             return scale_set.repository_id == repository.id
         if not account.is_enterprise:
@@ -248,6 +306,9 @@ class Dispatch(Estate):
         if offer < OFFERS:
             self._tell(job, "JobCompleted", result="canceled")
             self._offer(job)
+        elif self.ends_stranded:
+            job.run_conclusion = "failure"
+            self.end_job(job, "cancelled")
         else:
             job.state = JobState.STRANDED
 

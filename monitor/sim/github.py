@@ -163,6 +163,7 @@ class GitHub(Dispatch):
         version_ends: when GitHub stops accepting a runner version, by version; others have no end yet.
         offline_after: simulated seconds after which a lost runner is shown as offline.
         runner_lag: simulated seconds after which REST shows that a runner came online, or got or ended a job.
+        job_lag: simulated seconds by which lists of runs and jobs are out of date.
         conflict_everywhere: every new session is refused, as in GitHub's incident of February 2025.
         queue_url_empty: new sessions have no queue URL.
         landed: all HTTP requests that changed something, oldest first.
@@ -194,6 +195,7 @@ class GitHub(Dispatch):
         self.version_ends: dict[str, float] = {}
         self.offline_after = 60.0
         self.runner_lag = 0.0
+        self.job_lag = 0.0
         self.conflict_everywhere = False
         self.queue_url_empty = False
         self._sessions: dict[str, Session] = {}
@@ -201,9 +203,12 @@ class GitHub(Dispatch):
     # Tokens and groups.
 
     def change_group(self, group: Group, account: Account | None = None) -> None:
-        """Add or replace a group; job routing uses it at once."""
-        (account or self.home).groups.put(group)
+        """Add or replace a group; job routing uses it at once, or after ``Groups.routing_lag``."""
+        groups = (account or self.home).groups
+        groups.put(group)
         self.dispatch()
+        if groups.routing_lag:
+            self.timeline.after(groups.routing_lag + 1.0, self.dispatch)
 
     def allow(self, group_name: str, *repositories: str) -> None:
         """Set a group's access list by repository names, without an entry in ``landed``."""

@@ -2,7 +2,7 @@
 
 from collections import Counter, deque
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from operator import attrgetter
 
@@ -69,6 +69,11 @@ class Job:
         offers: how often it was offered to its scale set.
         acquired: the scale set's listener has accepted it, which is required before a runner gets it.
         cluster: of its scale set, or ``dispatch.HOSTED_GROUP`` if GitHub runs it; empty until it is assigned.
+        outcome: its conclusion if it runs undisturbed.
+        branch: of its run; empty for the default branch. ``sha`` is its commit; empty for one that all runs share.
+        withdrawn_at: when its author cancelled it, and so stopped waiting for it.
+        ghost: it is listed as queued, but is never offered to a scale set.
+        run_conclusion: if set, its run counts the job as completed with this conclusion, whatever its own state.
     """
 
     id: int
@@ -96,6 +101,12 @@ class Job:
     updated_at: float = 0.0
     conclusion: str = ""
     pinned: str = ""
+    outcome: str = "success"
+    branch: str = ""
+    sha: str = ""
+    withdrawn_at: float | None = None
+    ghost: bool = False
+    run_conclusion: str = ""
 
     @property
     def label(self) -> str:
@@ -111,6 +122,18 @@ class Job:
             case JobState.ASSIGNED | JobState.STRANDED:
                 return "queued"
         return self.state.value
+
+    def as_of(self, at: float) -> "Job":
+        """Return the job as it was at an earlier time, at which it must have existed."""
+        if self.updated_at <= at or self.state not in {JobState.RUNNING, JobState.COMPLETED}:
+            return self
+        unfinished = replace(self, conclusion="", run_conclusion="", completed_at=None)
+        if self.started_at is not None and self.started_at <= at:
+            return replace(unfinished, state=JobState.RUNNING, updated_at=self.started_at)
+        return replace(
+            unfinished, state=JobState.QUEUED, updated_at=self.queued_at, started_at=None,
+            runner_id=None, runner_name="", group_id=None, group_name="",
+        )  # fmt: skip
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,14 +175,19 @@ class Run:
     @property
     def status(self) -> str:
         """The status in GitHub's REST API, that of the least advanced job."""
-        found = {job.status for job in self.jobs}
+        found = {job.status for job in self.jobs if not job.run_conclusion}
         return next((status for status in UNFINISHED if status in found), "completed")
 
     @property
     def conclusion(self) -> str:
         """The worst conclusion of its jobs; empty while one is unfinished."""
-        found = {job.conclusion for job in self.jobs}
+        found = {job.run_conclusion or job.conclusion for job in self.jobs}
         return "" if "" in found else next((one for one in _WORST if one in found), "success")
+
+    def as_of(self, at: float) -> "Run | None":
+        """Return the run as it was at an earlier time, with the jobs that existed then; None if none did."""
+        jobs = tuple(job.as_of(at) for job in self.jobs if job.created_at <= at)
+        return Run(jobs) if jobs else None
 
 
 @dataclass(frozen=True, slots=True)

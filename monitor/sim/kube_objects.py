@@ -22,6 +22,12 @@ PLURALS = {
 API_VERSIONS = {"pods": "v1", "events": "v1", "deployments": "apps/v1"}
 """API version by plural name; all other kinds are ARC's."""
 
+NODE_GRACE_SECONDS = 40.0
+"""Seconds after which the pods of a silent node are marked as not ready."""
+
+TOLERATION_SECONDS = 300.0
+"""Further seconds after which their deletion begins."""
+
 
 def deployment_status(wanted: int, ready: int) -> Json:
     """Return the status of a Deployment with ``ready`` of ``wanted`` pods ready; as in Go's JSON, zeros are omitted."""
@@ -34,36 +40,41 @@ def deployment_status(wanted: int, ready: int) -> Json:
     }
 
 
-def scheduled(pod: Json) -> Json:
-    """Return a new pod that is bound to a node and creates its container."""
+def scheduled(pod: Json, node: str = "node-1", at: float | None = None) -> Json:
+    """Return a new pod that was bound to a node, at a time if given, and creates its container."""
     container = pod["spec"]["containers"][0]
     waiting = container_status(container["name"], container["image"], {"waiting": {"reason": "ContainerCreating"}})
     return {
         **pod,
-        "spec": {**pod["spec"], "nodeName": "node-1"},
+        "spec": {**pod["spec"], "nodeName": node},
         "status": {
             "phase": "Pending",
-            "conditions": [{"type": "PodScheduled", "status": "True"}],
+            "conditions": [{"type": "PodScheduled", "status": "True", **_since(at)}],
             "containerStatuses": [waiting],
         },
     }
 
 
-def pod_conditions(*, ready: bool) -> list[Json]:
+def _since(at: float | None) -> Json:
+    return {} if at is None else {"lastTransitionTime": rfc3339(at)}
+
+
+def pod_conditions(*, ready: bool, at: float | None = None, scheduled_at: float | None = None) -> list[Json]:
     """Return the conditions that the kubelet writes for a pod, with the reason if it is not ready."""
     state: Json = {"status": "True"} if ready else {"status": "False", "reason": "ContainersNotReady"}
     return [
-        {"type": "PodScheduled", "status": "True"},
-        {"type": "Initialized", "status": "True"},
-        {"type": "Ready", **state},
-        {"type": "ContainersReady", **state},
+        {"type": "PodScheduled", "status": "True", **_since(scheduled_at)},
+        {"type": "Initialized", "status": "True", **_since(scheduled_at)},
+        {"type": "Ready", **state, **_since(at)},
+        {"type": "ContainersReady", **state, **_since(at)},
     ]
 
 
-def unschedulable_status(message: str) -> Json:
-    """Return the status of a pod that the scheduler can't place."""
-    condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}
-    return {"phase": "Pending", "conditions": [condition], "containerStatuses": []}
+def unschedulable(pod: Json, message: str, at: float) -> Json:
+    """Return a pod that the scheduler has not been able to place since a time."""
+    condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message, **_since(at)}
+    spec = {key: value for key, value in pod["spec"].items() if key != "nodeName"}
+    return {**pod, "spec": spec, "status": {"phase": "Pending", "conditions": [condition], "containerStatuses": []}}
 
 
 def container_status(name: str, image: str, state: Json, *, restarts: int = 0, last: Json | None = None) -> Json:

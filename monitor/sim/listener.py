@@ -9,7 +9,15 @@ from typing import TYPE_CHECKING
 from monitor.sim.arc_objects import LISTENER
 from monitor.sim.github import ScaleSetNotFound, SessionConflict
 from monitor.sim.job_metrics import JobMetrics
-from monitor.sim.kube_objects import Json, container_status, pod_conditions, scheduled, terminated
+from monitor.sim.kube_objects import (
+    NODE_GRACE_SECONDS,
+    TOLERATION_SECONDS,
+    Json,
+    container_status,
+    pod_conditions,
+    scheduled,
+    terminated,
+)
 from monitor.sim.loglines import ListenerTexts
 from monitor.sim.organization import Session
 from monitor.sim.timeline import Action, rfc3339
@@ -26,8 +34,6 @@ _REMADE_SECONDS = 0.6
 _READ_SECONDS = 0.2
 _BACKOFF_SECONDS = 10.0
 _BACKOFF_LIMIT_SECONDS = 300.0
-_NODE_GRACE_SECONDS = 40.0
-_TOLERATION_SECONDS = 300.0
 
 
 class Listener:
@@ -137,8 +143,8 @@ class Listener:
         self._leave_session()
         self._end_beats()
         self.arc.cluster.log(self.uid).lost = True
-        self._later(_NODE_GRACE_SECONDS, self._not_ready)
-        self._later(_NODE_GRACE_SECONDS + _TOLERATION_SECONDS, self._in_deletion)
+        self._later(NODE_GRACE_SECONDS, self._not_ready)
+        self._later(NODE_GRACE_SECONDS + TOLERATION_SECONDS, self._in_deletion)
 
     @property
     def node_lost(self) -> bool:

@@ -49,20 +49,22 @@ class Group:
 
 
 class Groups:
-    """Runner groups by id. Job routing uses a change at once; the API returns it after a delay.
+    """Runner groups by id. The API and job routing may each follow a change with a delay.
 
     Attributes:
-        lag: this delay in simulated seconds.
+        lag: the API's delay in simulated seconds.
+        routing_lag: the routing's delay in simulated seconds.
     """
 
     def __init__(self, timeline: Timeline) -> None:
         self._timeline = timeline
         self._versions: dict[int, list[tuple[float, Group]]] = {}
         self.lag = 0.0
+        self.routing_lag = 0.0
 
     def put(self, group: Group) -> None:
         """Add or replace a group."""
-        since = self._timeline.now - self._timeline.paced(self.lag)
+        since = self._timeline.now - self._timeline.paced(max(self.lag, self.routing_lag))
         versions = self._versions.setdefault(group.id, [])
         while len(versions) > 1 and versions[1][0] <= since:
             versions.pop(0)
@@ -82,10 +84,14 @@ class Groups:
 
     def seen(self, group_id: int) -> Group | None:
         """Return a group as the API shows it now; None if there is none."""
-        versions = self._versions.get(group_id)
-        if versions is None:
-            return None
-        since = self._timeline.now - self._timeline.paced(self.lag)
+        return self._earlier(group_id, self.lag) if group_id in self._versions else None
+
+    def routed(self, group_id: int) -> Group:
+        """Return a group as job routing uses it now; KeyError if there is none."""
+        return self._earlier(group_id, self.routing_lag) if self.routing_lag else self.true(group_id)
+
+    def _earlier(self, group_id: int, seconds: float) -> Group:
+        versions, since = self._versions[group_id], self._timeline.now - self._timeline.paced(seconds)
         past = [group for at, group in versions if at <= since]
         return past[-1] if past else versions[0][1]
 

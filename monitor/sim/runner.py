@@ -1,10 +1,13 @@
 """Simulate an ephemeral runner: it is registered at GitHub, starts as a pod, runs one job, and is deleted."""
 
+from datetime import datetime
 from typing import TYPE_CHECKING
 
 from monitor.sim import kube_objects
 from monitor.sim.arc_objects import RUNNER
+from monitor.sim.github import LOST_JOB_SECONDS
 from monitor.sim.jobs import Job
+from monitor.sim.kube_objects import NODE_GRACE_SECONDS, TOLERATION_SECONDS
 from monitor.sim.organization import Runner
 from monitor.sim.timeline import Action, rfc3339
 
@@ -15,6 +18,7 @@ _START_SECONDS = (6.0, 12.0)
 _GONE_SECONDS = 1.0
 _CRASH_SECONDS = 2.0
 _SCALE_UP_SECONDS = 10.0
+_SCHEDULER = "default-scheduler"
 _BACKOFF_SECONDS = (0.0, 5.0, 10.0, 20.0, 40.0, 80.0)
 """ARC's ``failedRunnerBackoff``: seconds before the next pod, by the number of those that failed."""
 _MOST_FAILURES = 5
@@ -31,6 +35,7 @@ class EphemeralRunner:
             see ``releases.Behaviour``.
         waits: its pod should have started but can't.
         left_over: its pod and registration were removed, but ARC still counts it as running.
+        node_lost: its node does not respond, so nothing about it changes any more.
     """
 
     def __init__(self, scale_set: "RunnerScaleSet", name: str, registered: Runner) -> None:
@@ -41,7 +46,12 @@ class EphemeralRunner:
         self.phase = "Pending"
         self.waits = False
         self.left_over = False
+        self.node_lost = False
         self._gone = False
+        self._lost = False
+        self._node = "node-1"
+        self._scheduled_at: float | None = None
+        self._pulls = False
         self._failures: dict[str, str | bool] = {}
         self._created_at = self.arc.timeline.now
         registered.on_job = self._begin
@@ -59,56 +69,111 @@ class EphemeralRunner:
     @property
     def has_pod(self) -> bool:
         """Whether its pod exists."""
-        return self.arc.cluster.get("pods", self.scale_set.namespace, self.name) is not None
+        return self._pod() is not None
+
+    @property
+    def needs_node(self) -> bool:
+        """Whether its pod exists and has not ended."""
+        return self.phase in {"Pending", "Running"} and self.has_pod
+
+    def bind(self, node: str, pull_seconds: float) -> None:
+        """Place its pod on an autoscaled node, which has the image in so many simulated seconds."""
+        self._node, self._pulls = node, pull_seconds > 0
+        self._schedule()
+        if self._pulls:
+            self.event("Pulling", f'Pulling image "{self.scale_set.runner_image}"')
+        self._later(pull_seconds + self._start_seconds(), self.start)
+
+    def reject(self, message: str) -> None:
+        """Mark its pod as unschedulable, with the scheduler's Event."""
+        self._unschedulable(message)
+        self.event("FailedScheduling", self._why_unschedulable(message), source=_SCHEDULER, kind="Warning")
+
+    def event(self, reason: str, message: str, *, source: str = "kubelet", kind: str = "Normal") -> None:
+        """Record an Event about its pod, if that exists."""
+        pod = self._pod()
+        if pod is not None:
+            self.arc.cluster.event(pod, reason, message, source=source, kind=kind)
 
     def start(self) -> None:
         """Start the pod; depending on the cluster's faults it stays pending, or fails soon."""
-        if self.phase != "Pending" or not self.has_pod:
+        if self.phase != "Pending" or not self.has_pod or self.node_lost:
             return
-        if self.arc.runners_stuck:
-            self.waits = True
-            self._pending(self.arc.runners_stuck)
+        stuck = self.arc.runners_stuck or ("Unschedulable" if self.arc.nodes_full else "")
+        # With autoscaled nodes the pod is bound by now, so that a lack of room no longer concerns it.
+        self.waits = bool(stuck) and (self.arc.nodes is None or stuck != "Unschedulable")
+        if self.waits:
+            self._pending(stuck)
             return
-        if self.arc.nodes_full:
-            self.waits = True
-            self._pending("Unschedulable")
-            return
-        self.waits = False
-        now = self.arc.timeline.now
-        pod = self.arc.cluster.get("pods", self.scale_set.namespace, self.name)
-        if pod is not None:
-            where = f"{self.scale_set.namespace}/{self.name} to {pod['spec']['nodeName']}"
-            self.arc.cluster.event(pod, "Scheduled", f"Successfully assigned {where}", source="default-scheduler")
-            image = f'Container image "{self.scale_set.runner_image}" already present on machine'
-            self.arc.cluster.event(pod, "Pulled", image)
-            self.arc.cluster.event(pod, "Started", f"Started container {RUNNER}")
+        now, image = self.arc.timeline.now, self.scale_set.runner_image
+        if self.arc.nodes is None:
+            self._schedule()
+        present = f'Container image "{image}" already present on machine'
+        self.event("Pulled", f'Successfully pulled image "{image}"' if self._pulls else present)
+        self.event("Started", f"Started container {RUNNER}")
         self.phase = "Running"
-        running = kube_objects.container_status(
-            RUNNER, self.scale_set.runner_image, {"running": {"startedAt": rfc3339(now)}}
-        )
-        self._pod_status(phase="Running", startTime=rfc3339(now), containerStatuses=[running])
+        running = kube_objects.container_status(RUNNER, image, {"running": {"startedAt": rfc3339(now)}})
+        conditions = kube_objects.pod_conditions(ready=True, at=now, scheduled_at=self._scheduled_at)
+        self._pod_status(phase="Running", startTime=rfc3339(now), conditions=conditions, containerStatuses=[running])
         self._status(phase=self.arc.behaviour.idle_phase, ready=True)
         self.scale_set.count()
         if self.arc.runners_failing:
-            self._later(_CRASH_SECONDS, self._pod_failed)
+            self._while_alive(_CRASH_SECONDS, self._pod_failed)
             return
         self.registered.deaf = self.arc.runners_deaf
         self.connect()
 
     def connect(self) -> None:
         """Connect to GitHub once its pod runs, unless the cluster can't reach it."""
-        if self.phase == "Running" and not self.arc.egress_lost and not self.registered.online:
+        if self.phase == "Running" and not (self.arc.egress_lost or self.registered.online or self.node_lost):
             self.arc.github.connect_runner(self.registered)
 
     def remove(self) -> None:
         """Deregister the runner and delete it."""
         self.arc.github.remove_runner(self.registered)
-        self._delete()
+        self.delete()
 
     def vanish(self) -> None:
         """Delete the runner with its node, without deregistering it."""
         self.arc.github.lose_runner(self.registered)
-        self._delete()
+        self.delete()
+
+    def lose_pod(self) -> None:
+        """Delete its pod during a job; the EphemeralRunner stays ``Running`` until GitHub has failed the job."""
+        self.arc.github.lose_runner(self.registered)
+        self.arc.cluster.delete("pods", self.scale_set.namespace, self.name)
+        self._later(LOST_JOB_SECONDS, self._replace)
+        self._lost = True
+
+    def lose_node(self) -> None:
+        """Lose the node: the pod becomes not ready after 40 s, and stays in deletion from 300 s later."""
+        self.node_lost = self._lost = True
+        self.arc.github.lose_runner(self.registered)
+        self._later(NODE_GRACE_SECONDS, self._not_ready)
+        self._later(NODE_GRACE_SECONDS + TOLERATION_SECONDS, self._in_deletion)
+
+    def _not_ready(self) -> None:
+        ready = {"type": "Ready", "status": "False", "lastTransitionTime": rfc3339(self.arc.timeline.now)}
+        pod = self._pod()
+        if pod is not None:
+            others = [one for one in pod["status"]["conditions"] if one["type"] != "Ready"]
+            self._pod_status(conditions=[*others, ready])
+
+    def _in_deletion(self) -> None:
+        at = rfc3339(self.arc.timeline.now)
+        self.arc.cluster.patch("pods", self.scale_set.namespace, self.name, metadata={"deletionTimestamp": at})
+
+    def _pod(self) -> kube_objects.Json | None:
+        return self.arc.cluster.get("pods", self.scale_set.namespace, self.name)
+
+    def _schedule(self) -> None:
+        """Bind the pod to its node."""
+        pod = self._pod()
+        if pod is not None:
+            self._scheduled_at = self._scheduled_at or self.arc.timeline.now
+            self.arc.cluster.put("pods", kube_objects.scheduled(pod, self._node, self._scheduled_at))
+            where = f"{self.scale_set.namespace}/{self.name} to {self._node}"
+            self.event("Scheduled", f"Successfully assigned {where}", source=_SCHEDULER)
 
     def _start_seconds(self) -> float:
         seconds = self.arc.timeline.random.uniform(*_START_SECONDS)
@@ -125,11 +190,16 @@ class EphemeralRunner:
         self._status(phase="Running", **known)
         fails_after, evicts_after = self.arc.jobs_fail_after, self.arc.evicts_after
         if evicts_after is not None and self._drawn(self.arc.evicts_share):
-            self._later(evicts_after, self._evicted)
+            self._while_alive(evicts_after, self._evicted)
         elif fails_after is not None and self._drawn(self.arc.jobs_fail_share):
-            self._later(fails_after, lambda: self.arc.github.end_job(job, "failure"))
+            self._while_alive(fails_after, lambda: self.arc.github.end_job(job, "failure"))
         else:
-            self._later(job.duration, lambda: self.arc.github.end_job(job, "success"))
+            seconds, conclusion = self.arc.github.course(job)
+            self._while_alive(seconds * self.arc.job_slowdown, lambda: self.arc.github.end_job(job, conclusion))
+
+    def _while_alive(self, seconds: float, action: Action) -> None:
+        """Schedule what the runner's process does, unless its pod or its node is lost before."""
+        self._later(seconds, lambda: None if self._lost else action())
 
     def _drawn(self, share: float) -> bool:
         """Return whether it is one of this share of all runners."""
@@ -140,9 +210,7 @@ class EphemeralRunner:
 
         The kubelet grants no time to end, so that GitHub notices the loss only when the runner is silent.
         """
-        pod = self.arc.cluster.get("pods", self.scale_set.namespace, self.name)
-        if pod is not None:
-            self.arc.cluster.event(pod, "Evicted", "The node was low on resource: memory.")
+        self.event("Evicted", "The node was low on resource: memory.")
         self.vanish()
         self.scale_set.reconcile()
         self.scale_set.count()
@@ -156,10 +224,18 @@ class EphemeralRunner:
             elif self.arc.timeline.now - self._created_at >= _QUOTA_PATIENCE_SECONDS:
                 self._replace()
             else:
-                self._later(_QUOTA_RETRY_SECONDS, self._create_pod)
+                self._while_alive(_QUOTA_RETRY_SECONDS, self._create_pod)
             return
         self.phase = "Pending"
-        self.arc.cluster.put("pods", kube_objects.scheduled(self.arc.objects.runner_pod(self._resource)))
+        pod, now = self.arc.objects.runner_pod(self._resource), self.arc.timeline.now
+        if self.arc.nodes is not None:
+            self._scheduled_at = None
+            self.arc.cluster.put("pods", {**pod, "status": {"phase": "Pending", "conditions": []}})
+            self._status(phase="Pending")
+            self.arc.nodes.add(self)
+            return
+        self._scheduled_at = now
+        self.arc.cluster.put("pods", kube_objects.scheduled(pod, at=now))
         self._status(phase="Pending")
         if self.arc.runners_stuck:
             self._pending(self.arc.runners_stuck)
@@ -170,10 +246,8 @@ class EphemeralRunner:
 
     def _scale_up(self) -> None:
         """Record the Event of Cluster Autoscaler, which looks for unschedulable pods every ten seconds."""
-        pod = self.arc.cluster.get("pods", self.scale_set.namespace, self.name)
-        if pod is not None:
-            message = "pod triggered scale-up: [{runners 0->1 (max: 10)}]"
-            self.arc.cluster.event(pod, "TriggeredScaleUp", message, source="cluster-autoscaler")
+        message = "pod triggered scale-up: [{runners 0->1 (max: 10)}]"
+        self.event("TriggeredScaleUp", message, source="cluster-autoscaler")
 
     def _over_quota(self) -> bool:
         quota = self.arc.runner_quota
@@ -190,7 +264,7 @@ class EphemeralRunner:
         self._status(ready=False, failures=dict(self._failures))
         if len(self._failures) <= _MOST_FAILURES:
             wait = _BACKOFF_SECONDS[len(self._failures)] if behaviour.backs_off else 0.0
-            self._later(wait, self._create_pod)
+            self._while_alive(wait, self._create_pod)
         elif behaviour.gives_up:
             self._fail("TooManyPodFailures", "Pod has failed to start more than 5 times: ")
         else:
@@ -214,7 +288,7 @@ class EphemeralRunner:
         self._pod_status(phase="Succeeded")
         self.scale_set.count()
         self.arc.github.remove_runner(self.registered)
-        self._later(_GONE_SECONDS, self._delete)
+        self._later(_GONE_SECONDS, self.delete)
 
     def _fail(self, reason: str, message: str) -> None:
         self.phase = "Failed"
@@ -233,13 +307,16 @@ class EphemeralRunner:
         self.scale_set.set_outdated(True)
         self.remove()
 
-    def _delete(self) -> None:
+    def delete(self) -> None:
+        """Delete the EphemeralRunner and its pod."""
         self._gone = True
         self.scale_set.runners.pop(self.name, None)
         self.arc.cluster.delete("pods", self.scale_set.namespace, self.name)
         self.arc.cluster.delete("ephemeralrunners", self.scale_set.namespace, self.name)
         self.scale_set.count()
-        if self.arc.node_room is not None:
+        if self.arc.nodes is not None:
+            self.arc.nodes.schedule()
+        elif self.arc.node_room is not None:
             self.arc.start_waiting()
 
     def _create(self) -> None:
@@ -250,15 +327,21 @@ class EphemeralRunner:
 
     def _pending(self, reason: str) -> None:
         if reason == "Unschedulable":
-            message = "0/3 nodes are available: 3 Insufficient cpu."
-            self.arc.cluster.patch(
-                "pods", self.scale_set.namespace, self.name, status=kube_objects.unschedulable_status(message)
-            )
+            self._unschedulable("0/3 nodes are available: 3 Insufficient cpu.")
         else:
             waiting = kube_objects.container_status(
                 RUNNER, self.scale_set.runner_image, {"waiting": {"reason": reason}}
             )
             self._pod_status(phase="Pending", containerStatuses=[waiting])
+
+    def _unschedulable(self, message: str) -> None:
+        pod, self._scheduled_at = self._pod(), None
+        if pod is not None:
+            since = datetime.fromisoformat(pod["metadata"]["creationTimestamp"]).timestamp()
+            self.arc.cluster.put("pods", kube_objects.unschedulable(pod, self._why_unschedulable(message), since))
+
+    def _why_unschedulable(self, message: str) -> str:
+        return message.replace("Insufficient cpu", "node(s) were unschedulable") if self.arc.cordoned else message
 
     def _status(self, **fields: object) -> None:
         self.arc.cluster.patch("ephemeralrunners", self.scale_set.namespace, self.name, status=fields)

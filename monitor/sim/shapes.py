@@ -265,6 +265,10 @@ def web(api: str) -> str:
     return api.removesuffix("/api/v3").replace("://api.", "://", 1)
 
 
+def _head(one: Job) -> Json:
+    return {"head_branch": one.branch or BRANCH, "head_sha": one.sha or _SHA}
+
+
 def run(api: str, one: Run) -> Json:
     """Return a workflow run."""
     base = f"{api}/repos/{one.repository.full_name}"
@@ -274,8 +278,7 @@ def run(api: str, one: Run) -> Json:
         "id": one.id,
         "name": "CI",
         "node_id": f"WFR_{one.id}",
-        "head_branch": BRANCH,
-        "head_sha": _SHA,
+        **_head(one.jobs[0]),
         "path": WORKFLOW,
         "run_number": one.id,
         "run_attempt": one.attempt,
@@ -311,11 +314,10 @@ def job(api: str, one: Job) -> Json:
         "id": one.id,
         "run_id": one.run_id,
         "workflow_name": "CI",
-        "head_branch": BRANCH,
+        **_head(one),
         "run_url": f"{base}/actions/runs/{one.run_id}",
         "run_attempt": one.attempt,
         "node_id": f"CR_{one.id}",
-        "head_sha": _SHA,
         "url": url,
         "html_url": f"{web(api)}/{one.repository.full_name}/actions/runs/{one.run_id}/job/{one.id}",
         "status": one.status,

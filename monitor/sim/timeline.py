@@ -83,9 +83,14 @@ class Timeline:
         self._queue: list[tuple[float, int, Action]] = []
         self._order = 0
         self._stepping = False
+        self._seed = seed
         self.pace = pace
         self.random = random.Random(seed)  # noqa: S311 - the simulation must repeat itself
         self.now = clock()
+
+    def stream(self, name: str) -> random.Random:
+        """Return random numbers that depend only on the seed and the name, not on what happens in the world."""
+        return random.Random(f"{self._seed} {name}")  # noqa: S311 - the simulation must repeat itself
 
     def paced(self, seconds: float) -> float:
         """Convert simulated seconds to clock seconds."""

@@ -7,9 +7,10 @@ from monitor.sim.arc import Arc
 from monitor.sim.cluster import KubeCluster
 from monitor.sim.faults.injector import Faults
 from monitor.sim.github import GitHub
-from monitor.sim.jobs import JobCounts, Jobs, Workload
+from monitor.sim.jobs import JobCounts, Jobs, RunsOn, Workload
 from monitor.sim.organization import ScaleSet
 from monitor.sim.timeline import Timeline, rfc3339
+from monitor.sim.traffic import TrafficPart, TrafficSource
 
 COMPONENTS = {
     "8l4ygp009s5s": "Git Operations",
@@ -181,6 +182,7 @@ class World:
         self.arcs: dict[str, Arc] = {}
         self.regions: dict[str, tuple[str, ...]] = {}
         self.workloads: dict[str, Workload] = {}
+        self.traffic: dict[str, TrafficSource] = {}
         self.faults = Faults(self)
 
     @property
@@ -237,6 +239,14 @@ class World:
         self.workloads[label] = workload
         workload.start()
         return workload
+
+    def add_traffic(self, label: str, part: TrafficPart, runs_on: RunsOn = ()) -> None:
+        """Queue random or recorded runs; their ``runs-on`` is ``label``, or ``runs_on`` if given.
+
+        Raises:
+            ValueError: a repository does not exist, or the trace is invalid.
+        """
+        self.traffic[label] = TrafficSource(self.github, label, runs_on or label, part)
 
     def counts(self) -> dict[str, JobCounts]:
         """Count the jobs by cluster; the empty name is for unassigned jobs."""

@@ -16,9 +16,10 @@ from urllib.parse import urlencode, urlsplit
 from monitor.daemon import Daemon
 from monitor.model.flow import StartTimes
 from monitor.model.request import Request
-from monitor.model.status import Status
+from monitor.model.status import Status, Takeover
 from monitor.model.switch import HistoryEntry, Intent, Pause, PoolState, Proposal
 from monitor.observe.http import USER_AGENT, AsgiApp, HttpClient, HttpResponse
+from monitor.replay.takeover import Present, Takeovers
 from monitor.store.sqlite import SqliteStore
 
 
@@ -27,6 +28,19 @@ class UnrenderedDaemon(Daemon):
 
     async def _publish(self, status: Status) -> None:
         await self._store_document(status, start_times(status.at, status.assessment.starts))
+
+
+class NoForecasts(Takeovers):
+    """Forecasts nothing: that would take a third of the time, and ``e2e/test_takeover.py`` tests the forecasts."""
+
+    def renewed(self, present: Present) -> Mapping[str, Takeover]:  # noqa: ARG002 - as in the class
+        return {}
+
+    @classmethod
+    def given_to(cls, daemon: Daemon) -> Daemon:
+        """Turn off a daemon's forecasts."""
+        daemon._cycle._takeovers = cls()
+        return daemon
 
 
 def start_times(at: float, starts: Mapping[str, StartTimes]) -> bytes:

@@ -5,22 +5,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, cast
 
-from e2e.parts import start_times
+from e2e.parts import NoForecasts, start_times
 from e2e.rig import Rig
 
 from monitor.daemon import Daemon
 from monitor.model.fleet import GateStrategy
 from monitor.model.flow import StartTimes
-from monitor.model.status import Takeover
-from monitor.replay.takeover import Present, Takeovers
 from soak.fleets import REPOSITORIES, Fleet
-
-
-class NoForecasts(Takeovers):
-    """Forecasts nothing: that would take a third of the time, and ``e2e/test_takeover.py`` tests the forecasts."""
-
-    def renewed(self, present: Present) -> Mapping[str, Takeover]:  # noqa: ARG002 - as in the class
-        return {}
 
 
 @dataclass
@@ -51,9 +42,7 @@ class SoakRig(Rig):
         return base | {"github": {"acme": github}, "clusters": clusters} | self.fleet.configuration()
 
     def make_daemon(self, *parts: Any, **more: Any) -> Daemon:
-        daemon = super().make_daemon(*parts, **more)
-        daemon._cycle._takeovers = NoForecasts()
-        return daemon
+        return NoForecasts.given_to(super().make_daemon(*parts, **more))
 
     def _invite(self) -> None:
         """Install the pools that share the groups of other clusters; their jobs come like all others."""

@@ -6,7 +6,7 @@ Unknown keys are errors; durations are written as in the configuration (``5m``).
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from pathlib import Path
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
 
@@ -19,9 +19,11 @@ from monitor.model.request import Verb
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.verdict import BlockCode, DecisionKind, Reaction
 from monitor.sim.arc_objects import RUNNER_IMAGE
-from monitor.sim.build import Layout
+from monitor.sim.build import REPOSITORIES, Layout
 from monitor.sim.faults.group import ALL
 from monitor.sim.faults.injector import Faults
+from monitor.sim.nodes import NodesPart
+from monitor.sim.traffic import TrafficPart, read_trace
 
 DEFAULT_REGIONS = {"eu": ["eu-west"], "us": ["us-east"]}
 DOES = ("fault", "clear", "ask", "daemon")
@@ -45,6 +47,9 @@ class FleetPart(_Part, frozen=True, kw_only=True):
         groups: additional runner groups, which are empty at the start.
         labels: additional labels of every scale set, which jobs request instead of its name.
         runner_image: of every scale set; the default is the chart's, with the tag ``latest``.
+        traffic: random or recorded runs by pool, which such a pool gets instead of ``jobs_every``.
+        nodes: autoscaled nodes by cluster, or for ``all`` other clusters.
+        limits: other values of ``max_runners``, by ``pool@cluster``, pool or cluster.
     """
 
     regions: dict[str, list[str]] = msgspec.field(default_factory=lambda: dict(DEFAULT_REGIONS))
@@ -60,6 +65,9 @@ class FleetPart(_Part, frozen=True, kw_only=True):
     groups: list[str] = []
     labels: list[str] = []
     runner_image: str = RUNNER_IMAGE
+    traffic: dict[str, TrafficPart] = {}
+    nodes: dict[str, NodesPart] = {}
+    limits: dict[str, Annotated[int, msgspec.Meta(ge=0)]] = {}
 
     @property
     def clusters(self) -> tuple[str, ...]:
@@ -244,6 +252,9 @@ def world_arguments(fleet: FleetPart) -> dict[str, Any]:
         "labels": tuple(fleet.labels),
         "arc_version": fleet.arc,
         "runner_image": fleet.runner_image,
+        "traffic": fleet.traffic,
+        "nodes": fleet.nodes,
+        "limits": fleet.limits,
     }
 
 
@@ -332,6 +343,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     clusters = scenario.fleet.clusters
     if not clusters:
         yield "fleet.regions: at least one cluster is needed"
+    yield from _fleet(scenario.fleet)
     for index, entry in enumerate(scenario.timeline):
         where = f"timeline[{index}]"
         try:
@@ -342,6 +354,24 @@ def problems(scenario: Scenario) -> Iterator[str]:
         for problem in _event(event, {*clusters, *scenario.fleet.regions, ALL}):
             yield f"{where}: {problem}"
     yield from _expectations(scenario)
+
+
+def _fleet(fleet: FleetPart) -> Iterator[str]:
+    members = {f"{pool}@{cluster}" for pool in fleet.pools for cluster in fleet.clusters}
+    for key, written, known in (
+        ("traffic", fleet.traffic, {*fleet.pools}),
+        ("nodes", fleet.nodes, {*fleet.clusters, ALL}),
+        ("limits", fleet.limits, {*members, *fleet.pools, *fleet.clusters}),
+    ):
+        yield from (f"fleet.{key}: the fleet has no {name}" for name in written if name not in known)
+    for pool, traffic in fleet.traffic.items():
+        for name in sorted(set(traffic.repositories) - set(REPOSITORIES)):
+            yield f"fleet.traffic.{pool}: there is no repository {name}; there are {', '.join(REPOSITORIES)}"
+        try:
+            if traffic.trace:
+                read_trace(Path(traffic.trace), traffic.trace_label)
+        except ValueError as error:
+            yield f"fleet.traffic.{pool}: {error}"
 
 
 def _durations(scenario: Scenario) -> Iterator[str]:

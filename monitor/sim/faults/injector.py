@@ -6,15 +6,17 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any
 
+from monitor.sim.faults.capacity import CapacityFaults
 from monitor.sim.faults.clusters import ClusterFaults
 from monitor.sim.faults.github import GitHubFaults
 from monitor.sim.faults.group import Lasting
+from monitor.sim.faults.jobs import JobFaults
 from monitor.sim.faults.mistakes import Mistakes
 
 if TYPE_CHECKING:
     from monitor.sim.world import World
 
-GROUPS = ClusterFaults, GitHubFaults, Mistakes
+GROUPS = ClusterFaults, CapacityFaults, GitHubFaults, JobFaults, Mistakes
 
 
 class FaultName(StrEnum):
@@ -88,6 +90,20 @@ class FaultName(StrEnum):
     REPOSITORIES_SELECTED = "repositories_selected"
     FALSE_COMPLETIONS = "false_completions"
     ASSIGNMENT_RACE = "assignment_race"
+    NODE_SHORTAGE = "node_shortage"
+    IMAGE_PULL_SLOW = "image_pull_slow"
+    JOBS_SLOW = "jobs_slow"
+    NODES_CORDONED = "nodes_cordoned"
+    RUNNER_PODS_DELETED = "runner_pods_deleted"
+    NODE_LOST = "node_lost"
+    SECOND_CONTROLLER = "second_controller"
+    BURST = "burst"
+    WORKFLOW_BROKEN = "workflow_broken"
+    GHOST_JOBS = "ghost_jobs"
+    JOB_LISTS_LAG = "job_lists_lag"
+    ROUTING_LAG = "routing_lag"
+    DEAD_RUNNERS_ONLINE = "dead_runners_online"
+    STRANDED_JOBS_ENDED = "stranded_jobs_ended"
 
 
 @dataclass(frozen=True, slots=True)

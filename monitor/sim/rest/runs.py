@@ -35,13 +35,21 @@ def get_repository(ask: Ask) -> Reply:
     return Reply(200, shapes.full_repository(ask.api, repository(ask)))
 
 
+def _listed_at(ask: Ask) -> float:
+    """Return the time whose state the lists show."""
+    return ask.world.now - ask.world.timeline.paced(ask.world.github.job_lag)
+
+
 def list_runs(ask: Ask) -> Reply:
     """List a repository's runs, newest first, up to 1,000; ``status`` filters by status or conclusion.
 
     Of the filters by time, only ``created=<=TIME`` is supported.
     """
     where, status = repository(ask), ask.query.get("status", "")
-    every = ask.world.jobs.runs(where, unfinished=status in UNFINISHED)
+    lags = bool(ask.world.github.job_lag)
+    every = ask.world.jobs.runs(where, unfinished=status in UNFINISHED and not lags)
+    if lags:
+        every = tuple(earlier for one in every if (earlier := one.as_of(_listed_at(ask))))
     found = [one for one in every if not status or status in {one.status, one.conclusion or one.status}]
     until = ask.query.get("created", "").removeprefix("<=")
     if until:
@@ -60,7 +68,8 @@ def list_jobs(ask: Ask) -> Reply:
     run = _run(ask)
     every = ask.query.get("filter") == "all"
     shown = [one for one in ask.world.jobs.all() if one.run_id == run.id] if every else run.jobs
-    return page(ask, "jobs", [shapes.job(ask.api, one) for one in shown])
+    at = _listed_at(ask)
+    return page(ask, "jobs", [shapes.job(ask.api, one.as_of(at)) for one in shown if one.created_at <= at])
 
 
 def _job(ask: Ask) -> Job:
@@ -119,9 +128,7 @@ def cancel_run(ask: Ask) -> Reply:
     run = _run(ask)
     if run.conclusion:
         raise refused(409, "Cannot cancel a workflow run that is completed.")
-    # A running job comes last: no other job of the run may get its runner.
-    for job in sorted(run.jobs, key=lambda one: one.state is JobState.RUNNING):
-        ask.world.github.end_job(job, "cancelled")
+    ask.world.github.cancel(run)
     return Reply(202, {}, changed=True)
 
 
@@ -148,9 +155,7 @@ def _again(ask: Ask, run: Run, jobs: tuple[Job, ...]) -> Reply:
         raise refused(403, "This workflow is already running")
     if not jobs:
         raise refused(403, "This workflow run cannot be retried")
-    attempt = run.attempt + 1
-    for one in jobs:
-        ask.world.github.queue_job(one.repository, one.labels, one.duration, run=one, attempt=attempt, name=one.name)
+    ask.world.github.rerun(run, jobs)
     return Reply(201, {}, changed=True)
 
 

@@ -1,0 +1,200 @@
+"""Play one case for one way of running the fleet, in simulated time, and measure what users lose."""
+
+import asyncio
+import tempfile
+from bisect import bisect_left
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cache
+from itertools import accumulate
+from pathlib import Path
+
+from e2e.parts import NoForecasts
+from e2e.play import ScenarioRig
+
+from benchmarks.outages.cases import AWAY, CASES, HOME, MAX_RUNNERS, NODES, POOL
+from benchmarks.outages.oracle import Gates, Oracle
+from monitor.demo.scenario.pages import Pager
+from monitor.demo.scenario.schema import FleetPart
+from monitor.model.status import Status
+from monitor.sim.traffic import TrafficPart, read_trace
+from monitor.sim.waits import Waits
+
+WARM_UP, DAEMON_AGE, HOUR = 900.0, 600.0, 3600.0
+"""Seconds for which the world and the daemon have run before the fault, and for which waiting is measured after it."""
+
+CANCEL_DELAY = 5.0
+"""Seconds that GitHub takes to cancel a run."""
+
+NOBODY, NATIVE, ORACLE = "nobody", "github-ha", "oracle"
+POLICIES = {"default": {}, "tuned": {"overflow": "on-load", "rescue": "auto"}}
+"""Pool keys of the two columns with a daemon, both in mode ``auto``."""
+
+COLUMNS = {
+    NOBODY: "nobody acts",
+    NATIVE: "GitHub's HA",
+    "default": "arc-monitor",
+    "tuned": "on-load + rescue",
+    ORACLE: "oracle",
+}
+VARIANTS = {"even": "even assignment", "biased": "biased assignment", "trace": "real trace, even assignment"}
+
+
+@dataclass(frozen=True)
+class Cell:
+    """What to play; ``trace`` is the path of the CSV file for the variant ``trace``."""
+
+    variant: str
+    case: str
+    column: str
+    seed: int
+    trace: str = ""
+
+
+@dataclass(frozen=True)
+class Result:
+    """What happened in the hour after the fault.
+
+    Attributes:
+        waited: job-minutes.
+        opened_after: seconds until the standby was first open; None if it never was.
+        first_job: seconds until the first job was queued, before which some faults can't show.
+        open_share: share of the hour in which it was open.
+        fenced: a healthy region was fenced.
+    """
+
+    waited: float
+    opened_after: float | None
+    first_job: float
+    open_share: float
+    fenced: bool
+    pages: int
+
+
+class _Rig(ScenarioRig):
+    def make_daemon(self, *parts, **more):  # noqa: ANN002, ANN003, ANN202 - as in the rig
+        return NoForecasts.given_to(super().make_daemon(*parts, **more))
+
+
+@cache
+def busy_hours(trace: str) -> tuple[float, ...]:
+    """Return the starts of a trace's hours with the most jobs, busiest first; they do not overlap."""
+    runs = read_trace(Path(trace), POOL)
+    times, before = [run.created for run in runs], [0, *accumulate(len(run.jobs) for run in runs)]
+    # An hour begins a minute before a run, so that the fault comes first.
+    starts = [at - 60.0 for at in times if at >= WARM_UP + 60.0]
+    starts.sort(key=lambda at: before[bisect_left(times, at)] - before[bisect_left(times, at + HOUR)])
+    chosen: list[float] = []
+    for at in starts:
+        if all(abs(at - other) >= HOUR + WARM_UP for other in chosen):
+            chosen.append(at)
+    return tuple(chosen)
+
+
+def _fleet(cell: Cell) -> FleetPart:
+    case = CASES[cell.case]
+    traffic = TrafficPart(runs_per_hour=case.runs_per_hour)
+    if cell.variant == "trace":
+        hours = busy_hours(cell.trace) or (WARM_UP,)
+        traffic = TrafficPart(trace=cell.trace, trace_label=POOL, trace_from=hours[cell.seed % len(hours)] - WARM_UP)
+    return FleetPart(
+        policy=POLICIES.get(cell.column, {}),
+        traffic={POOL: traffic},
+        nodes={HOME: NODES, AWAY: case.standby_nodes},
+        limits={HOME: MAX_RUNNERS, AWAY: case.standby_runners},
+    )
+
+
+class _Play:
+    """One cell; ``tell`` gets a line for each change in the daemon's findings and decisions and in the gates."""
+
+    def __init__(self, cell: Cell, folder: Path, tell: Callable[[str], None] | None) -> None:
+        self._cell, self._case, self._tell = cell, CASES[cell.case], tell
+        self._rig = _Rig(folder, fleet=_fleet(cell), seed=cell.seed)
+        self._world = self._rig.world
+        self._gates, self._waits, self._pager = Gates(self._world), Waits(self._world.github), Pager()
+        self._began = self._world.now + WARM_UP
+        self._open_at: list[float] = []
+        self._fenced: set[str] = set()
+        self._told: dict[str, str] = {}
+
+    async def result(self) -> Result:
+        cell, case, world = self._cell, self._case, self._world
+        world.github.cancel_delay = CANCEL_DELAY
+        if cell.variant == "biased":
+            world.faults.start("assignment_race", cluster=HOME)
+        self._gates.set(AWAY, opened=cell.column == NATIVE)
+        self._rig.clock.advance(WARM_UP - DAEMON_AGE)
+        self._rig.crash()
+        await self._pass(DAEMON_AGE)
+        for name, arguments in case.faults.items():
+            world.faults.start(name, **arguments)
+            if case.lasts is not None:
+                world.timeline.after(case.lasts, lambda name=name: world.faults.clear(name))
+        if cell.column == ORACLE:
+            Oracle(world, self._gates, case.remedy)
+        self._sample()
+        await self._pass(HOUR)
+        return Result(
+            waited=self._waits.total(self._began) / 60,
+            opened_after=self._open_at[0] if self._open_at else None,
+            first_job=next((wait.since - self._began for wait in self._waits.all() if wait.since >= self._began), 0.0),
+            open_share=len(self._open_at) / HOUR,
+            fenced=AWAY in self._fenced or (case.healthy and HOME in self._fenced),
+            pages=len(self._pager.sent),
+        )
+
+    async def _pass(self, seconds: float) -> None:
+        if self._cell.column in POLICIES:
+            await self._rig.run(seconds, watch=self._watch)
+        else:
+            self._rig.clock.advance(seconds)
+
+    def _sample(self) -> None:
+        """Note every second whether the standby is open."""
+        elapsed = self._world.now - self._began
+        if elapsed < HOUR:
+            self._world.timeline.after(1.0, self._sample)
+            if self._gates.is_open(AWAY):
+                self._open_at.append(elapsed)
+        if self._tell is not None:
+            self._line("gates", ", ".join(name for name in (HOME, AWAY) if self._gates.is_open(name)) + " open")
+
+    def _watch(self, status: Status) -> None:
+        for state in status.pools.values():
+            self._fenced |= state.fenced
+        pages = self._pager.see(status, status.at)
+        if self._tell is None:
+            return
+        for page in pages:
+            self._line(f"page {len(self._pager.sent)}", page.text)
+        found = sorted(f"{one.code}({one.subject.name}, {one.severity})" for one in status.assessment.findings)
+        self._line("findings", " ".join(found) or "none")
+        for decision in status.decisions.values():
+            blocks = ", ".join(block.code for block in decision.blocks)
+            self._line("decision", f"{decision.kind.word} {decision.code} [{blocks}]", decision.sentence)
+        for switch in (*status.switches, *status.running):
+            self._line(f"switch {switch.id}", f"{switch.kind} {switch.outcome or 'running'}", switch.reason)
+        cancels = sum(request.path.endswith("cancel") for request in self._world.github.landed)
+        reruns = sum("/rerun" in request.path for request in self._world.github.landed)
+        self._line("runs", f"{cancels} cancelled, {reruns} re-run")
+
+    def _line(self, subject: str, state: str, detail: str = "") -> None:
+        if self._told.get(subject) == state:
+            return
+        self._told[subject] = state
+        counts = self._world.counts()
+        places = (
+            f"{name} {counts[name].assigned + counts[name].stranded}/{counts[name].running}" for name in (HOME, AWAY)
+        )
+        jobs = f"queued {counts[''].queued}, {', '.join(places)}"
+        waited = self._waits.total(self._began) / 60
+        self._tell(
+            f"{self._world.now - self._began:5.0f} s {waited:5.0f} min  {jobs:40} {subject}: {state} {detail}".rstrip()
+        )
+
+
+def play(cell: Cell, tell: Callable[[str], None] | None = None) -> Result:
+    """Play one cell in a world of its own."""
+    with tempfile.TemporaryDirectory(prefix="arc-monitor-outages-") as folder:
+        return asyncio.run(_Play(cell, Path(folder), tell).result())

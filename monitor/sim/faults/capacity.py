@@ -1,0 +1,74 @@
+"""Faults of nodes and images, and other losses of capacity in a cluster that still answers."""
+
+from monitor.sim.faults.group import FaultGroup, Lasting
+from monitor.sim.nodes import NodePool
+
+
+class CapacityFaults(FaultGroup):
+    """Each fault takes ``cluster``, which may also be a region or ``all``."""
+
+    def node_shortage(self, *, cluster: str, nodes: int = 2) -> Lasting:
+        """Limit the autoscaler to so many nodes, as when the cloud has no capacity; running jobs finish."""
+        pools = self._pools(cluster)
+        for pool in pools:
+            pool.limit(nodes)
+        yield
+        for pool in pools:
+            pool.limit(pool.part.most)
+
+    def image_pull_slow(self, *, cluster: str, seconds: float = 300.0) -> Lasting:
+        """Release a new runner image, which each node needs so many seconds to pull."""
+        pools = self._pools(cluster)
+        for pool in pools:
+            pool.pull = seconds, seconds
+            pool.forget_image()
+        yield
+        for pool in pools:
+            pool.pull = pool.part.pull
+
+    def jobs_slow(self, *, cluster: str, factor: float = 8.0) -> Lasting:
+        """Make the jobs that start from now on take so many times as long, as behind a slow proxy or cache."""
+        for arc in self._arcs(cluster):
+            arc.job_slowdown = factor
+        yield
+        for arc in self._arcs(cluster):
+            arc.job_slowdown = 1.0
+
+    def nodes_cordoned(self, *, cluster: str) -> Lasting:
+        """Cordon every node: running pods stay, and no new runner pod is scheduled."""
+        for arc in self._arcs(cluster):
+            arc.runners_stuck, arc.cordoned = "Unschedulable", True
+        yield
+        for arc in self._arcs(cluster):
+            arc.runners_stuck, arc.cordoned = "", False
+            arc.start_runners()
+
+    def runner_pods_deleted(self, *, cluster: str) -> Lasting:
+        """Delete the pods of busy runners, as a drain does; their EphemeralRunners stay until GitHub fails the jobs."""
+        for arc in self._arcs(cluster):
+            for runner in arc.runners():
+                if runner.busy and runner.has_pod:
+                    runner.lose_pod()
+        yield  # it is a one-time event
+
+    def node_lost(self, *, cluster: str) -> Lasting:
+        """Lose the cluster's only node, with controller, listeners and runners; ARC's records stay as they were."""
+        for arc in self._arcs(cluster):
+            arc.lose_node()
+        yield
+        for arc in self._arcs(cluster):
+            arc.replace_node()
+
+    def second_controller(self, *, cluster: str, replicas: int = 0) -> Lasting:
+        """Install another team's controller with so many replicas; each controller watches only its own namespace."""
+        for arc in self._arcs(cluster):
+            arc.add_neighbour(replicas)
+        yield
+        for arc in self._arcs(cluster):
+            arc.remove_neighbour()
+
+    def _pools(self, cluster: str) -> tuple[NodePool, ...]:
+        pools = [arc.nodes for arc in self._arcs(cluster)]
+        if None in pools:
+            raise ValueError(f"this fault needs autoscaled nodes; set `nodes` for {cluster}")
+        return tuple(pool for pool in pools if pool is not None)

@@ -1,0 +1,186 @@
+"""Queue jobs as teams do: runs of several jobs at random times, or the runs of a recorded trace.
+
+Traffic has its own random numbers, so the same jobs arrive whatever else happens in the world.
+"""
+
+import csv
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import partial
+from itertools import groupby
+from pathlib import Path
+from random import Random
+from typing import Annotated
+
+import msgspec
+
+from monitor.sim.dispatch import Dispatch
+from monitor.sim.jobs import Job, Repository, RunsOn
+
+SHORTEST_JOB, LONGEST_JOB = 5.0, 21_600.0
+"""Bounds of a job's duration in seconds; six hours is the default of ``timeout-minutes``."""
+
+_CANCELLED_AFTER = (20.0, 240.0)
+_COLUMNS = ("created", "wait", "duration", "run", "label", "conclusion")
+
+Seconds = Annotated[float, msgspec.Meta(ge=0, le=1e9)]
+_Share = Annotated[float, msgspec.Meta(ge=0, le=1)]
+
+
+class TrafficPart(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
+    """The runs of one pool, in a scenario file or a world file.
+
+    Attributes:
+        repositories: each run is in one of them; repeat a name to give it a larger share.
+        runs_per_hour: mean rate of the runs.
+        jobs: approximate mean number of jobs in a run; most runs are smaller, a few much larger.
+        lasts: median duration of a job in seconds.
+        spread: sigma of the log-normal durations; with 1, one job in a hundred takes ten times the median.
+        cancelled: share of the runs that their author cancels within four minutes.
+        failing: share of the jobs that fail because of their own code.
+        after: seconds from the start of the world until the traffic begins.
+        trace: path of a CSV file to replay instead of random runs.
+        trace_label: only the rows with this ``label`` are replayed.
+        trace_from: the value of ``created`` at which the replay begins.
+    """
+
+    repositories: Annotated[tuple[str, ...], msgspec.Meta(min_length=1)] = ("web", "web", "api", "worker")
+    runs_per_hour: Annotated[float, msgspec.Meta(gt=0, le=36_000)] = 60.0
+    jobs: Annotated[float, msgspec.Meta(ge=1, le=256)] = 3.0
+    lasts: Annotated[float, msgspec.Meta(gt=0, le=LONGEST_JOB)] = 180.0
+    spread: Annotated[float, msgspec.Meta(ge=0, le=5)] = 1.0
+    cancelled: _Share = 0.1
+    failing: _Share = 0.07
+    after: Seconds = 0.0
+    trace: str = ""
+    trace_label: str = "linux"
+    trace_from: Seconds = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class PlannedJob:
+    """A job before it is queued.
+
+    Attributes:
+        outcome: its conclusion if it runs undisturbed.
+        cancelled_after: seconds after which its author cancels it; None for never.
+    """
+
+    duration: float
+    outcome: str = "success"
+    cancelled_after: float | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class TracedRun:
+    """A run of a trace; ``created`` is in the trace's seconds."""
+
+    created: float
+    jobs: tuple[PlannedJob, ...]
+
+
+def read_trace(path: Path, label: str) -> tuple[TracedRun, ...]:
+    """Return the runs of a CSV file with only their jobs of one label, oldest first.
+
+    Raises:
+        ValueError: the file can't be read, is no trace, or has no job with the label.
+    """
+    try:
+        with path.open(newline="", encoding="utf-8") as file:
+            reader = csv.DictReader(file, restval="")
+            if not set(_COLUMNS) <= set(reader.fieldnames or ()):
+                raise ValueError(f"{path}: a trace needs the columns {', '.join(_COLUMNS)}")
+            rows = [_row(row, f"{path}:{reader.line_num}") for row in reader if row["label"] == label]
+    except OSError as error:
+        raise ValueError(f"{path}: {error.strerror}") from None
+    except (UnicodeError, csv.Error):
+        raise ValueError(f"{path}: is not a CSV file in UTF-8") from None
+    if not rows:
+        raise ValueError(f"{path}: has no job with the label {label}")
+    rows.sort(key=lambda row: row[0])
+    return tuple(TracedRun(at, tuple(job for _, job in jobs)) for (at, _), jobs in groupby(rows, lambda row: row[0]))
+
+
+def _row(row: dict[str, str], where: str) -> tuple[tuple[float, str], PlannedJob]:
+    def seconds(column: str) -> float:
+        try:
+            return msgspec.convert(float(row[column]), Seconds)  # type: ignore[no-any-return]
+        except ValueError:
+            raise ValueError(f"{where}: {column} must be a number of seconds") from None
+
+    if row["conclusion"] not in {"success", "failure", "cancelled"}:
+        raise ValueError(f"{where}: conclusion must be success, failure or cancelled")
+    started = bool(row["duration"])
+    job = (
+        PlannedJob(seconds("duration"), row["conclusion"])
+        if started
+        else PlannedJob(LONGEST_JOB, "cancelled", seconds("wait"))
+    )
+    return (seconds("created"), row["run"]), job
+
+
+def draw_duration(random: Random, median: float, spread: float) -> float:
+    """Return a log-normal duration of a job in seconds."""
+    return min(LONGEST_JOB, max(SHORTEST_JOB, random.lognormvariate(math.log(median), spread)))
+
+
+def queue_run(github: Dispatch, repository: Repository, runs_on: RunsOn, jobs: Sequence[PlannedJob]) -> None:
+    """Queue a run on a branch of its own, so that no other run supersedes it."""
+    first: Job | None = None
+    change = github.number("branch")
+    for number, planned in enumerate(jobs):
+        name = f"job {number}"
+        job = github.queue_job(
+            repository, runs_on, planned.duration,
+            run=first, name=name, outcome=planned.outcome, branch=f"change-{change}", sha=f"{change:040x}",
+        )  # fmt: skip
+        first = first or job
+        if planned.cancelled_after is not None:
+            github.timeline.after(planned.cancelled_after, partial(github.withdraw, job.run_id, name))
+
+
+class TrafficSource:
+    """Queues the runs that a ``TrafficPart`` describes.
+
+    Args:
+        name: distinguishes its random numbers from those of other sources.
+
+    Raises:
+        ValueError: a repository does not exist, or the trace is invalid.
+    """
+
+    def __init__(self, github: Dispatch, name: str, runs_on: RunsOn, part: TrafficPart) -> None:
+        self._github = github
+        self._part = part
+        self._random = github.timeline.stream(f"traffic {name}")
+        self._repositories = tuple(map(self._repository, part.repositories))
+        self.runs_on = runs_on
+        if not part.trace:
+            github.timeline.after(part.after + self._pause(), self._arrive)
+            return
+        for run in read_trace(Path(part.trace), part.trace_label):
+            if run.created >= part.trace_from:
+                github.timeline.after(part.after + run.created - part.trace_from, partial(self._queue, run.jobs))
+
+    def _repository(self, name: str) -> Repository:
+        found = self._github.repository(name)
+        if found is None:
+            raise ValueError(f"traffic: {self._github.organization} has no repository {name}")
+        return found
+
+    def _pause(self) -> float:
+        return self._random.expovariate(self._part.runs_per_hour / 3600.0)
+
+    def _arrive(self) -> None:
+        part, random = self._part, self._random
+        count = 1 + int(random.expovariate(1 / (part.jobs - 0.5))) if part.jobs > 1 else 1
+        cancelled_after = random.uniform(*_CANCELLED_AFTER) if random.random() < part.cancelled else None
+        outcomes = ["failure" if random.random() < part.failing else "success" for _ in range(count)]
+        self._queue(
+            [PlannedJob(draw_duration(random, part.lasts, part.spread), end, cancelled_after) for end in outcomes]
+        )
+        self._github.timeline.after(self._pause(), self._arrive)
+
+    def _queue(self, jobs: Sequence[PlannedJob]) -> None:
+        queue_run(self._github, self._random.choice(self._repositories), self.runs_on, jobs)
