@@ -105,7 +105,7 @@ def read_trace(path: Path, label: str) -> tuple[TracedRun, ...]:
 def _row(row: dict[str, str], where: str) -> tuple[tuple[float, str], PlannedJob]:
     def seconds(column: str) -> float:
         try:
-            return msgspec.convert(float(row[column]), Seconds)  # type: ignore[no-any-return]
+            return msgspec.convert(float(row[column]), Seconds)
         except ValueError:
             raise ValueError(f"{where}: {column} must be a number of seconds") from None
 

@@ -9,6 +9,7 @@ from sim.asking import GROUPS, GitHub, run, started
 
 from monitor.sim.faults.injector import FaultName
 from monitor.sim.jobs import HELD, JobState
+from monitor.sim.nodes import NodesPart
 from monitor.sim.organization import Landed
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
@@ -73,9 +74,27 @@ ARGS: dict[FaultName, dict[str, object]] = {
             FaultName.CLUSTER_REBUILT,
             FaultName.FALSE_COMPLETIONS,
             FaultName.ASSIGNMENT_RACE,
+            FaultName.MANY_JOB_NAMES,
+            FaultName.NODE_SHORTAGE,
+            FaultName.IMAGE_PULL_SLOW,
+            FaultName.JOBS_SLOW,
+            FaultName.NODES_CORDONED,
+            FaultName.RUNNER_PODS_DELETED,
+            FaultName.NODE_LOST,
+            FaultName.SECOND_CONTROLLER,
         )
     },
+    FaultName.REPOSITORIES_SELECTED: {"repositories": ["web"]},
+    FaultName.BURST: {"label": "arc-linux", "jobs": 30},
+    FaultName.WORKFLOW_BROKEN: {"repository": "web"},
+    FaultName.GHOST_JOBS: {"label": "arc-linux"},
 }
+
+
+def started_for(*names: FaultName) -> tuple[World, SimClock]:
+    """Return a world for these faults, with autoscaled nodes if one needs them."""
+    needed = {FaultName.NODE_SHORTAGE, FaultName.IMAGE_PULL_SLOW} & set(names)
+    return started(nodes={"all": NodesPart(spare=2)} if needed else {})
 
 
 def check(world: World) -> None:
@@ -204,7 +223,7 @@ def test_a_job_without_a_runner_is_cancelled_after_a_day() -> None:
 
 @pytest.mark.parametrize("name", list(FaultName))
 def test_every_fault_comes_by_name_and_goes_without_a_trace(name: FaultName) -> None:
-    world, clock = started()
+    world, clock = started_for(name)
     args = ARGS.get(name, {})
     world.faults.start(name, **args)
     assert [(one.name, one.args, one.since) for one in world.faults.active] == [(name, args, clock.now())]
@@ -378,7 +397,7 @@ CLUSTERS = st.sampled_from(["eu", "us"])
 @settings(max_examples=12, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.lists(st.tuples(FAULTS, CLUSTERS, st.integers(0, 600), st.integers(15, 900)), max_size=5))
 def test_any_faults_end_well(plan: list[tuple[FaultName, str, int, int]]) -> None:
-    world, clock = started()
+    world, clock = started_for(*(name for name, *_ in plan))
     taken = set()
     for name, cluster, at, lasts in plan:
         args = dict(ARGS.get(name, {}))
