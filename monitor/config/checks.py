@@ -320,7 +320,8 @@ class _Check:
             if same_cluster
             else "GitHub identifies a scale set by runner group and name and allows one session for it: with both"
             " installed, one listener is always refused (409, already has an active session). Give each cluster its"
-            " own runner group"
+            " own runner group with the steps that 'arc-monitor check --all-contexts' prints, not by editing"
+            " spec.runnerGroup"
         )
         what = f"scale set '{name}' in runner group '{group_name_of(member)}' is also {dotted(holder)}"
         yield self.flaw(loc, f"{what}: {why}", key=True)

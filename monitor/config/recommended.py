@@ -25,5 +25,5 @@ RESCUE = Recommended(
     "rescue",
     RescueMode.AUTO,
     "Jobs stranded on a failed cluster are re-run without an operator, instead of waiting for up to a day.",
-    "The daemon cancels and re-runs workflow runs. It needs 'Actions: write' and automation.rescue_repositories.",
+    "The daemon cancels workflow runs and needs 'Actions: write'. Limit it with automation.rescue_repositories.",
 )

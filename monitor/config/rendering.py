@@ -225,7 +225,7 @@ def _status_page(access: StatusPageAccess) -> Any:
 
 
 def _automation(settings: Settings) -> dict[str, Any]:
-    rescue = {f"rescue_{name}": value for name, value in _values(settings.rescue).items()}
+    rescue = {f"rescue_{name}": value for name, value in _values(settings.rescue).items() if value is not None}
     return _written({"kill_switch_file": settings.kill_switch_file}) | _values(settings.fleet.pace) | rescue
 
 
