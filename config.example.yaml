@@ -209,13 +209,15 @@ automation:
   # For this long after an automatic switch left a region, a switch out of another region is only
   # proposed.
   #region_gap: 10m
-  # Repositories whose stranded jobs 'arc-monitor stranded --rescue' may cancel and re-run; needs
-  # the permission 'Actions: write'. Empty: none.
-  #rescue_repositories: [acme/web]
-  # Older runs are not rescued.
+  # Repositories whose runs may be cancelled and re-run if a job is stranded; * matches any text.
+  # Needs the permission 'Actions: write'. Default: all for pools with 'rescue: auto', none for the
+  # others.
+  #rescue_repositories: [acme/web, 'acme/service-*']
+  # Older runs are not re-run.
   #rescue_max_age: 6h
-  # Most runs per rescue.
-  #rescue_max_runs: 20
+  # Most runs to re-run. Default: 20 per 'arc-monitor stranded --rescue', and 150 per switch with
+  # 'rescue: auto'.
+  #rescue_max_runs: 50
 
 # GitHub's status page, or 'off' (a GitHub Enterprise Server has none).
 status_page:

@@ -13,13 +13,17 @@ from monitor.act.enforce import Enforcer
 from monitor.act.executor import Executor
 from monitor.act.gate_writer import Guard
 from monitor.act.gates import make_gates
+from monitor.act.pool_usage import PoolUsage
 from monitor.act.reconciler import Reconciler
+from monitor.act.rescue import Rescue
 from monitor.act.starter import SwitchStarter
 from monitor.act.stranded_follow_up import StrandedJobFollowUp
-from monitor.act.stranded_jobs import Stranded, StrandedJobSearch
+from monitor.act.stranded_jobs import Stranded
+from monitor.act.stranded_search import RepositorySources, StrandedJobSearch
 from monitor.model.fleet import Pool, Timing
 from monitor.model.ports import Clock, ClusterProbe, GitHubProbe, Lease, StatusProbe, Store
-from monitor.model.settings import ClusterAccess, Settings, TlsFiles
+from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
+from monitor.model.urls import Scope
 from monitor.observe.clock import clock_error
 from monitor.observe.files import KillSwitch
 from monitor.observe.github.client import GitHubClient
@@ -104,6 +108,7 @@ class Components:
     notifier: Notifications
     targets: Mapping[str, float]
     """Interval in seconds of everything that is polled, by target."""
+    usage: PoolUsage
     removed: frozenset[str] = frozenset()
     """Pools that were removed from the configuration while this process ran."""
 
@@ -118,8 +123,9 @@ class Components:
         probes = _probes(settings, base, before)
         pools = before.removed | before.settings.fleet.pools.keys() if before else frozenset[str]()
         removed = frozenset(pools - settings.fleet.pools.keys())
-        reconciler = _reconciler(settings, base, probes, removed)
-        return cls(settings, probes, reconciler, notifier, _targets(settings, probes), removed)
+        usage = before.usage if before else PoolUsage()
+        reconciler = _reconciler(settings, base, probes, usage, removed)
+        return cls(settings, probes, reconciler, notifier, _targets(settings, probes), usage, removed)
 
     async def close(self, *, but: "Self | None" = None) -> None:
         """Close everything except what ``but`` has taken over."""
@@ -184,23 +190,34 @@ def _targets(settings: Settings, probes: Probes) -> dict[str, float]:
     return found | ({STATUS_PAGE: settings.status_page.poll} if probes.page else {})
 
 
-def _reconciler(settings: Settings, base: Runtime, probes: Probes, removed: frozenset[str]) -> Reconciler:
+def _reconciler(
+    settings: Settings, base: Runtime, probes: Probes, usage: PoolUsage, removed: frozenset[str]
+) -> Reconciler:
     fleet, clock, store, lease = settings.fleet, base.clock, base.store, base.lease
     stopped = KillSwitch(settings.kill_switch_file)
     gates = make_gates(probes.clients, clock)
-    sentinels = {name: full_names(access) for name, access in settings.connections.items()}
-    jobs, guard = GitHubJobs(probes.clients, sentinels, probes.webhooks), Guard(fleet, store, lease, stopped)
+    jobs, guard = GitHubJobs(probes.clients), Guard(fleet, store, lease, stopped)
     starter = SwitchStarter(fleet, store, gates, clock)
     executor = Executor(fleet, store, gates, guard, clock, jobs, removed)
-    search = StrandedJobSearch(fleet, jobs, probes.clusters)
-    stranded = Stranded(fleet, store, jobs, search, guard, clock, settings.rescue)
+    sources = {name: _repository_sources(access, probes) for name, access in settings.connections.items()}
+    search = StrandedJobSearch(fleet, jobs, probes.clusters, sources, usage, settings.rescue)
+    rescue = Rescue(store, jobs, guard, clock)
+    stranded = Stranded(fleet, search, rescue, clock, settings.rescue)
     enforcer = Enforcer(fleet, store, gates, guard, clock)
     commands = Commands(fleet, store, starter, executor, clock, stopped, stranded)
-    follow_up = StrandedJobFollowUp(fleet, store, search, clock)
+    follow_up = StrandedJobFollowUp(fleet, store, search, rescue, clock)
     return Reconciler(
         fleet, store, starter, executor, enforcer, commands, follow_up, clock, stopped,
         lambda: probes.clock_error is not None,
     )  # fmt: skip
+
+
+def _repository_sources(access: GitHubAccess, probes: Probes) -> RepositorySources:
+    feed, url = probes.webhooks.get(access.name), access.url
+    if url.scope is Scope.REPOSITORY:
+        return RepositorySources(only=f"{url.owner}/{url.repository}")
+    organization = url.owner if url.scope is Scope.ORGANIZATION else ""
+    return RepositorySources(full_names(access), feed.repositories if feed else None, organization)
 
 
 def _notifier(settings: Settings, base: Runtime, before: Components | None) -> Notifications:

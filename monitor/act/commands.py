@@ -23,7 +23,7 @@ from monitor.act.command_plans import (
 from monitor.act.executor import Executor
 from monitor.act.gate_writer import Stopped
 from monitor.act.starter import Preview, SwitchStarter
-from monitor.act.stranded_jobs import Stranded, is_rescue
+from monitor.act.stranded_jobs import Stranded
 from monitor.decide.moves import Effect
 from monitor.decide.premise import check_outage, check_pause, check_switches
 from monitor.decide.situation import Situation
@@ -31,6 +31,7 @@ from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef
 from monitor.model.ports import Clock, Store
 from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest, without_line_breaks
+from monitor.model.rescue import is_rescue
 from monitor.model.switch import Course, HistoryEntry, Intent, Outcome, Pause, StepAction
 from monitor.model.text import date, reach
 from monitor.model.verdict import Assessment, BlockCode

@@ -38,8 +38,8 @@ LONGEST_QUEUE = 86_400.0
 class StrandingState(StrEnum):
     """Whether a job is stranded.
 
-    UNDECIDED: it may still start, or wait for an open member. PROBABLY: only its age suggests it. GHOST: GitHub lists it as
-    queued, but the member was not assigned it. LOST: its runner is gone. ENDED: GitHub ended it without a runner.
+    UNDECIDED: it may still start, or wait for an open member. PROBABLY: only its age suggests it. GHOST: GitHub lists
+    it as queued, but the member was not assigned it. LOST: its runner is gone. ENDED: GitHub ended it without a runner.
     """
 
     NO = "no"
@@ -259,5 +259,7 @@ class _Case:
         alone_until = min([closed_at, *(other.opened_at or 0.0 for other in self.others)])
         if demand is None or demand.full or queued_at >= alone_until - OUT_OF_ORDER * self.scale:
             return False
+        if queued_at > (self.holder.assigned_at or 0.0):
+            return False  # without a working listener, the number of runners is that of earlier jobs
         ahead = sum((self.holder.kept_up or 0.0) <= peer <= queued_at for peer in self.position.peers)
         return demand.waiting >= max(ahead, 1)

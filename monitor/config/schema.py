@@ -47,6 +47,7 @@ _ENVIRONMENT = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _LABEL = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 _RUNNER_LABEL = re.compile(r"[^\s\[\]{}\",]+")
 _REPOSITORY = re.compile(r"([A-Za-z0-9_.-]+/)?[A-Za-z0-9_.-]+")
+_REPOSITORY_PATTERN = re.compile(r"([A-Za-z0-9_.*-]+/)?[A-Za-z0-9_.*-]+")
 _VARIABLE = re.compile(r"[A-Z_][A-Z0-9_]*")
 WORKFLOW = re.compile(r"(?P<repository>[A-Za-z0-9_.-]+)/(?P<file>[A-Za-z0-9_.-]+\.ya?ml)@(?P<ref>[A-Za-z0-9_./-]+)")
 _BARE_SECRET = re.compile(r"[A-Za-z0-9]{32,}")
@@ -134,6 +135,14 @@ def _repository(text: str) -> str:
     return text
 
 
+def _repository_pattern(text: str) -> str:
+    if not _REPOSITORY_PATTERN.fullmatch(text):
+        raise ValueError(
+            f"expected a repository's name, owner/name, or a pattern such as acme/*, found {shortened(text)}"
+        )
+    return text
+
+
 def _variable(text: str) -> str:
     if not _VARIABLE.fullmatch(text) or text.startswith("GITHUB_"):
         raise ValueError(
@@ -193,6 +202,7 @@ PublicText = Annotated[Text, AfterValidator(_no_token)]
 FilePath = Annotated[PublicText, AfterValidator(_path)]
 EnvironmentName = Annotated[str, AfterValidator(_environment)]
 RepositoryName = Annotated[str, AfterValidator(_repository)]
+RepositoryPattern = Annotated[str, AfterValidator(_repository_pattern)]
 WorkflowName = Annotated[str, AfterValidator(_workflow)]
 VariableName = Annotated[str, AfterValidator(_variable)]
 RunnerLabel = Annotated[str, AfterValidator(_runner_label)]
@@ -913,14 +923,21 @@ class AutomationSection(Section):
         description="For this long after an automatic switch left a region, a switch out of another region is only"
         " proposed.",
     )
-    rescue_repositories: tuple[RepositoryName, ...] = Field(
+    rescue_repositories: tuple[RepositoryPattern, ...] = Field(
         default=_RESCUE.repositories,
-        description="Repositories whose stranded jobs 'arc-monitor stranded --rescue' may cancel and re-run; needs"
-        " the permission 'Actions: write'. Empty: none.",
-        examples=[("acme/web",)],
+        description="Repositories whose runs may be cancelled and re-run if a job is stranded; * matches any text."
+        " Needs the permission 'Actions: write'. Default: all for pools with 'rescue: auto', none for the others.",
+        examples=[("acme/web", "acme/service-*")],
     )
-    rescue_max_age: PositiveDuration = Field(default=_RESCUE.max_age, description="Older runs are not rescued.")
-    rescue_max_runs: int = Field(default=_RESCUE.max_runs, ge=1, le=1000, description="Most runs per rescue.")
+    rescue_max_age: PositiveDuration = Field(default=_RESCUE.max_age, description="Older runs are not re-run.")
+    rescue_max_runs: int | None = Field(
+        default=None,
+        ge=1,
+        le=1000,
+        description=f"Most runs to re-run. Default: {_RESCUE.runs_per_command} per 'arc-monitor stranded --rescue', and"
+        f" {_RESCUE.runs_per_switch} per switch with 'rescue: auto'.",
+        examples=[50],
+    )
 
 
 def _off(value: Any) -> Any:

@@ -34,6 +34,7 @@ from monitor.model.fleet import (
     Pace,
     Policy,
     Pool,
+    RescueMode,
     Thresholds,
     Timing,
 )
@@ -312,7 +313,8 @@ def _connection(base: Path, root: Root, name: str, section: GitHubSection) -> Gi
         actions_service=section.actions_service,
         variables=any(pool.gate is GateStrategy.RUNS_ON_VARIABLE for pool in pools),
         webhook=root.webhook.secret_file is not None,
-        runs=bool(root.automation.rescue_repositories) or any(pool.canary_workflow for pool in pools),
+        runs=bool(root.automation.rescue_repositories)
+        or any(pool.canary_workflow or merged_policy(root, pool)["rescue"] is RescueMode.AUTO for pool in pools),
     )
 
 

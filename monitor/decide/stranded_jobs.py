@@ -1,133 +1,13 @@
-"""Find stranded jobs, and decide when to search for them.
+"""Decide when to search for the jobs that a switch has left stranded, and what to store of them."""
 
-GitHub does not show which scale set a waiting job is assigned to, but its age does: a job that was waiting before a
-member's gate was shut, and still waits long after another one has opened, is most likely assigned to the former member
-(``JobAssigned`` is repeated to the same scale set up to three times, then the job stays, ARC#4602). A running job has a
-runner group.
-"""
-
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from monitor.assess.job_place import Holder, why_stranded
-from monitor.decide.situation import Situation
-from monitor.model.fleet import Fleet, Member, Pool
-from monitor.model.github import Job, JobRouting, Run
+from monitor.assess.stranding import DEMAND_LAG
+from monitor.decide.stranding_evidence import StrandingEvidence, step_times
+from monitor.model.fleet import Member
+from monitor.model.github import Run
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, StepAction, StrandedJob
-from monitor.model.text import count
-from monitor.model.verdict import Assessment, Health
-
-LOST = frozenset({"RegionDark", "RunnersOffline"})
-"""Findings that mean, as a failure, that GitHub has lost all runners of a cluster or member."""
-
-
-def stranded(
-    fleet: Fleet, jobs: Sequence[Job], assessment: Assessment, situation: Situation, connection: str
-) -> tuple[StrandedJob, ...]:
-    """Return the stranded jobs among the unfinished jobs of a connection, oldest first."""
-    pools = [pool for pool in fleet.pools.values() if pool.connection == connection]
-    routing = JobRouting.of(pools, assessment.labels)
-    found = [
-        item
-        for job in jobs
-        if (fit := routing.candidates(job.labels).fit)
-        for item in _of_job(fleet, pools, job, fit, assessment, situation)
-    ]
-    unique = {item.id: item for item in reversed(found)}
-    return tuple(sorted(unique.values(), key=lambda item: (item.since, item.id)))
-
-
-def suspected(members: Sequence[Member], assessment: Assessment, situation: Situation) -> tuple[Member, ...]:
-    """Return the members that may hold jobs without running them: unhealthy ones, and those that should not serve."""
-    return tuple(
-        member
-        for member in members
-        if assessment.member(member.name).seen is not Health.HEALTHY
-        or (state := situation.pools.get(member.pool)) is None
-        or member.cluster not in state.open
-    )
-
-
-def _of_job(
-    fleet: Fleet,
-    pools: Sequence[Pool],
-    job: Job,
-    scale_sets: Collection[str],
-    assessment: Assessment,
-    situation: Situation,
-) -> Iterator[StrandedJob]:
-    """Yield a job once for each member with one of these scale sets that may have stranded it."""
-    for pool in pools:
-        for member in pool.members:
-            if member.scale_set not in scale_sets:
-                continue
-            why = _why(fleet, job, pool, member, assessment, situation)
-            if why:
-                yield StrandedJob(
-                    id=job.id,
-                    run_id=job.run_id,
-                    repository=job.repository,
-                    name=job.name,
-                    status=job.status,
-                    url=job.url,
-                    member=member.name,
-                    why=why + _lost(job),
-                    since=job.created_at,
-                    run_since=job.run_created_at,
-                    begun=job.begun,
-                    rescue=job.status == "queued"
-                    and not job.begun
-                    and _other_well(pool, member, assessment, situation),
-                )
-
-
-def _why(fleet: Fleet, job: Job, pool: Pool, member: Member, assessment: Assessment, situation: Situation) -> str:
-    """Return why a job that the member may have is stranded; empty if it is not."""
-    state = situation.pools.get(pool.name)
-    if state is None and job.status != "in_progress":
-        return ""
-    holder = Holder(
-        name=member.name,
-        group=member.gate.group,
-        serves=state is not None and member.cluster in state.open,
-        failed=assessment.member(member.name).seen is Health.FAILED,
-        lost=_runners_lost(member, assessment),
-        shut_at=_shut_at(member, situation),
-    )
-    return why_stranded(job, holder, fleet.thresholds.queue_age, assessment.at)
-
-
-def _runners_lost(member: Member, assessment: Assessment) -> bool:
-    """Return whether the member's runners are gone, and not only unable to start: running jobs go on then."""
-    found = (*assessment.member(member.name).findings, *assessment.cluster(member.cluster).findings)
-    return any(one.code in LOST and one.health is Health.FAILED for one in found)
-
-
-def _lost(job: Job) -> str:
-    """Return what a cancellation of the job's run would stop; empty if no other job of it is running."""
-    if not job.running:
-        return ""
-    return f"; cancelling its run would also stop {count(job.running, 'running job')}"
-
-
-def _shut_at(member: Member, situation: Situation) -> float | None:
-    """Return when the newest switch of the last day shut the member's gate; None if there is none."""
-    times = [at for intent in situation.intents for at in _records(intent, member)]
-    return max(times, default=None)
-
-
-def _records(intent: Intent, member: Member) -> Iterator[float]:
-    names = {step.name for step in intent.steps if step.action is StepAction.SHUT and member.name in step.members}
-    return (record.at for record in intent.records if record.step in names)
-
-
-def _other_well(pool: Pool, member: Member, assessment: Assessment, situation: Situation) -> bool:
-    return any(
-        other.cluster in situation.pools[pool.name].open and assessment.member(other.name).seen is Health.HEALTHY
-        for other in pool.places
-        if other.name != member.name and pool.name in situation.pools
-    )
-
 
 MOST_JOBS = 50
 """Most stranded jobs stored with a switch; further ones are only counted."""
@@ -135,43 +15,78 @@ MOST_JOBS = 50
 MOST_LINES = 10
 """Most lines on unknown data; further ones are only counted."""
 
+RETRIED_FOR = 3600.0
+"""Seconds after a switch for which repositories that could not be read are tried again."""
 
-def to_look_after(fleet: Fleet, situation: Situation, now: float) -> tuple[Intent, ...]:
-    """Return the ended switches of the last day that need a search for stranded jobs now.
-
-    The first search follows right after the end, for jobs that run on a failed member. It is repeated every
-    ``queue_age`` until waiting jobs are certainly stranded, and none is left.
-    """
-    return tuple(intent for intent in situation.intents if _unsettled(intent, fleet.thresholds.queue_age, now))
-
-
-def _unsettled(intent: Intent, queue_age: float, now: float) -> bool:
-    if not strands(intent):
-        return False
-    last = intent.stranded
-    if last is None:
-        return True
-    return now >= last.at + queue_age and (bool(last.standing) or too_soon(intent, queue_age, last.at))
-
-
-def too_soon(intent: Intent, queue_age: float, at: float) -> bool:
-    """Return whether a job that still waits at ``at`` may soon be taken by another member."""
-    return at < (intent.finished_at or at) + queue_age
+STORED_EVERY = 60.0
+"""Seconds after which the result of a search is stored although it has not changed."""
 
 
 def strands(intent: Intent) -> bool:
-    """Return whether an ended switch may have left stranded jobs, because it has shut a serving member."""
-    return (
-        intent.outcome in {Outcome.DONE, Outcome.INCOMPLETE}
-        and intent.course is not Course.VISIT
-        and bool(shut_members(intent))
-    )
+    """Return whether a switch may have left stranded jobs, because it has closed a member that was given jobs."""
+    if not shut_members(intent) or intent.outcome in {Outcome.ROLLED_BACK, Outcome.ABANDONED}:
+        return False
+    if intent.course is Course.VISIT:
+        return intent.outcome is Outcome.INCOMPLETE
+    return True
 
 
 def shut_members(intent: Intent) -> frozenset[str]:
-    """Return names of the members that a switch has shut."""
-    shut = (step.members for step in intent.steps if step.action is StepAction.SHUT and step.name in intent.finished)
+    """Return names of the members that a switch has closed."""
+    finished = intent.finished
+    shut = (step.members for step in intent.steps if step.action is StepAction.SHUT and step.name in finished)
     return frozenset(name for members in shut for name in members)
+
+
+def closed_at(intent: Intent) -> float:
+    """Return when a switch closed its last gate."""
+    times = (at for name in shut_members(intent) for at in step_times(intent, StepAction.SHUT, name))
+    return max(times, default=intent.created_at)
+
+
+def members_of(intent: Intent, evidence: StrandingEvidence) -> list[Member]:
+    """Return the members that a switch has closed, as far as they are still configured."""
+    names, pools = shut_members(intent), evidence.fleet.pools
+    return [member for pool in intent.pools if pool in pools for member in pools[pool].members if member.name in names]
+
+
+def assigned_until(intent: Intent, evidence: StrandingEvidence) -> float:
+    """Return the last time at which GitHub may have assigned a job to a member that the switch has closed."""
+    holders = (evidence.holding(member) for member in members_of(intent, evidence))
+    own = (replace(holder, closed_at=closed_at(intent)) for holder in holders)
+    # A member that is open again asks for runners because of that.
+    ends = (replace(holder, assigned_at=None) if holder.serves else holder for holder in own)
+    return max((holder.assigned_until(evidence.scale) for holder in ends), default=closed_at(intent))
+
+
+def conclusive_at(intent: Intent, evidence: StrandingEvidence) -> float:
+    """Return the time from which a search shows every job that the switch may have stranded."""
+    return assigned_until(intent, evidence) + DEMAND_LAG * evidence.scale
+
+
+def unsettled(intent: Intent, evidence: StrandingEvidence) -> bool:
+    """Return whether a switch has stranded jobs, or may have some that were not found yet."""
+    if not strands(intent):
+        return False
+    last = intent.stranded
+    if last is None or last.standing or last.undecided:
+        return True
+    return last.at < conclusive_at(intent, evidence) or (last.partial and last.at < closed_at(intent) + RETRIED_FOR)
+
+
+def search_due(intent: Intent, evidence: StrandingEvidence, searched_at: float | None) -> bool:
+    """Return whether to search for the jobs of an unsettled switch now.
+
+    The first search follows the closing of the gate at once. The interval then grows with the age of the switch, up to
+    ``queue_age``, but stays short while the daemon waits to re-run a job.
+    """
+    last, timing = intent.stranded, evidence.fleet.timing
+    if last is None and searched_at is None:
+        return True
+    waits = last is not None and any(job.automatic for job in last.standing)
+    longest = timing.poll if waits else evidence.fleet.thresholds.queue_age
+    interval = min(max((evidence.now - closed_at(intent)) / 20, 2 * timing.cycle), longest)
+    return evidence.now >= max(searched_at or 0.0, last.at if last else 0.0) + interval
 
 
 def looked_after(
@@ -181,21 +96,30 @@ def looked_after(
 
     Args:
         intent: the switch.
-        found: all jobs that are stranded now, whatever the cause.
+        found: the jobs that are stranded now on the members that it closed.
         unread: runs that could not be read; their jobs keep their state.
         unknown: what could not be found out.
         now: time of the search.
     """
     before = intent.stranded or LeftBehind(now)
-    members, end = shut_members(intent), intent.finished_at or now
-    standing = {job.id: job for job in found if job.member in members and job.since <= end}
-    jobs = {job.id: _still(job, unread, now) for job in before.jobs} | standing
-    kept = sorted(jobs.values(), key=lambda job: (job.freed_at is not None, job.since, job.id))[:MOST_JOBS]
-    more = max(before.more, len(jobs) - len(kept))
+    jobs = {job.id: _still(job, unread, now) for job in before.jobs} | {job.id: job for job in found}
+    ranked = sorted(jobs.values(), key=lambda job: (job.freed_at is not None, job.superseded, job.since, job.id))
+    kept, rest = ranked[:MOST_JOBS], ranked[MOST_JOBS:]
     lines = unknown[:MOST_LINES]
     if len(unknown) > len(lines):
         lines = [*lines, f"{len(unknown) - len(lines)} more of this kind"]
-    return LeftBehind(now, tuple(sorted(kept, key=lambda job: (job.since, job.id))), more, tuple(lines))
+    return LeftBehind(
+        at=now,
+        jobs=tuple(sorted(kept, key=lambda job: (job.since, job.id))),
+        more=max(before.more, len(rest)),
+        unknown=tuple(lines),
+        unlisted=sum(job.freed_at is None and not job.superseded for job in rest),
+    )
+
+
+def worth_storing(before: LeftBehind | None, after: LeftBehind) -> bool:
+    """Return whether the result of a search is new, or the stored one has got old."""
+    return before is None or after.at - before.at >= STORED_EVERY or replace(after, at=before.at) != before
 
 
 def _still(job: StrandedJob, unread: Collection[Run], now: float) -> StrandedJob:

@@ -11,13 +11,12 @@ from monitor.model.github import (
     GitHubObservation,
     Needs,
     Repository,
-    Run,
     StatusObservation,
-    Unfinished,
 )
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.request import Request
 from monitor.model.runner_versions import RunnerVersions
+from monitor.model.runs import RunJobs, RunQuery, RunsAtWork, RunSearch
 from monitor.model.status import Notice, Status
 from monitor.model.switch import Access, GateImage, HistoryEntry, Intent, LeftBehind, Pause, PoolState, Proposal
 from monitor.model.verdict import GateState
@@ -59,7 +58,7 @@ class ClusterProbe(Protocol):
             doubted: names at GitHub of the scale sets whose runners should be counted one by one.
         """
 
-    async def runs(self) -> frozenset[Run]:
+    async def runs(self) -> RunsAtWork:
         """Return the workflow runs that have a job on a runner of the cluster; raise a MonitorError if incomplete."""
 
     async def close(self) -> None:
@@ -155,32 +154,20 @@ class Gate(Protocol):
 class Jobs(Protocol):
     """Reads, cancels and re-runs workflow runs and jobs of a connection's repositories."""
 
-    async def unfinished(self, connection: str, runs: Sequence[Run], most: int) -> Unfinished:
-        """Return unfinished jobs of the known repositories, and of ``runs``.
+    async def search(self, connection: str, query: RunQuery) -> RunSearch:
+        """Read the runs that may have a stranded job; raise a MonitorError if no repository can be read."""
 
-        Args:
-            connection: its name.
-            runs: runs to read in any case, the most important first.
-            most: most runs whose jobs are read, as each takes a request or two.
+    async def recently_pushed(self, connection: str, owner: str) -> list[str]:
+        """Return an organisation's repositories, those that were pushed to last first; [] if they can't be read."""
 
-        Raises:
-            MonitorError: the runs of no sentinel repository can be listed.
-        """
+    async def run(self, connection: str, repository: str, run_id: int) -> RunJobs:
+        """Return a run and its jobs, without any cache; raise a MonitorError on failure."""
 
-    async def run_status(self, connection: str, repository: str, run_id: int) -> str:
-        """Return a run's status, or its conclusion if it has ended, without any cache.
+    async def superseded(self, connection: str, repository: str, run_id: int) -> bool:
+        """Return whether a newer run has replaced a run, without any cache; raise a MonitorError on failure."""
 
-        Raise a MonitorError on failure.
-        """
-
-    async def begun(self, connection: str, repository: str, run_id: int) -> bool:
-        """Return whether a job of the run's newest attempt has had a runner, without any cache.
-
-        Raise a MonitorError on failure.
-        """
-
-    async def cancel(self, connection: str, repository: str, run_id: int) -> str:
-        """Cancel a run without retries; return GitHub's request id.
+    async def cancel(self, connection: str, repository: str, run_id: int, *, force: bool = False) -> str:
+        """Cancel a run without retries; return GitHub's request id. ``force`` also stops jobs with ``always()``.
 
         Raise Conflict if it has ended, or a MonitorError.
         """
@@ -193,6 +180,9 @@ class Jobs(Protocol):
 
         Return GitHub's request id, or raise a MonitorError.
         """
+
+    async def rerun_job(self, connection: str, repository: str, job_id: int) -> str:
+        """Re-run one job of an ended run, without retries; return GitHub's request id, or raise a MonitorError."""
 
 
 class Lease(Protocol):
@@ -242,7 +232,7 @@ class Store(Protocol):
         """
 
     async def save_stranded(self, intent_id: str, left: LeftBehind) -> None:
-        """Record an ended intent's stranded jobs; nothing else changes."""
+        """Record an intent's stranded jobs; nothing else changes."""
 
     async def intent(self, intent_id: str) -> Intent | None:
         """Return one intent, running or ended."""

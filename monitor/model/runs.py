@@ -1,8 +1,13 @@
 """Workflow runs with their jobs, as a search for stranded jobs reads them."""
 
+import math
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from monitor.model.github import Job, Run
+
+RunsAtWork = Mapping[tuple[str, str], frozenset[Run]]
+"""The runs that have a job on a cluster's runners, by namespace and name of the AutoscalingRunnerSet."""
 
 _HARMLESS = frozenset({"success", "skipped", "neutral"})
 _UNSUCCESSFUL = frozenset({"cancelled", "failure", "timed_out"})
@@ -51,16 +56,37 @@ class RunJobs:
 
 
 @dataclass(frozen=True, slots=True)
+class RunQuery:
+    """What a search reads.
+
+    Attributes:
+        repositories: full names of the repositories whose runs are listed.
+        runs: runs to read in any case.
+        since: runs that ended without success are read if they ended after this time.
+        until: of the runs that were created later, only a few are read, to see where new jobs start.
+        most: most runs whose jobs are read, as each takes a request.
+    """
+
+    repositories: tuple[str, ...] = ()
+    runs: tuple[Run, ...] = ()
+    since: float = 0.0
+    until: float = math.inf
+    most: int = 300
+
+
+@dataclass(frozen=True, slots=True)
 class RunSearch:
     """The runs that a search has read.
 
     Attributes:
         unknown: what could not be read, each as a line of text.
         unread: requested or listed runs whose jobs could not be read.
+        complete: the repositories whose runs were all read.
         requests: how many of its requests GitHub counted against the rate limit, at most.
     """
 
     runs: tuple[RunJobs, ...] = ()
     unknown: tuple[str, ...] = ()
     unread: frozenset[Run] = frozenset()
+    complete: frozenset[str] = frozenset()
     requests: int = 0

@@ -2,8 +2,9 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
 
-from monitor.model.fleet import Fleet
+from monitor.model.fleet import Fleet, RescueMode
 from monitor.model.urls import GitHubUrl
 from monitor.model.verdict import Severity
 
@@ -275,17 +276,33 @@ class RecordingSettings:
 
 @dataclass(frozen=True, slots=True)
 class RescueSettings:
-    """Limits for the rescue of stranded jobs on an operator's request.
+    """Limits for cancelling and re-running the runs of stranded jobs.
 
     Attributes:
-        repositories: full names of the repositories whose runs may be cancelled and re-run; () for none.
-        max_age: seconds after its creation for which a run may be rescued.
-        max_runs: most runs per rescue.
+        repositories: full names or patterns of the repositories whose runs may be re-run; () if none is configured.
+        max_age: seconds after its creation for which a run may be re-run.
+        max_runs: most runs per command, and per switch with ``rescue: auto``; None for the default of each.
     """
 
     repositories: tuple[str, ...] = ()
     max_age: float = 6 * 3600.0
-    max_runs: int = 20
+    max_runs: int | None = None
+
+    @property
+    def runs_per_command(self) -> int:
+        """Most runs that one command re-runs."""
+        return self.max_runs or 20
+
+    @property
+    def runs_per_switch(self) -> int:
+        """Most runs that the daemon re-runs after one switch. Each takes two of GitHub's 500 writes an hour."""
+        return self.max_runs or 150
+
+    def allows(self, repository: str, mode: RescueMode) -> bool:
+        """Return whether runs of a repository may be re-run. Without a list, only ``rescue: auto`` allows that."""
+        if not self.repositories:
+            return mode is RescueMode.AUTO
+        return any(fnmatchcase(repository.casefold(), pattern.casefold()) for pattern in self.repositories)
 
 
 @dataclass(frozen=True, slots=True)

@@ -52,12 +52,10 @@ def check_finish(intent: Intent, states: Sequence[PoolState], epochs: Mapping[st
             raise Conflict(_other_epoch(state.pool, expected=state.epoch, stored=epoch))
 
 
-def check_ended(intent_id: str, stored: Intent | None) -> Intent:
-    """Return the stored switch after checking that it has ended, which is when stranded jobs may be recorded."""
+def check_exists(intent_id: str, stored: Intent | None) -> Intent:
+    """Return the stored switch after checking that it exists."""
     if stored is None:
         raise Conflict(f"switch {intent_id} does not exist")
-    if stored.running:
-        raise Conflict(f"switch {intent_id} is still running")
     return stored
 
 

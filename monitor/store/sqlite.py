@@ -25,7 +25,7 @@ from monitor.store.contents import Contents, Filed
 from monitor.store.invariants import (
     check_answer,
     check_begin,
-    check_ended,
+    check_exists,
     check_finish,
     check_pool,
     check_progress,
@@ -171,11 +171,11 @@ class SqliteStore:
         await self._write(write)
 
     async def save_stranded(self, intent_id: str, left: LeftBehind) -> None:
-        """Record an ended intent's stranded jobs; raise Conflict if it is unknown or still running."""
+        """Record an intent's stranded jobs; raise Conflict if it is unknown."""
 
         def write(sql: sqlite3.Connection) -> None:
-            ended = check_ended(intent_id, _intent(sql, intent_id))
-            sql.execute("UPDATE intent SET body = ? WHERE id = ?", (encode(replace(ended, stranded=left)), intent_id))
+            stored = check_exists(intent_id, _intent(sql, intent_id))
+            sql.execute("UPDATE intent SET body = ? WHERE id = ?", (encode(replace(stored, stranded=left)), intent_id))
 
         await self._write(write)
 

@@ -1,6 +1,6 @@
 """A run that was cancelled to be rescued is run again, or told with the command that does it, whatever goes wrong."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 import pytest
@@ -8,9 +8,12 @@ from act.stage import Killed, Process, Stage
 from decide.scene import NOW
 
 from monitor.act.gate_writer import Guard
-from monitor.act.stranded_jobs import AT_ONCE, TIME_LIMIT, Rescue, Rescued
+from monitor.act.rescue import AT_ONCE, FORCE_AFTER, TIME_LIMIT, Rescue
 from monitor.model.errors import Conflict, Permanent, Transient, Unreachable
+from monitor.model.github import Job
 from monitor.model.request import Request, RequestState, Verb
+from monitor.model.rescue import RescuedRun
+from monitor.model.runs import RunJobs
 
 pytestmark = pytest.mark.anyio
 
@@ -20,27 +23,37 @@ class Runs:
     """GitHub's runs, by id; ``fate`` is what becomes of the next request of a kind, and whether it lands.
 
     Attributes:
-        at_work: runs with a job that has had a runner.
+        at_work: runs whose job has had a runner.
+        newer: runs that a newer one has superseded.
+        stubborn: runs that ignore an ordinary cancellation.
     """
 
     status: dict[int, str]
     fate: dict[str, tuple[BaseException, bool]] = field(default_factory=dict)
     sent: list[str] = field(default_factory=list)
     at_work: set[int] = field(default_factory=set)
+    newer: set[int] = field(default_factory=set)
+    stubborn: set[int] = field(default_factory=set)
 
-    async def cancel(self, _connection: str, _repository: str, run_id: int) -> str:
+    async def cancel(self, _connection: str, _repository: str, run_id: int, *, force: bool = False) -> str:
         if self.status[run_id] in {"success", "cancelled"}:
             raise Conflict("it has ended")
-        return self._lands("cancel", run_id, "cancelled")
+        after = "queued" if run_id in self.stubborn and not force else "cancelled"
+        return self._lands("force-cancel" if force else "cancel", run_id, after)
 
     async def rerun(self, _connection: str, _repository: str, run_id: int, *, failed: bool) -> str:
-        return self._lands("rerun failed jobs of" if failed else "rerun", run_id, "in_progress")
+        return self._lands("rerun failed jobs of" if failed else "rerun", run_id, "queued")
 
-    async def begun(self, _connection: str, _repository: str, run_id: int) -> bool:
-        return run_id in self.at_work
+    async def superseded(self, _connection: str, _repository: str, run_id: int) -> bool:
+        return run_id in self.newer
 
-    async def run_status(self, _connection: str, _repository: str, run_id: int) -> str:
-        return self.status[run_id]
+    async def run(self, _connection: str, repository: str, run_id: int) -> RunJobs:
+        conclusion = self.status[run_id] if self.status[run_id] in {"success", "cancelled"} else ""
+        started = run_id in self.at_work or conclusion == "success"
+        status = "completed" if conclusion else "in_progress" if started else "queued"
+        job = Job(1, run_id, repository, "build", status, ("linux",), NOW, NOW, conclusion=conclusion)
+        attempt = 1 + sum(line.startswith("rerun") and line.endswith(f" {run_id}") for line in self.sent)
+        return RunJobs(repository, run_id, (replace(job, started_at=NOW if started else None),), conclusion, attempt)
 
     def _lands(self, what: str, run_id: int, after: str) -> str:
         error, lands = self.fate.pop(what, (None, True))
@@ -56,7 +69,7 @@ async def begun(stage: Stage, github: Runs) -> Request:
     process = stage.process()
     request = Request("r-1", Verb.STRANDED, "ann", NOW, "", {"rescue": "true"})
     await process.store.submit(request)
-    runs = [Rescued("acme", "acme/web", number) for number in github.status]
+    runs = [RescuedRun("acme", "acme/web", number, attempt=1, jobs=("build",)) for number in github.status]
     request = await rescue(stage, process, github).begin(request, runs)
     await process.store.answer(request)
     return request
@@ -113,7 +126,7 @@ async def test_what_is_cancelled_runs_again_once(name: str, tmp_path: Path) -> N
 
 async def test_a_run_that_ended_well_before_the_cancel_took_effect_is_not_run_twice(tmp_path: Path) -> None:
     """GitHub answers a cancel at once and carries it out later: a deployment may have ended meanwhile."""
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "in_progress"})
+    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, stubborn={7})
     await begun(stage, github)
     await turn(stage, github)
     github.status[7] = "success"
@@ -163,6 +176,7 @@ async def test_a_run_that_can_not_be_re_run_is_listed_with_its_command(tmp_path:
 
 async def test_the_kill_switch_between_cancel_and_rerun_forgets_nothing(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
+    github.stubborn = set(github.status)
     await begun(stage, github)
     await turn(stage, github)
     assert len(github.sent) == AT_ONCE
@@ -173,3 +187,51 @@ async def test_the_kill_switch_between_cancel_and_rerun_forgets_nothing(tmp_path
     request = await turn(stage, github)
     assert (request.state, request.code) == (RequestState.DONE, "incomplete")
     assert all(f"gh run rerun {number} -R acme/web" in request.answer for number in github.status)
+
+
+async def test_run_that_is_superseded_after_its_cancellation_is_not_re_run(tmp_path: Path) -> None:
+    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, newer={7})
+    await begun(stage, github)
+    request = await ended(stage, github)
+    assert (github.sent, "superseded" in request.answer) == (["cancel 7"], True)
+
+
+async def test_run_that_ignores_its_cancellation_is_force_cancelled_once(tmp_path: Path) -> None:
+    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, stubborn={7})
+    request = await begun(stage, github)
+    one_process = rescue(stage, stage.process(), github)
+    while request.state is RequestState.RUNNING:
+        assert github.sent in ([], ["cancel 7"]) or stage.clock.now() >= NOW + FORCE_AFTER
+        request = await one_process.go_on(request)
+        stage.clock.advance(5)
+    assert (request.code, github.sent) == ("ok", ["cancel 7", "force-cancel 7", "rerun 7"])
+
+
+async def test_objection_stops_cancellations_but_not_the_re_run_of_a_cancelled_run(tmp_path: Path) -> None:
+    stage, github = Stage(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
+    github.stubborn = set(github.status)
+    await begun(stage, github)
+    request = await turn(stage, github)
+    github.status |= dict.fromkeys(range(AT_ONCE), "cancelled")
+    request = await rescue(stage, stage.process(), github).go_on(request, lambda _: "linux is paused")
+    assert github.sent == [f"{verb} {number}" for verb in ("cancel", "rerun") for number in range(AT_ONCE)]
+    assert request.answer.endswith(f"acme/web#{AT_ONCE}: not cancelled: linux is paused")
+
+
+@pytest.mark.parametrize(
+    ("stored", "status", "sent"),
+    [
+        ("waiting", "queued", ["cancel 7", "rerun 7"]),
+        ("cancelling", "cancelled", ["rerun 7"]),
+        ("cancelled", "cancelled", ["rerun 7"]),
+        ("rerunning", "cancelled", ["rerun 7"]),
+        ("rerunning", "queued", []),
+    ],
+)
+async def test_rescue_stored_by_an_older_version_is_finished(stored, status, sent, tmp_path: Path) -> None:
+    stage, github = Stage(tmp_path / "state.db"), Runs({7: status})
+    arguments = {"rescue": "true", "began": str(NOW), "runs": f'[["acme", "acme/web", 7, "{stored}", "", "acme/web"]]'}
+    await stage.process().store.submit(
+        Request("r-1", Verb.STRANDED, "ann", NOW, "", arguments, state=RequestState.RUNNING)
+    )
+    assert ((await ended(stage, github)).code, github.sent) == ("ok", sent)

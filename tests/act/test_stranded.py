@@ -11,7 +11,8 @@ from act.stage import Stage
 from decide.scene import NOW
 
 from monitor.act import stranded_jobs
-from monitor.act.stranded_jobs import Found, Stranded
+from monitor.act.stranded_jobs import Stranded
+from monitor.act.stranded_search import Found
 from monitor.model.errors import Unreachable
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.settings import RescueSettings
@@ -41,7 +42,7 @@ def ask(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
 
     def asking(search: Search, moment: float) -> Any:
         monkeypatch.setattr(stranded_jobs, "A_MOMENT", moment)
-        answers = Stranded(stage.fleet, none, none, search, none, stage.clock, RescueSettings())  # type: ignore[arg-type]
+        answers = Stranded(stage.fleet, search, none, stage.clock, RescueSettings())  # type: ignore[arg-type]
         return lambda: answers.answer(request, none, none)  # type: ignore[arg-type]
 
     return asking

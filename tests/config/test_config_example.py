@@ -44,6 +44,7 @@ def test_every_line_that_may_be_left_out_is_right_as_it_stands(line: str) -> Non
 
 EXAMPLES = re.compile(
     "_file|page_url|grafana_url|urls|labels|rescue_repositories|kubernetes|webhook: |tls: |metrics_listen|endpoint"
+    "|rescue_max_runs"
 )
 """Lines that show an example, because there is no default."""
 

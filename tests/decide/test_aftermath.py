@@ -6,7 +6,8 @@ from typing import Any
 import pytest
 from decide.scene import EU, NOW, Scene, intent
 
-from monitor.decide.stranded_jobs import MOST_JOBS, MOST_LINES, looked_after, to_look_after
+from monitor.decide.stranded_jobs import MOST_JOBS, MOST_LINES, looked_after, search_due, unsettled
+from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, Step, StepAction, StepRecord, StrandedJob
 
 MEMBER = f"linux@{EU}"
@@ -14,18 +15,17 @@ AGE = Scene().fleet.thresholds.queue_age
 JOB = StrandedJob(1, 10, "acme/web", "build", "queued", "", MEMBER, "it waits", NOW - 900, NOW - 900, begun=False)
 
 
-def ended(**changes: Any) -> Intent:
-    """A failover that shut its source and ended 10 s ago."""
+def ended(closed: float = 30.0, **changes: Any) -> Intent:
+    """A failover that closed its source ``closed`` seconds ago."""
     step = Step("shut x", StepAction.SHUT, Scene().pools[0].member(EU).gate, (MEMBER,))
-    done = replace(
-        intent(created_at=NOW - 60), steps=(step,), records=(StepRecord("shut x", NOW - 30, ""),), outcome=Outcome.DONE
-    )
-    return replace(done, **({"finished_at": NOW - 10} | changes))
+    records = (StepRecord("shut x", NOW - closed, ""),)
+    done = replace(intent(created_at=NOW - closed - 30), steps=(step,), records=records, outcome=Outcome.DONE)
+    return replace(done, **({"finished_at": NOW - closed + 20} | changes))
 
 
-def seen(ago: float, *jobs: StrandedJob, finished: float = 10.0) -> dict[str, Any]:
-    """A switch that ended ``finished`` seconds ago and was looked after ``ago`` seconds ago."""
-    return {"stranded": LeftBehind(NOW - ago, jobs), "finished_at": NOW - finished}
+def seen(ago: float, *jobs: StrandedJob, closed: float = 30.0, **more: Any) -> dict[str, Any]:
+    """A switch whose jobs were searched ``ago`` seconds ago."""
+    return {"stranded": LeftBehind(NOW - ago, jobs, **more), "closed": closed}
 
 
 @pytest.mark.parametrize(
@@ -33,24 +33,29 @@ def seen(ago: float, *jobs: StrandedJob, finished: float = 10.0) -> dict[str, An
     [
         ({}, True),
         ({"outcome": Outcome.INCOMPLETE}, True),
-        ({"outcome": None}, False),
+        ({"outcome": None, "finished_at": None}, True),
         ({"outcome": Outcome.ROLLED_BACK}, False),
         ({"outcome": Outcome.ABANDONED}, False),
         ({"course": Course.VISIT}, False),
+        ({"course": Course.VISIT, "outcome": Outcome.INCOMPLETE}, True),
         ({"records": ()}, False),
         (seen(5), False),
-        (seen(AGE, finished=AGE + 5), True),
-        (seen(AGE, finished=3 * AGE), False),
-        (seen(AGE, JOB, finished=3 * AGE), True),
-        (seen(AGE - 1, JOB, finished=3 * AGE), False),
-        (seen(AGE, replace(JOB, freed_at=NOW - AGE), finished=3 * AGE), False),
+        (seen(10), True),
+        (seen(AGE, closed=AGE + 100), True),
+        (seen(AGE, closed=3 * AGE), False),
+        (seen(AGE, closed=3 * AGE, undecided=1), True),
+        (seen(AGE, closed=3 * AGE, partial=True), True),
+        (seen(AGE, closed=7200, partial=True), False),
+        (seen(AGE, JOB, closed=36_000), True),
+        (seen(AGE - 1, JOB, closed=36_000), False),
+        (seen(15, replace(JOB, automatic=True), closed=7200), True),
+        (seen(AGE, replace(JOB, freed_at=NOW - AGE), closed=3 * AGE), False),
     ],
 )
-def test_a_switch_is_looked_after_until_nothing_of_it_is_stranded(changes: dict[str, Any], due: bool) -> None:
-    scene = Scene()
-    switch = ended(**changes)
-    situation = replace(scene.with_states(), intents=(switch,))
-    assert to_look_after(scene.fleet, situation, NOW) == ((switch,) if due else ())
+def test_switch_is_searched_from_its_closed_gate_until_no_job_is_stranded(changes: dict[str, Any], due: bool) -> None:
+    scene, switch = Scene(), ended(**changes)
+    evidence = StrandingEvidence(scene.fleet, scene.assessment, replace(scene.with_states(), intents=(switch,)), {})
+    assert (unsettled(switch, evidence) and search_due(switch, evidence, None)) is due
 
 
 def test_a_job_is_kept_until_it_is_seen_to_be_free() -> None:
@@ -63,16 +68,11 @@ def test_a_job_is_kept_until_it_is_seen_to_be_free() -> None:
     assert [job.freed_at for job in later.jobs] == [NOW + AGE, NOW + AGE, NOW]
 
 
-def test_only_what_it_shut_and_what_waited_before_its_end_is_the_switch_s() -> None:
-    elsewhere, later = replace(JOB, id=2, member="gpu@eu-west"), replace(JOB, id=3, since=NOW)
-    assert looked_after(ended(), [elsewhere, JOB, later], (), [], NOW).jobs == (JOB,)
-
-
 def test_so_many_are_kept_and_the_others_are_counted() -> None:
     jobs = [replace(JOB, id=number, since=NOW - 900 + number) for number in range(MOST_JOBS + 7)]
     behind = looked_after(ended(), jobs, (), [], NOW)
-    assert (behind.jobs, behind.more) == (tuple(jobs[:MOST_JOBS]), 7)
+    assert (behind.jobs, behind.more, behind.unlisted) == (tuple(jobs[:MOST_JOBS]), 7, 7)
     silent = looked_after(ended(), [], (), [f"repository {number}" for number in range(MOST_LINES + 3)], NOW)
     assert (len(silent.unknown), silent.unknown[-1]) == (MOST_LINES + 1, "3 more of this kind")
     later = looked_after(ended(stranded=behind), jobs[MOST_JOBS:], (), [], NOW + AGE)
-    assert (later.standing, later.more) == (tuple(jobs[MOST_JOBS:]), 7), "what still waits comes before what is free"
+    assert (later.standing, later.more, later.unlisted) == (tuple(jobs[MOST_JOBS:]), 7, 0)

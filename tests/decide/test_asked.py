@@ -11,11 +11,9 @@ from monitor.decide.drains import draining, drilling, due, reopens, undoing
 from monitor.decide.manual import forced, members_named, overruled
 from monitor.decide.moves import Move
 from monitor.decide.returns import rejoins
-from monitor.decide.stranded_jobs import stranded
 from monitor.model.errors import Refused
 from monitor.model.fleet import Failback, Fleet, Mode, Order, Policy, Serve
-from monitor.model.github import Job
-from monitor.model.switch import Fence, Outcome, Pause, Phase, PoolState, Step, StepAction, StepRecord, SwitchKind
+from monitor.model.switch import Fence, Outcome, Pause, PoolState, SwitchKind
 from monitor.model.verdict import Assessment, DecisionKind, GateState, Health, SubjectKind
 
 LINUX = "linux"
@@ -316,71 +314,6 @@ def test_what_was_not_recorded_is_not_undone() -> None:
     with pytest.raises(Refused) as refused:
         undoing(intent(created_at=NOW), {}, scene.assessment, scene.with_states(), force=False)
     assert refused.value.code == "not-recorded"
-
-
-JOB = Job(1, 10, "acme/web", "build", "queued", ("linux",), NOW - 2000, NOW - 2000)
-
-
-def shut_long_ago() -> Scene:
-    """eu-west was shut 1000 s ago; us-east serves."""
-    scene = left()
-    step = Step("shut x", StepAction.SHUT, scene.pools[0].member(EU).gate, (f"{LINUX}@{EU}",))
-    switch = replace(
-        intent(created_at=NOW - 1000),
-        steps=(step,),
-        records=(StepRecord("shut x", NOW - 1000, ""),),
-        phase=Phase.STABLE,
-    )
-    scene.situation = replace(scene.situation, intents=(replace(switch, outcome=Outcome.DONE),))
-    return scene
-
-
-@pytest.mark.parametrize(
-    ("job", "bound", "rescue"),
-    [
-        (JOB, True, True),
-        (replace(JOB, begun=True), True, False),
-        (replace(JOB, run_changed_at=NOW - 600), True, True),
-        (replace(JOB, run_changed_at=NOW - 60), False, False),
-        (replace(JOB, created_at=NOW - 900), False, False),
-        (replace(JOB, labels=("gpu",)), False, False),
-        (replace(JOB, labels=("LINUX",)), True, True),
-        (replace(JOB, labels=("X64",)), True, True),
-        (replace(JOB, labels=("x64", "gpu")), False, False),
-        (replace(JOB, status="in_progress", group="arc-eu", begun=True), False, False),
-    ],
-)
-def test_a_job_that_waits_since_before_its_member_was_shut_is_stranded(job: Job, bound: bool, rescue: bool) -> None:
-    scene = shut_long_ago()
-    assessment = replace(scene.assessment, labels={f"{LINUX}@{EU}": frozenset({"x64"})})
-    found = stranded(scene.fleet, [job], assessment, scene.with_states(), "acme")
-    assert [(item.member, item.rescue) for item in found] == ([(f"{LINUX}@{EU}", rescue)] if bound else [])
-
-
-def test_a_job_whose_runner_is_lost_is_listed_and_left_to_people() -> None:
-    scene = shut_long_ago()
-    dark = hold(SubjectKind.CLUSTER, EU, "RegionDark", Health.FAILED)
-    scene.put(verdict(SubjectKind.CLUSTER, EU, Health.FAILED, findings=(dark,)))
-    job = replace(JOB, status="in_progress", begun=True, running=2, group="ARC-EU")
-    (item,) = stranded(scene.fleet, [job], scene.assessment, scene.with_states(), "acme")
-    run = "10 -R acme/web"
-    assert item.rescue is False
-    assert item.why.endswith("; cancelling its run would also stop 2 running jobs")
-    assert item.command == f"gh run cancel {run}; gh run watch {run} && gh run rerun {run} --failed"
-
-
-def test_a_job_that_runs_where_no_others_start_is_not_stranded() -> None:
-    """Its runner works: the printed command would end the job."""
-    scene = shut_long_ago().fail()
-    job = replace(JOB, status="in_progress", begun=True, group="arc-eu")
-    assert stranded(scene.fleet, [job], scene.assessment, scene.with_states(), "acme") == ()
-
-
-def test_nothing_is_rescued_while_no_other_member_is_well() -> None:
-    scene = shut_long_ago()
-    scene.put(verdict(SubjectKind.MEMBER, f"{LINUX}@{US}", Health.DEGRADED))
-    (item,) = stranded(scene.fleet, [JOB], scene.assessment, scene.with_states(), "acme")
-    assert item.rescue is False
 
 
 def test_a_drill_stands_in_the_way_of_no_failover() -> None:

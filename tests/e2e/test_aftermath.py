@@ -6,6 +6,7 @@ import pytest
 from e2e.rig import AWAY, HOME, Rig
 from e2e.test_verbs import SETTLED, ask
 
+from monitor.decide.stranded_jobs import shut_members
 from monitor.model.request import Verb
 from monitor.model.switch import Intent
 from monitor.report.document.build import document
@@ -14,12 +15,12 @@ from monitor.report.incident import incident
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
-async def left(folder: Path) -> Rig:
+async def left(folder: Path, until=None) -> Rig:
     """A rig whose home could start no runner and was left for it."""
-    rig = Rig(folder, changes={"automation": {"rescue_repositories": ["web"]}})
+    rig = Rig(folder, changes={"automation": {"rescue_repositories": ["*"]}})
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
-    await rig.run(900, lambda status: rig.serving() == {AWAY} and not status.running)
+    await rig.run(900, until or (lambda status: rig.serving() == {AWAY} and not status.running))
     return rig
 
 
@@ -47,7 +48,7 @@ async def test_the_jobs_that_a_failover_left_are_kept_with_it_until_they_run_els
 
 
 async def test_a_github_that_does_not_answer_leaves_them_unknown_and_not_none(tmp_path: Path) -> None:
-    rig = await left(tmp_path)
+    rig = await left(tmp_path, lambda status: status.switches and shut_members(status.switches[-1]))
     rig.world.faults.start("github_errors")
     await rig.run(60)
     assert switch(rig).stranded is None

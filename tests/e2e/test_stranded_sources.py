@@ -1,6 +1,7 @@
 """Where stranded jobs are looked for beyond the sentinel repositories, and what is said not to be known."""
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -8,9 +9,11 @@ from e2e.rig import AWAY, HOME, SETTLED, Rig
 from e2e.test_verbs import ask
 from observe.github.deliveries import delivery, job
 
+from monitor.act.stranded_search import MOST_PUSHED
 from monitor.model.request import Request, Verb
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
+RARE = ("acme/rare", f"linux@{HOME}")
 
 
 def blind_to_repositories(folder: Path, **changes: object) -> Rig:
@@ -22,23 +25,57 @@ def found(answer: Request) -> set[tuple[str, str]]:
     return {(one["repository"], one["member"]) for one in json.loads(answer.arguments["jobs"])}
 
 
-async def test_repositories_known_from_webhooks_are_read_as_well(tmp_path: Path) -> None:
+async def stranded_in_large_organisation(rig: Rig, *, used_before: bool) -> None:
+    """Strand a job of acme/rare, which is neither a sentinel nor among the repositories that were pushed to last."""
+    github = rig.world.github
+    for number in range(MOST_PUSHED):
+        github.add_repository(f"other-{number}")
+    rare = github.add_repository("rare")
+    github.groups.put(replace(github.groups.named(f"arc-{HOME}"), visibility="all"))
+    await rig.run(SETTLED)
+    if used_before:
+        github.queue_job(rare, "linux", 60.0)
+    await rig.run(180)
+    rig.world.faults.start("region_dark", cluster=HOME)
+    github.queue_job(rare, "linux", 60.0)
+    await rig.run(900, lambda status: rig.serving() == {AWAY} and not status.running)
+    await rig.run(120)
+
+
+async def test_repository_that_only_webhooks_have_shown_is_searched(tmp_path: Path) -> None:
     (tmp_path / "hook").write_text("planted0secret\n")
     rig = blind_to_repositories(tmp_path, webhook={"secret_file": "hook"})
+    await stranded_in_large_organisation(rig, used_before=False)
+    assert RARE not in found(await ask(rig, Verb.STRANDED, "linux"))
+    waiting = next(one for one in rig.world.jobs.live() if one.repository.name == "rare")
+    about = job(waiting.id, "queued", rig.clock.now() - 60, labels=["linux"])
+    rig.daemon.webhooks["acme"].take("one", delivery("queued", about, "acme/rare"))
+    answer = await ask(rig, Verb.STRANDED, "linux")
+    assert RARE in found(answer), answer.answer
+    told = json.loads(answer.arguments["sources"])
+    assert "GitHub, for the jobs of the repositories known from webhooks: acme/rare" in told["asked"]
+    assert any("whose delivery was lost" in line for line in told["not_known"])
+
+
+@pytest.mark.parametrize("used_before", [True, False])
+async def test_repository_is_searched_if_the_lost_cluster_had_run_its_jobs(tmp_path: Path, used_before: bool) -> None:
+    rig = blind_to_repositories(tmp_path)
+    await stranded_in_large_organisation(rig, used_before=used_before)
+    answer = await ask(rig, Verb.STRANDED, "linux")
+    assert (RARE in found(answer)) is used_before, answer.answer
+    assert "not known: jobs that wait in any other repository: no webhooks are received" in answer.answer
+
+
+async def test_short_access_list_is_searched_completely(tmp_path: Path) -> None:
+    rig = Rig(tmp_path, interval=100_000.0)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
-    await rig.run(900, lambda status: rig.serving() == {AWAY} and not status.running)
-    await rig.run(400)
-    before = await ask(rig, Verb.STRANDED, "linux")
-    assert found(before) == set()
-    waiting = min(rig.world.jobs.live(), key=lambda one: one.id)
-    about = job(waiting.id, "queued", rig.clock.now() - 60, labels=["linux"])
-    rig.daemon.webhooks["acme"].take("one", delivery("queued", about, "acme/web"))
+    rig.world.github.queue_job(rig.world.github.repository("worker"), "linux", 60.0)
+    await rig.run(30)
+    await ask(rig, Verb.FAILOVER, "linux", within=60.0)
     answer = await ask(rig, Verb.STRANDED, "linux")
-    assert ("acme/web", f"linux@{HOME}") in found(answer), answer.answer
-    told = json.loads(answer.arguments["sources"])
-    assert "GitHub, for those of the repositories known from webhooks: acme/web" in told["asked"]
-    assert any("whose delivery was lost" in line for line in told["not_known"])
+    assert found(answer) == {("acme/worker", f"linux@{HOME}")}, answer.answer
+    assert "any other repository" not in answer.answer
 
 
 async def test_what_the_runners_of_a_sick_cluster_have_begun_is_looked_up(tmp_path: Path) -> None:

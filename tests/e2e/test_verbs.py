@@ -352,7 +352,7 @@ async def test_the_kill_switch_blocks_every_switch(tmp_path: Path) -> None:
 
 @pytest.mark.full
 async def test_jobs_left_behind_are_listed_with_their_commands_and_rescued_on_request(tmp_path: Path) -> None:
-    rig = Rig(tmp_path, changes={"automation": {"rescue_repositories": ["web"]}})
+    rig = Rig(tmp_path, changes={"automation": {"rescue_repositories": ["acme/*"]}})
     await rig.run(SETTLED)
     none = await ask(rig, Verb.STRANDED, "")
     assert "no job is known to be stranded" in none.answer

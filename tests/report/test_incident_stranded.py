@@ -55,7 +55,7 @@ def test_what_is_not_listed_is_counted() -> None:
 @pytest.mark.parametrize(
     "intent",
     [
-        switch(SwitchKind.FAILOVER, None, **BOTH),
+        replace(switch(SwitchKind.FAILOVER, None, **BOTH), records=()),
         switch(SwitchKind.FAILOVER, Outcome.ROLLED_BACK, **BOTH),
         switch(SwitchKind.DRILL, **OUT | {"course": Course.VISIT}),
         switch(SwitchKind.RESUME, source=(), target=("west-1",), steps=(PROOF,), course=Course.OPEN_ONLY),

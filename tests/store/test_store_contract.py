@@ -233,13 +233,13 @@ async def test_a_switch_ends_once(handles: Handles) -> None:
     assert await handles.daemon.history() == (entry(),)
 
 
-async def test_jobs_left_behind_are_written_with_a_switch_that_has_ended(handles: Handles) -> None:
+async def test_jobs_left_behind_are_written_with_a_running_or_ended_switch(handles: Handles) -> None:
     running = intent()
     with pytest.raises(Conflict, match="switch i1 does not exist"):
         await handles.daemon.save_stranded("i1", LEFT)
     await handles.daemon.begin(running, [state()])
-    with pytest.raises(Conflict, match="switch i1 is still running"):
-        await handles.daemon.save_stranded("i1", LEFT)
+    await handles.daemon.save_stranded("i1", LEFT)
+    assert await handles.command.running() == (replace(running, stranded=LEFT),)
     await handles.daemon.finish(ended(running), [state()], entry())
     await handles.daemon.save_stranded("i1", LEFT)
     assert await handles.command.intent("i1") == replace(ended(running), stranded=LEFT)

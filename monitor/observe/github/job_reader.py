@@ -22,7 +22,7 @@ from monitor.observe.clock import by_our_clock
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import GroupReader, Part
-from monitor.observe.github.workflows import JobEntry, RunEntry, jobs_of
+from monitor.observe.github.run_search import JobEntry, RunEntry, jobs_of
 from monitor.observe.log import clean
 
 ALIKE = 3

@@ -1,102 +1,36 @@
-"""Find workflow runs and their jobs on request; cancel, re-run and dispatch runs; read workflow files.
+"""Read, cancel, re-run and dispatch workflow runs; read workflow files; find out who uses a pool.
 
-GitHub has no list of an organisation's jobs. Covered are the sentinel repositories, the repositories known from
-webhooks, and the runs that a cluster's runners had started. Nor is there a list of the jobs of a runner group or label.
-To find out who uses a pool, a few runs of the repositories that were pushed to last are read, one of each workflow
-first, as a workflow usually asks for the same runners.
+GitHub has no list of the jobs of a runner group or label. To find out who uses a pool, a few runs of the repositories
+that were pushed to last are read, one of each workflow first, as a workflow usually asks for the same runners.
 """
 
 import base64
 import binascii
 import re
-from collections import Counter, defaultdict
-from collections.abc import Collection, Coroutine, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from datetime import UTC, datetime
-from typing import Any, TypeVar
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from datetime import datetime
 
 import msgspec
 
 from monitor.model import yaml_text
-from monitor.model.errors import MonitorError, Permanent
+from monitor.model.errors import MonitorError
 from monitor.model.fleet import CanaryWorkflow
-from monitor.model.github import DispatchedRun, Job, JobRouting, Run, RunnerGroup, Unfinished, Visibility
+from monitor.model.github import DispatchedRun, JobRouting, RunnerGroup, Visibility
+from monitor.model.runs import RunJobs, RunQuery, RunSearch
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.observe.clock import by_our_clock
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.responses import request_id
+from monitor.observe.github.run_search import read_run, read_superseded, repository_path, run_path, search_runs
 from monitor.observe.github.schemas import JobsShape
-from monitor.observe.github.webhook_jobs import WorkflowJobs
 
-STATUSES = ("queued", "in_progress", "waiting", "pending", "requested")
-"""Statuses of unfinished runs. A run has that of its least advanced job, so any of them may have a queued job."""
-
-_WANTED = frozenset({"queued", "in_progress"})
-"""Statuses of jobs that wait for a runner or have one."""
-
-_NEVER_RAN = frozenset({"skipped", "cancelled"})
-
-MOST_FROM_WEBHOOKS = 20
-"""Most repositories read beside the sentinels, those with most jobs first: each costs several requests."""
-
-LISTED_AT_MOST = 1000
-"""Most runs that GitHub returns for one search, the newest first."""
-
-MOST_SEARCHES = 5
-"""Searches for the runs of one repository and status; each continues where the previous one ended."""
-
-_NAMED = 5
 _WEB_ADDRESS = re.compile(r"https?://[!#-;=?-~]+")
 """Excludes characters that would end the URL in a page or report: blanks, quotes and angle brackets."""
-
-T = TypeVar("T")
-
-
-class RunEntry(msgspec.Struct, frozen=True):
-    """A workflow run."""
-
-    id: int
-    status: str
-    created_at: datetime
-    updated_at: datetime | None = None
-    conclusion: str | None = None
-
-
-class JobEntry(msgspec.Struct, frozen=True):
-    """A job of a run."""
-
-    id: int
-    status: str
-    name: str = ""
-    created_at: datetime | None = None
-    html_url: str | None = None
-    labels: list[str] = []
-    runner_group_name: str | None = None
-    conclusion: str | None = None
-    runner_id: int | None = None
-    runner_name: str | None = None
-    started_at: datetime | None = None
-    completed_at: datetime | None = None
-
-    @property
-    def begun(self) -> bool:
-        """Return whether it has had a runner."""
-        return self.status == "in_progress" or (
-            self.status == "completed" and (bool(self.runner_id) or self.conclusion not in _NEVER_RAN)
-        )
 
 
 class _Dispatched(msgspec.Struct, frozen=True):
     html_url: str
-
-
-@dataclass(frozen=True, slots=True)
-class _Open:
-    """A repository's unfinished runs, and a line for those that GitHub does not list."""
-
-    runs: Mapping[Run, RunEntry]
-    unlisted: tuple[str, ...] = ()
 
 
 class GitHubJobs:
@@ -104,79 +38,36 @@ class GitHubJobs:
 
     Args:
         clients: by connection name.
-        repositories: full names of the sentinel repositories, by connection.
-        feeds: jobs known from webhooks, by connection, if webhooks are on.
     """
 
-    def __init__(
-        self,
-        clients: Mapping[str, GitHubClient],
-        repositories: Mapping[str, tuple[str, ...]],
-        feeds: Mapping[str, WorkflowJobs],
-    ) -> None:
+    def __init__(self, clients: Mapping[str, GitHubClient]) -> None:
         self._clients = clients
-        self._repositories = repositories
-        self._feeds = feeds
 
-    async def unfinished(self, connection: str, runs: Sequence[Run], most: int) -> Unfinished:
-        """Return jobs that wait or run. The oldest listed runs are read first, as stranded jobs wait longest."""
-        listed, asked, unknown = await self._listed(connection)
-        chosen, left_out = _chosen(runs, listed, most)
-        read = await gather_all(_tried(_jobs(self._clients[connection], run, listed.get(run))) for run in chosen)
-        failed = {run: str(part) for run, part in zip(chosen, read, strict=True) if isinstance(part, MonitorError)}
-        unknown += failed.values()
-        if left_out:
-            unknown.append(f"jobs of {len(left_out)} more runs")
-        found = (job for part in read if not isinstance(part, MonitorError) for job in part)
-        jobs = {job.id: job for job in found if job.status in _WANTED}
-        return Unfinished(tuple(jobs.values()), tuple(asked), tuple(unknown), left_out | failed.keys())
+    async def search(self, connection: str, query: RunQuery) -> RunSearch:
+        """Read the runs that may have a stranded job."""
+        return await search_runs(self._clients[connection], query)
 
-    async def _listed(self, connection: str) -> tuple[dict[Run, RunEntry], list[str], list[str]]:
-        """Return the unfinished runs of known repositories, the repositories that were read, and what stays unknown."""
-        client, sentinels, feed = self._clients[connection], self._repositories[connection], self._feeds.get(connection)
-        tried = await gather_all(_tried(_runs(client, name)) for name in sentinels)
-        errors = [part for part in tried if isinstance(part, MonitorError)]
-        if errors and len(errors) == len(tried):
-            raise errors[0]
-        found = [part for part in tried if not isinstance(part, MonitorError)]
-        asked = [f"GitHub, for the jobs of the sentinel repositories of {connection}: {_names(sentinels)}"]
-        if feed is None:
-            unknown = [*map(str, errors), "jobs that wait in any other repository: no webhooks are received"]
-        else:
-            known = {name.casefold() for name in sentinels}
-            others = [name for name, _ in Counter(feed.repositories()).most_common() if name.casefold() not in known]
-            further = await gather_all(_tried(_runs(client, name)) for name in others[:MOST_FROM_WEBHOOKS])
-            found += [part for part in further if not isinstance(part, MonitorError)]
-            asked.append(
-                f"GitHub, for those of the repositories known from webhooks: {_names(others[:MOST_FROM_WEBHOOKS])}"
-            )
-            unknown = [str(part) for part in (*errors, *further) if isinstance(part, MonitorError)]
-            if others[MOST_FROM_WEBHOOKS:]:
-                unknown.append(f"jobs of {len(others) - MOST_FROM_WEBHOOKS} more repositories known from webhooks")
-            unknown.append("jobs that began to wait before webhooks were received, or whose delivery was lost")
-        unknown += [line for part in found for line in part.unlisted]
-        return {run: item for part in found for run, item in part.runs.items()}, asked, unknown
+    async def recently_pushed(self, connection: str, owner: str) -> list[str]:
+        """Return an organisation's repositories, those that were pushed to last first; [] if they can't be read."""
+        return await _pushed(self._clients[connection], owner)
 
-    async def run_status(self, connection: str, repository: str, run_id: int) -> str:
-        """Return a run's status, or its conclusion if it has ended."""
-        reply = await self._clients[connection].get(_path(repository, run_id), fresh=True, shape=RunEntry)
-        return reply.data.conclusion or reply.data.status
+    async def run(self, connection: str, repository: str, run_id: int) -> RunJobs:
+        """Return a run and its jobs, without any cache."""
+        return await read_run(self._clients[connection], (repository, run_id))
 
-    async def begun(self, connection: str, repository: str, run_id: int) -> bool:
-        """Return whether a job of the run's newest attempt has had a runner."""
-        path, query = f"{_path(repository, run_id)}/jobs", {"filter": "latest"}
-        return any(
-            job.begun for job in await self._clients[connection].pages(path, "jobs", query, shape=JobEntry, fresh=True)
-        )
+    async def superseded(self, connection: str, repository: str, run_id: int) -> bool:
+        """Return whether a newer run has replaced a run."""
+        return await read_superseded(self._clients[connection], (repository, run_id))
 
-    async def cancel(self, connection: str, repository: str, run_id: int) -> str:
+    async def cancel(self, connection: str, repository: str, run_id: int, *, force: bool = False) -> str:
         """Cancel a run."""
-        return await self._clients[connection].send("POST", f"{_path(repository, run_id)}/cancel", None)
+        verb = "force-cancel" if force else "cancel"
+        return await self._clients[connection].send("POST", f"{run_path(repository, run_id)}/{verb}", None)
 
     async def dispatch(self, connection: str, workflow: CanaryWorkflow, inputs: Mapping[str, str]) -> DispatchedRun:
         """Dispatch a workflow. GitHub returns the new run on request; GHES up to 3.19 can't."""
         client = self._clients[connection]
-        path = f"{_repository(workflow.repository)}/actions/workflows/{workflow.file}/dispatches"
+        path = f"{repository_path(workflow.repository)}/actions/workflows/{workflow.file}/dispatches"
         body: dict[str, object] = {"ref": workflow.ref, "inputs": dict(inputs)}
         if client.hosted:
             body["return_run_details"] = True
@@ -186,7 +77,12 @@ class GitHubJobs:
     async def rerun(self, connection: str, repository: str, run_id: int, *, failed: bool) -> str:
         """Run an ended run again, or only its jobs that did not succeed."""
         verb = "rerun-failed-jobs" if failed else "rerun"
-        return await self._clients[connection].send("POST", f"{_path(repository, run_id)}/{verb}", None)
+        return await self._clients[connection].send("POST", f"{run_path(repository, run_id)}/{verb}", None)
+
+    async def rerun_job(self, connection: str, repository: str, job_id: int) -> str:
+        """Run one job of an ended run again, and the jobs that depend on it."""
+        path = f"{repository_path(repository)}/actions/jobs/{job_id}/rerun"
+        return await self._clients[connection].send("POST", path, None)
 
 
 def _url_of(body: bytes) -> str:
@@ -196,101 +92,6 @@ def _url_of(body: bytes) -> str:
     except (msgspec.DecodeError, UnicodeDecodeError):
         return ""
     return url if _WEB_ADDRESS.fullmatch(url) else ""
-
-
-def _path(repository: str, run_id: int) -> str:
-    return f"{_repository(repository)}/actions/runs/{run_id}"
-
-
-def _repository(repository: str) -> str:
-    owner, slash, name = repository.partition("/")
-    if not slash or not owner or not name or "/" in name:
-        raise Permanent(f"{repository!r} is not the full name of a repository")
-    return f"/repos/{owner}/{name}"
-
-
-def _chosen(runs: Sequence[Run], listed: Mapping[Run, RunEntry], most: int) -> tuple[list[Run], frozenset[Run]]:
-    """Return the runs to read and those left out. Half of the places are for the oldest listed runs."""
-    beside = [run for run in dict.fromkeys(runs) if run not in listed]
-    oldest = sorted(listed, key=lambda run: (listed[run].created_at, run))
-    chosen = [*beside[: max(most // 2, most - len(oldest))], *oldest][:most]
-    return chosen, frozenset({*beside, *oldest} - {*chosen})
-
-
-async def _tried(part: Coroutine[Any, Any, T]) -> T | MonitorError:
-    """Return the result or the error, so that one unreadable repository does not hide the others."""
-    try:
-        return await part
-    except MonitorError as error:
-        return error
-
-
-def _names(repositories: Sequence[str]) -> str:
-    more = f" and {len(repositories) - _NAMED} more" if len(repositories) > _NAMED else ""
-    return (", ".join(repositories[:_NAMED]) or "none") + more
-
-
-async def _runs(client: GitHubClient, repository: str) -> _Open:
-    """Return the repository's unfinished runs. A run that changes status while the lists are read counts once.
-
-    Stranded jobs wait longest and are listed last, so a long list is continued from its oldest run.
-    """
-    found: dict[Run, RunEntry] = {}
-    unlisted: list[str] = []
-    for status in STATUSES:
-        query = {"status": status, "exclude_pull_requests": "true"}
-        for _ in range(MOST_SEARCHES):
-            async with client.in_bulk:
-                listed = await client.pages(
-                    f"/repos/{repository}/actions/runs", "workflow_runs", query, most=LISTED_AT_MOST, shape=RunEntry
-                )
-            found |= {(repository, run.id): run for run in listed}
-            # A run that starts while the list is read shifts it: some runs come twice, and the rest is a few short.
-            if len(listed) <= LISTED_AT_MOST - PER_PAGE:
-                break
-            oldest = min(run.created_at for run in listed).astimezone(UTC)
-            query["created"] = f"<={oldest:%Y-%m-%dT%H:%M:%SZ}"
-        else:
-            more = LISTED_AT_MOST * MOST_SEARCHES
-            unlisted.append(f"the oldest {status} runs of {repository}: it has more than {more}")
-    return _Open(found, tuple(unlisted))
-
-
-async def _jobs(client: GitHubClient, named: Run, listed: RunEntry | None) -> list[Job]:
-    """Return the jobs of a run, which is read itself if it was not listed."""
-    repository, run_id = named
-    async with client.in_bulk:
-        run = listed or (await client.get(_path(repository, run_id), shape=RunEntry)).data
-        found = await client.pages(f"{_path(repository, run_id)}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry)
-    return jobs_of(repository, run, found, client.skew)
-
-
-def jobs_of(repository: str, run: RunEntry, found: Sequence[JobEntry], skew: float | None) -> list[Job]:
-    """Return the jobs of a run as model values, with their times by our clock."""
-    begun, running = any(job.begun for job in found), sum(job.status == "in_progress" for job in found)
-    return [
-        Job(
-            id=job.id,
-            run_id=run.id,
-            repository=repository,
-            name=job.name,
-            status=job.status,
-            labels=tuple(job.labels),
-            created_at=by_our_clock(job.created_at or run.created_at, skew),
-            run_created_at=by_our_clock(run.created_at, skew),
-            run_changed_at=by_our_clock(run.updated_at, skew) if run.updated_at else 0.0,
-            begun=begun,
-            running=running - (job.status == "in_progress"),
-            group=job.runner_group_name or "",
-            url=job.html_url or "",
-            runner=job.runner_name or "",
-            # GitHub sets it for a waiting job too, to the time of its creation.
-            started_at=by_our_clock(job.started_at, skew) if job.started_at and job.begun else None,
-            completed_at=by_our_clock(job.completed_at, skew) if job.completed_at else None,
-            conclusion=job.conclusion or "",
-        )
-        for job in found
-    ]
 
 
 FOLDER = ".github/workflows"

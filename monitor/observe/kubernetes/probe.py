@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Final, TypeVar
 
 from monitor.model.fleet import Timing
-from monitor.model.github import Run, folded
+from monitor.model.github import folded
 from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import (
     CONTROLLER_SELECTOR,
@@ -28,16 +28,18 @@ from monitor.model.kubernetes import (
     ScaleSet,
 )
 from monitor.model.ports import Clock
+from monitor.model.runs import RunsAtWork
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.observe.clock import ServerTime
 from monitor.observe.kubernetes import decode, list_reader
+from monitor.observe.kubernetes.busy_runners import runs_at_work
 from monitor.observe.kubernetes.events import EVENTS, ListenerStartReader
 from monitor.observe.kubernetes.failures import Failure, combined, of_error, unknown
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.listener_log_reader import ListenerWatch
 from monitor.observe.kubernetes.listener_metrics import ListenerMetricsReader
-from monitor.observe.kubernetes.runner_jobs import RunnerJobReader, runs_at_work, trace
+from monitor.observe.kubernetes.runner_jobs import RunnerJobReader, trace
 from monitor.observe.kubernetes.runners import RunnerReader
 from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport
 
@@ -305,7 +307,7 @@ class KubernetesProbe:
             gauges, _ = await metrics.look(reader, pods, endpoints, self._now_there())
         return any(one.running is not None for one in gauges)
 
-    async def runs(self) -> frozenset[Run]:
+    async def runs(self) -> RunsAtWork:
         """Return the workflow runs that have a job on a runner.
 
         Raise ``Transient`` if they can't be read completely.

@@ -16,7 +16,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from monitor.model.errors import Transient
-from monitor.model.github import Run
 from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import RunnerJobs, ScaleSet
 from monitor.model.signal import Gap
@@ -27,48 +26,9 @@ from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE
 from monitor.observe.log import clean
 
-DONE = frozenset({"Succeeded", "Failed", "Outdated"})
-"""Phases in which an EphemeralRunner has finished (ARC's ``EphemeralRunner.IsDone``)."""
-
 
 def _busy(status: api_types.EphemeralRunnerStatus) -> bool:
     return bool(status.job_id or status.job_request_id)
-
-
-def _run(source: api_types.EphemeralRunner, _: float) -> Run | None:
-    status = source.status or api_types.EphemeralRunnerStatus()
-    if not _busy(status) or not status.job_repository_name or not status.workflow_run_id or status.phase in DONE:
-        return None
-    return clean(status.job_repository_name), status.workflow_run_id
-
-
-AT_WORK = Query("runs", list_reader.RUNNERS, decode.decoder(api_types.EphemeralRunner, _run), {}, PAGE, MOST_PAGES)
-
-
-class _Runs:
-    """Keeps only the runs of each page; implements ``list_reader.Sink``."""
-
-    def __init__(self) -> None:
-        self.found: set[Run] = set()
-
-    def take(self, page: decode.Page[Run | None]) -> None:
-        """Process the next page."""
-        self.found.update(run for run in page.items if run is not None)
-
-
-async def runs_at_work(reader: Reader, namespaces: Sequence[str]) -> frozenset[Run]:
-    """Return the runs that have a job on a runner, in these namespaces (empty: in all).
-
-    Raises:
-        Transient: they can't be read completely.
-    """
-    found: set[Run] = set()
-    for namespace in namespaces or ("",):
-        part = await reader.fold(AT_WORK, namespace, _Runs)
-        if isinstance(part, Failure):
-            raise Transient(part.reason, cause=part.cause)
-        found |= part.found
-    return frozenset(found)
 
 
 PART = "runner_jobs"

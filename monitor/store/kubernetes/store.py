@@ -28,7 +28,7 @@ from monitor.store.copying import Contents, Filed
 from monitor.store.invariants import (
     check_answer,
     check_begin,
-    check_ended,
+    check_exists,
     check_finish,
     check_pool,
     check_progress,
@@ -202,10 +202,10 @@ class KubernetesStore:
         await self._forget_switches()
 
     async def save_stranded(self, intent_id: str, left: LeftBehind) -> None:
-        """Record an ended intent's stranded jobs; raise Conflict if it is unknown or still running."""
+        """Record an intent's stranded jobs; raise Conflict if it is unknown."""
 
         def write(view: JournalView) -> Mapping[str, Content]:
-            return _switch_put(replace(check_ended(intent_id, _intent(view, intent_id)), stranded=left))
+            return _switch_put(replace(check_exists(intent_id, _intent(view, intent_id)), stranded=left))
 
         await self._change(write)
 

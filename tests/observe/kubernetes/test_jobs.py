@@ -99,7 +99,7 @@ BEGUN = {"jobRepositoryName": "acme/web", "workflowRunId": 42}
 async def test_a_run_is_at_work_while_its_runner_has_a_job_and_lives(status: dict[str, Any], at_work: bool) -> None:
     world = World()
     world.cluster.replies[f"{ARC}/ephemeralrunners"] = listing("EphemeralRunnerList", runner("a", **BEGUN, **status))
-    assert await world.probe.runs() == ({("acme/web", 42)} if at_work else set())
+    assert list((await world.probe.runs()).values()) == ([{("acme/web", 42)}] if at_work else [])
 
 
 async def test_at_the_first_look_a_job_may_be_as_old_as_its_runner() -> None:

@@ -11,12 +11,18 @@ from starlette.responses import Response
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import CanaryWorkflow
 from monitor.model.github import DispatchedRun
-from monitor.observe.github.workflows import LISTED_AT_MOST, GitHubJobs
+from monitor.model.runs import RunQuery, RunSearch
+from monitor.observe.github.run_search import LISTED_AT_MOST, MOST_NEWER
+from monitor.observe.github.workflows import GitHubJobs
 
 pytestmark = pytest.mark.anyio
 
 RUNS = "/repos/acme/web/actions/runs"
 MOST = 100
+
+
+async def search(scene: Bench, repositories: tuple[str, ...] = ("acme/web",), **query) -> RunSearch:
+    return await GitHubJobs({"main": scene.client}).search("main", RunQuery(repositories, most=MOST, **query))
 
 
 async def test_a_poll_does_not_wait_behind_the_jobs_of_a_hundred_runs(scene: Bench) -> None:
@@ -31,8 +37,7 @@ async def test_a_poll_does_not_wait_behind_the_jobs_of_a_hundred_runs(scene: Ben
     for number in range(100):
         scene.github.on(f"GET {RUNS}/{number}/jobs", no_jobs)
     scene.github.on("GET /meta", reply({}))
-    jobs = GitHubJobs({"main": scene.client}, {"main": ("acme/web",)}, {})
-    reading = asyncio.create_task(jobs.unfinished("main", (), MOST))
+    reading = asyncio.create_task(search(scene))
     await begun.wait()
     await scene.client.get("/meta")
     assert sum(one.path.endswith("/jobs") for one in scene.github.seen) < 15
@@ -48,7 +53,7 @@ async def test_of_very_many_runs_the_oldest_are_read_and_the_rest_is_counted(sce
     scene.github.on(f"GET {RUNS}", paged("workflow_runs", runs))
     for run in runs:
         scene.github.on(f"GET {RUNS}/{run['id']}/jobs", reply({"total_count": 0, "jobs": []}))
-    seen = await GitHubJobs({"main": scene.client}, {"main": ("acme/web",)}, {}).unfinished("main", (), MOST)
+    seen = await search(scene)
     opened = {int(one.path.split("/")[-2]) for one in scene.github.seen if one.path.endswith("/jobs")}
     assert opened == set(range(1, MOST + 1))
     assert "jobs of 30 more runs" in seen.unknown
@@ -64,7 +69,7 @@ async def test_of_more_runs_than_github_lists_the_oldest_are_found_all_the_same(
 
     def listed(request: Request) -> Response:
         until = datetime.fromisoformat(request.query_params.get("created", "<=2027-01-01T00:00:00Z").removeprefix("<="))
-        queued = request.query_params["status"] == "queued"
+        queued = request.query_params.get("status", "queued") == "queued"
         found = [run for run in runs if queued and datetime.fromisoformat(str(run["created_at"])) <= until]
         number = int(request.query_params.get("page", "1"))
         part = found[:LISTED_AT_MOST][(number - 1) * 100 : number * 100]
@@ -73,7 +78,7 @@ async def test_of_more_runs_than_github_lists_the_oldest_are_found_all_the_same(
     scene.github.on(f"GET {RUNS}", listed)
     for number in range(1, MOST + 1):
         scene.github.on(f"GET {RUNS}/{number}/jobs", reply({"total_count": 0, "jobs": []}))
-    seen = await GitHubJobs({"main": scene.client}, {"main": ("acme/web",)}, {}).unfinished("main", (), MOST)
+    seen = await search(scene)
     opened = {int(one.path.split("/")[-2]) for one in scene.github.seen if one.path.endswith("/jobs")}
     assert opened == set(range(1, MOST + 1))
     assert f"jobs of {LISTED_AT_MOST + 200 - MOST} more runs" in seen.unknown
@@ -81,11 +86,11 @@ async def test_of_more_runs_than_github_lists_the_oldest_are_found_all_the_same(
 
 async def test_a_repository_that_is_gone_hides_no_other(scene: Bench) -> None:
     scene.github.on(f"GET {RUNS}", reply({"total_count": 0, "workflow_runs": []}))
-    jobs = GitHubJobs({"main": scene.client}, {"main": ("acme/web", "acme/gone")}, {})
-    seen = await jobs.unfinished("main", (), MOST)
+    seen = await search(scene, ("acme/web", "acme/gone"))
+    assert seen.complete == {"acme/web"}
     assert any("/repos/acme/gone/actions/runs" in line for line in seen.unknown)
     with pytest.raises(MonitorError):
-        await GitHubJobs({"main": scene.client}, {"main": ("acme/gone",)}, {}).unfinished("main", (), MOST)
+        await search(scene, ("acme/gone",))
 
 
 RUN = {"workflow_run_id": 7, "run_url": "https://api.github.com/r/7", "html_url": "https://github.com/acme/web/r/7"}
@@ -104,7 +109,7 @@ async def test_dispatching_a_workflow_returns_its_run(url: str, answer: Answer, 
     scene = bench(url=url)
     api = "" if asks else "/api/v3"
     scene.github.on(f"POST {api}/repos/acme/web/actions/workflows/try.yaml/dispatches", answer)
-    jobs = GitHubJobs({"main": scene.client}, {"main": ()}, {})
+    jobs = GitHubJobs({"main": scene.client})
     run = await jobs.dispatch("main", CanaryWorkflow("acme/web", "try.yaml", "main"), {"runs_on": "linux"})
     assert isinstance(run, DispatchedRun)
     assert run.url == told
@@ -127,6 +132,7 @@ RUNNER = {"runner_id": 5, "runner_group_name": "arc-eu"}
         ([a_job(2, "waiting")], False, 0),
         ([a_job(2, "completed", conclusion="skipped")], False, 0),
         ([a_job(2, "completed", conclusion="cancelled", runner_id=0)], False, 0),
+        ([a_job(2, "completed", conclusion="failure")], False, 0),
         ([a_job(2, "completed", conclusion="cancelled", **RUNNER)], True, 0),
         ([a_job(2, "completed", conclusion="success", **RUNNER)], True, 0),
         ([a_job(2, "in_progress", **RUNNER), a_job(3, "in_progress", **RUNNER)], True, 2),
@@ -141,14 +147,60 @@ async def test_whether_a_run_has_begun_is_read_from_its_jobs(
     run = {"id": 7, "status": status, "created_at": "2026-01-01T00:00:00Z"}
 
     def listed(request: Request) -> Response:
-        found = [run] if request.query_params["status"] == status else []
+        found = [run] if request.query_params.get("status", status) == status else []
         return reply({"total_count": len(found), "workflow_runs": found})(request)
 
     scene.github.on(f"GET {RUNS}", listed)
     jobs = [a_job(1, "queued"), *others]
     scene.github.on(f"GET {RUNS}/7/jobs", reply({"total_count": len(jobs), "jobs": jobs}))
-    github = GitHubJobs({"main": scene.client}, {"main": ("acme/web",)}, {})
-    seen = {job.id: job for job in (await github.unfinished("main", (), MOST)).jobs}
-    assert (seen[1].begun, seen[1].running) == (begun, running)
-    assert {job.status for job in seen.values()} <= {"queued", "in_progress"}
-    assert await github.begun("main", "acme/web", 7) is begun
+    scene.github.on(f"GET {RUNS}/7", reply(run))
+    (found,) = (await search(scene)).runs
+    assert (found.jobs[0].begun, found.jobs[0].running, found.running) == (begun, running, running)
+    assert await GitHubJobs({"main": scene.client}).run("main", "acme/web", 7) == found
+
+
+def a_run(number: int, status: str = "queued", **more: object) -> dict[str, object]:
+    created = (datetime(2026, 1, 1, tzinfo=UTC) + timedelta(minutes=number)).isoformat()
+    common = {"workflow_id": 1, "event": "push", "head_branch": "main", "head_sha": "a", "head_repository": {"id": 1}}
+    return {"id": number, "status": status, "created_at": created, "updated_at": created} | common | more
+
+
+def with_runs(*runs: dict[str, object]) -> Bench:
+    scene = bench()
+    scene.github.on(f"GET {RUNS}", reply({"total_count": len(runs), "workflow_runs": runs}))
+    for run in runs:
+        scene.github.on(f"GET {RUNS}/{run['id']}", reply(run))
+        scene.github.on(f"GET {RUNS}/{run['id']}/jobs", reply({"total_count": 0, "jobs": []}))
+    return scene
+
+
+@pytest.mark.parametrize(
+    ("own", "other", "superseded"),
+    [
+        ({}, a_run(9, head_sha="b"), True),
+        ({}, a_run(9, "completed", conclusion="success", head_sha="b"), True),
+        ({"event": "schedule"}, a_run(9, event="schedule"), True),
+        ({}, a_run(9), False),
+        ({}, a_run(1, head_sha="b"), False),
+        ({}, a_run(9, "completed", conclusion="skipped", head_sha="b"), False),
+        ({}, a_run(9, head_sha="b", head_branch="fix"), False),
+        ({}, a_run(9, head_sha="b", workflow_id=2), False),
+        ({}, a_run(9, head_sha="b", event="pull_request"), False),
+        ({}, a_run(9, head_sha="b", head_repository={"id": 2}), False),
+    ],
+)
+async def test_only_a_later_run_of_the_same_workflow_and_branch_supersedes(own, other, superseded) -> None:
+    scene = with_runs(other, a_run(5, **own))
+    assert {run.id: run.superseded for run in (await search(scene)).runs}[5] is superseded
+    assert await GitHubJobs({"main": scene.client}).superseded("main", "acme/web", 5) is superseded
+
+
+async def test_search_skips_successful_old_and_most_new_runs() -> None:
+    ended = [a_run(n, "completed", conclusion=how) for n, how in ((1, "failure"), (11, "success"), (12, "cancelled"))]
+    newer = [a_run(number, "in_progress") for number in range(30, 60)]
+    scene = with_runs(a_run(2), *ended, *newer)
+    began = datetime(2026, 1, 1, tzinfo=UTC).timestamp()
+    seen = await search(scene, since=began + 600, until=began + 1200)
+    assert {run.id for run in seen.runs} == {2, 12, *range(60 - MOST_NEWER, 60)}
+    assert (seen.unknown, seen.complete) == ((), {"acme/web"})
+    assert sum(one.path == RUNS for one in scene.github.seen) == 1

@@ -1,0 +1,118 @@
+"""Remember how pools are used, because a cluster that is down can't be asked any more.
+
+Two things are kept in memory: the demand of each member, and the repositories whose jobs its runners have run.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping
+
+import structlog
+
+from monitor.assess.stranding import time_scale
+from monitor.decide.demand import DemandRecord, readings, with_reading
+from monitor.decide.situation import Situation
+from monitor.model.board import Snapshot
+from monitor.model.errors import MonitorError
+from monitor.model.fleet import Fleet
+from monitor.model.ports import ClusterProbe
+from monitor.model.runs import RunsAtWork
+from monitor.model.verdict import Assessment, Health
+from monitor.observe.concurrency import gather_all
+
+log = structlog.get_logger(__name__)
+
+SAMPLE_EVERY = 30.0
+"""Seconds between two lists of a cluster's runners, plus ``PER_RUNNER`` for each busy one."""
+
+PER_RUNNER = 0.2
+CLUSTERS_AT_ONCE = 4
+
+REMEMBERED_FOR = 86_400.0
+MOST_REMEMBERED = 1000
+"""Most repositories remembered per pool, and per connection for webhooks."""
+
+
+class RecentRepositories:
+    """Repositories, and when each was last seen."""
+
+    def __init__(self) -> None:
+        self._seen_at: dict[str, float] = {}
+
+    def add(self, names: Iterable[str], now: float) -> None:
+        """Note that these repositories were seen; the longest unseen are forgotten."""
+        for name in names:
+            self._seen_at.pop(name, None)
+            self._seen_at[name] = now
+        while len(self._seen_at) > MOST_REMEMBERED:
+            del self._seen_at[next(iter(self._seen_at))]
+
+    def names(self, now: float) -> list[str]:
+        """Return those of the last day, the most recent first."""
+        return [name for name, at in reversed(self._seen_at.items()) if now - at < REMEMBERED_FOR]
+
+
+class PoolUsage:
+    """What the clusters and webhooks have shown of pools that can switch. It outlives a change of the configuration.
+
+    Attributes:
+        records: the demand of members, by name.
+        from_runners: by pool, the repositories whose jobs its runners have run.
+        from_webhooks: by connection, the repositories that webhooks have reported jobs of.
+        stranded: ids of the jobs that were found to be stranded by the last search for each member.
+    """
+
+    def __init__(self) -> None:
+        self.records: dict[str, DemandRecord] = {}
+        self.from_runners: dict[str, RecentRepositories] = defaultdict(RecentRepositories)
+        self.from_webhooks: dict[str, RecentRepositories] = defaultdict(RecentRepositories)
+        self.stranded: dict[str, frozenset[int]] = {}
+        self._observed_at: dict[str, float] = {}
+        self._sampled_at: dict[str, float] = {}
+        self._sample_due: dict[str, None] = {}
+
+    def update(self, fleet: Fleet, snapshot: Snapshot, assessment: Assessment, situation: Situation) -> None:
+        """Take in the cluster observations that are new."""
+        scale = time_scale(fleet)
+        for cluster, seen in snapshot.clusters.items():
+            if self._observed_at.get(cluster) == seen.at or cluster not in fleet.clusters:
+                continue
+            self._observed_at[cluster] = seen.at
+            members = [member for member in fleet.members_of(cluster) if len(fleet.pools[member.pool].places) > 1]
+            busy = 0
+            for member, reading in readings(members, seen, snapshot.github):
+                state = situation.pools.get(member.pool)
+                self.records[member.name] = with_reading(
+                    self.records.get(member.name),
+                    reading,
+                    healthy=assessment.member(member.name).seen is Health.HEALTHY,
+                    serves=state is not None and cluster in state.open,
+                    started_at=assessment.last_job_at.get(member.name),
+                    scale=scale,
+                )
+                busy += reading.demand.busy
+            if busy and seen.at >= self._sampled_at.get(cluster, 0.0) + (SAMPLE_EVERY + busy * PER_RUNNER) * scale:
+                self._sample_due[cluster] = None
+            else:
+                self._sample_due.pop(cluster, None)
+
+    async def sample(self, fleet: Fleet, clusters: Mapping[str, ClusterProbe], now: float) -> None:
+        """Read the repositories of busy runners in the clusters whose turn it is. Errors do not raise."""
+        due = list(self._sample_due)[:CLUSTERS_AT_ONCE]
+        for cluster in due:
+            del self._sample_due[cluster]
+            self._sampled_at[cluster] = now
+        await gather_all(self._sample(fleet, name, clusters[name], now) for name in due if name in clusters)
+
+    async def _sample(self, fleet: Fleet, cluster: str, probe: ClusterProbe, now: float) -> None:
+        try:
+            self.note_runs(fleet, cluster, await probe.runs(), now)
+        except MonitorError as error:
+            log.debug("runners' repositories not read", cluster=cluster, reason=str(error))
+
+    def note_runs(self, fleet: Fleet, cluster: str, runs: RunsAtWork, now: float) -> None:
+        """Remember the repositories of the runs that have a job on a cluster's runners."""
+        for member in fleet.members_of(cluster):
+            record = self.records.get(member.name)
+            own = record.scale_sets if record else [key for key in runs if key[1] == member.scale_set]
+            if names := sorted({repository for key in own for repository, _ in runs.get(key, ())}):
+                self.from_runners[member.pool].add(names, now)

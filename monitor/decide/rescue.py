@@ -1,0 +1,235 @@
+"""Decide which runs with stranded jobs may be re-run, and whether the daemon does that by itself.
+
+GitHub can only cancel a whole run, and only re-run a run that has ended. So a run is left alone while one of its jobs
+runs or may be about to start. A job that has started is never run a second time: it may have done half of a deployment.
+"""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from monitor.assess.stranding import Stranding, StrandingState
+from monitor.decide.stranding_evidence import Judged, StrandingEvidence
+from monitor.model.fleet import Fleet, Member
+from monitor.model.github import Run
+from monitor.model.rescue import RescuedRun, RescueStage
+from monitor.model.runs import RunJobs, never_ran
+from monitor.model.settings import RescueSettings
+from monitor.model.switch import StrandedJob
+from monitor.model.text import count
+from monitor.model.verdict import Health
+
+MOST_TRIES = 3
+"""How often the daemon re-runs one job after a switch. GitHub may assign a re-run to the closed member once more."""
+
+RETRY_AFTER = 90.0
+"""Seconds before the second try; twice as long before the third."""
+
+NOT_ALLOWED = "its repository is not in automation.rescue_repositories"
+
+LISTED = frozenset({StrandingState.YES, StrandingState.PROBABLY, StrandingState.LOST, StrandingState.ENDED})
+"""States of the jobs that count as stranded."""
+
+
+class PastRescues:
+    """The runs that the daemon has tried to re-run.
+
+    Args:
+        entries: each with the time at which its rescue began, oldest first.
+    """
+
+    def __init__(self, entries: Iterable[tuple[float, RescuedRun]] = ()) -> None:
+        self._by_run: dict[Run, list[tuple[float, RescuedRun]]] = defaultdict(list)
+        for at, run in entries:
+            if run.sent or not run.over:
+                self._by_run[run.key].append((at, run))
+
+    @property
+    def runs(self) -> Collection[Run]:
+        """The runs that were cancelled or re-run, or are about to be."""
+        return self._by_run.keys()
+
+    def unfinished(self, members: Collection[str]) -> list[Run]:
+        """Return the runs of these members that may have a job which was cancelled and not re-run."""
+        newest = (entries[-1][1] for entries in self._by_run.values())
+        return [run.key for run in newest if run.owed and any(name in members for name in run.members)]
+
+    def in_progress(self, run: Run) -> bool:
+        """Return whether the run is being rescued now."""
+        return any(not entry.over for _, entry in self._by_run.get(run, ()))
+
+    def tries(self, run: Run, job: str) -> list[float]:
+        """Return when the daemon tried to re-run a job."""
+        return [at for at, entry in self._by_run.get(run, ()) if job in entry.tried]
+
+    def owed(self, run: RunJobs, fleet: Fleet) -> Iterator[Judged]:
+        """Yield the jobs of a run that the daemon cancelled and has not re-run, unless an operator has since."""
+        if run.key not in self._by_run:
+            return
+        _, last = self._by_run[run.key][-1]
+        member = next((member for member in fleet.members if member.name in last.members), None)
+        if member is None or run.attempt > last.attempt + (last.stage is RescueStage.RESCUED):
+            return
+        found = Stranding(StrandingState.ENDED, f"it was stranded on {member.name}, and was cancelled to be re-run")
+        yield from (Judged(job, run, member, found) for job in run.jobs if job.name in last.owed and never_ran(job))
+
+
+@dataclass(frozen=True, slots=True)
+class RunDecision:
+    """What can be done about a run with stranded jobs.
+
+    Attributes:
+        jobs: its stranded jobs.
+        rescue: how it would be re-run.
+        on_request: whether an operator's command re-runs it now.
+        due: whether the daemon re-runs it now.
+    """
+
+    jobs: tuple[StrandedJob, ...]
+    rescue: RescuedRun
+    on_request: bool
+    due: bool
+
+
+def decide_runs(
+    judged: Iterable[Judged], evidence: StrandingEvidence, settings: RescueSettings, past: PastRescues
+) -> list[RunDecision]:
+    """Return the decision for each run with a stranded job, oldest first."""
+    by_run: dict[Run, dict[int, Judged]] = defaultdict(dict)
+    for one in judged:
+        if one.stranding.state in LISTED:
+            by_run[one.run.key].setdefault(one.job.id, one)
+    runs = [sorted(jobs.values(), key=lambda one: (one.job.created_at, one.job.id)) for jobs in by_run.values()]
+    decisions, room = [], settings.runs_per_switch - len(past.runs)
+    for jobs in sorted(runs, key=lambda jobs: (jobs[0].job.created_at, jobs[0].job.id)):
+        new = jobs[0].run.key not in past.runs
+        decision = _StrandedRun(jobs, evidence, settings, past).decision(within_limit=room > 0 or not new)
+        room -= new and any(job.automatic for job in decision.jobs)
+        decisions.append(decision)
+    return decisions
+
+
+def held_back(evidence: StrandingEvidence, connection: str) -> bool:
+    """Return whether the daemon's readings are too doubtful to act on: during an outage of GitHub, every job waits."""
+    assessment = evidence.assessment
+    doubtful = assessment.observer.seen in {Health.FAILED, Health.BLIND} or evidence.now < assessment.quiet_until
+    return doubtful or assessment.github(connection).seen in {Health.FAILED, Health.BLIND}
+
+
+class _StrandedRun:
+    """One run and its stranded jobs."""
+
+    def __init__(
+        self, jobs: Sequence[Judged], evidence: StrandingEvidence, settings: RescueSettings, past: PastRescues
+    ) -> None:
+        self._jobs = jobs
+        self._run = jobs[0].run
+        self._unstarted = [one for one in jobs if one.stranding.state is not StrandingState.LOST]
+        self._members: Mapping[str, Member] = {one.member.name: one.member for one in self._unstarted}
+        self._pools = [evidence.fleet.pools[member.pool] for member in self._members.values()]
+        self._evidence = evidence
+        self._settings = settings
+        self._past = past
+
+    def decision(self, *, within_limit: bool) -> RunDecision:
+        run = self._run
+        lasting, passing, forbidden = self._lasting_obstacle(), self._passing_obstacle(), self._forbidden()
+        # The daemon can come back for the others when the first has ended; a command can't.
+        several = run.started_job_failed and len(self._unstarted) > 1
+        unsafe = lasting or passing or ("a job of its run has failed, and would run again too" if several else "")
+        automatic = within_limit and not lasting and not forbidden and self._automatic()
+        jobs = tuple(self._listed(one, unsafe, forbidden, automatic=automatic) for one in self._jobs)
+        rescue = RescuedRun(
+            connection=self._jobs[0].member.gate.connection,
+            repository=run.repository,
+            id=run.id,
+            place=jobs[0].place,
+            attempt=run.attempt,
+            jobs=tuple(one.job.name for one in self._unstarted),
+            members=tuple(self._members),
+            ended=bool(run.conclusion),
+            singly=run.started_job_failed,
+        )
+        due = automatic and not passing and self._may_try(rescue)
+        return RunDecision(jobs, rescue, on_request=not unsafe and not forbidden, due=due)
+
+    def _lasting_obstacle(self) -> str:
+        if not self._unstarted:
+            return "it had started"
+        if self._run.superseded:
+            return "a newer run has superseded its run"
+        if not all(map(self._evidence.replaced, self._members.values())):
+            return "no other member can run it"
+        return ""
+
+    def _passing_obstacle(self) -> str:
+        if running := self._run.running:
+            return f"cancelling its run would also stop {count(running, 'running job')}"
+        stranded = {one.job.id for one in self._jobs}
+        if (
+            any(job.status == "queued" and job.id not in stranded for job in self._run.jobs)
+            and not self._run.conclusion
+        ):
+            return "another job of its run may be about to start"
+        return ""
+
+    def _forbidden(self) -> str:
+        if not all(self._settings.allows(self._run.repository, pool.policy.rescue) for pool in self._pools):
+            return NOT_ALLOWED
+        if self._evidence.now - self._jobs[0].job.run_created_at > self._settings.max_age:
+            return "its run is older than automation.rescue_max_age"
+        return ""
+
+    def _automatic(self) -> bool:
+        """Return whether the daemon may re-run it without an operator."""
+        evidence, run = self._evidence, self._run
+        situation, repository = evidence.situation, run.repository.casefold()
+        for pool in self._pools:
+            # A canary's job is meant for the closed member.
+            canary = any(
+                name.casefold() in {repository, repository.partition("/")[0]} for name in pool.canary_repositories
+            )
+            if canary or not pool.policy.rescues or situation.pause(pool.name, evidence.now):
+                return False
+        if situation.stopped or not all(map(evidence.closed, self._members.values())):
+            return False
+        tried = max(len(self._past.tries(run.key, one.job.name)) for one in self._unstarted)
+        return all(map(self._certain, self._unstarted)) and (tried < MOST_TRIES or self._past.in_progress(run.key))
+
+    def _certain(self, one: Judged) -> bool:
+        if one.stranding.state is not StrandingState.ENDED:
+            return one.stranding.state is StrandingState.YES
+        # A cancelled job looks the same whether GitHub gave up, a user cancelled it, or a failed job of its matrix did.
+        given_up = one.job.conclusion == "failure" or (
+            one.run.conclusion == "failure" and not one.run.started_job_failed
+        )
+        return given_up or any(owed.job.id == one.job.id for owed in self._past.owed(one.run, self._evidence.fleet))
+
+    def _may_try(self, rescue: RescuedRun) -> bool:
+        evidence = self._evidence
+        if self._past.in_progress(rescue.key) or held_back(evidence, rescue.connection):
+            return False
+        tries = self._past.tries(rescue.key, rescue.jobs[0])
+        return not tries or evidence.now >= tries[-1] + len(tries) * RETRY_AFTER * evidence.scale
+
+    def _listed(self, one: Judged, unsafe: str, forbidden: str, *, automatic: bool) -> StrandedJob:
+        job, lost = one.job, one.stranding.state is StrandingState.LOST
+        stops = f"; cancelling its run would also stop {count(job.running, 'running job')}" if job.running else ""
+        listed = StrandedJob(
+            id=job.id,
+            run_id=job.run_id,
+            repository=job.repository,
+            name=job.name,
+            status=job.status,
+            url=job.url,
+            member=one.member.name,
+            why=one.stranding.reason + stops,
+            since=job.created_at,
+            run_since=job.run_created_at,
+            begun=job.begun,
+            rescue=not unsafe,
+            obstacle=unsafe or forbidden,
+            automatic=automatic,
+            superseded=self._run.superseded,
+        )
+        return replace(listed, rescue=False, obstacle="it had started", automatic=False) if lost else listed

@@ -1,0 +1,227 @@
+"""Collect the evidence on which ``assess.stranding`` decides, and apply it to the jobs of some runs."""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from monitor.assess.stranding import (
+    Alternative,
+    Demand,
+    Holding,
+    QueuePosition,
+    Stranding,
+    StrandingState,
+    stranding,
+    time_scale,
+)
+from monitor.decide.demand import OVERTAKEN_BY, DemandRecord
+from monitor.decide.situation import Situation
+from monitor.model.fleet import Fleet, Member
+from monitor.model.github import Job, JobRouting
+from monitor.model.runs import RunJobs
+from monitor.model.service import Service
+from monitor.model.switch import Intent, StepAction, SwitchKind
+from monitor.model.verdict import Assessment, GateState, Health
+
+LOST = frozenset({"RegionDark", "RunnersOffline"})
+"""Findings that mean, as a failure, that GitHub has lost all runners of a cluster or member."""
+
+_SAME_MOMENT = 5.0
+"""Seconds within which a run's ``updated_at`` follows a change of one of its jobs."""
+
+
+@dataclass(frozen=True, slots=True)
+class Judged:
+    """A job, the member that it may be assigned to, and whether it is stranded there."""
+
+    job: Job
+    run: RunJobs
+    member: Member
+    stranding: Stranding
+
+
+def step_times(intent: Intent, action: StepAction, member: str) -> list[float]:
+    """Return when a switch opened or closed a member's gate."""
+    names = {step.name for step in intent.steps if step.action is action and member in step.members}
+    return [record.at for record in intent.records if record.step in names]
+
+
+class StrandingEvidence:
+    """What is known about the members of a fleet at one time.
+
+    Args:
+        fleet: all pools and clusters.
+        assessment: the newest one.
+        situation: the stored state.
+        records: the demand of members, by name.
+    """
+
+    def __init__(
+        self, fleet: Fleet, assessment: Assessment, situation: Situation, records: Mapping[str, DemandRecord]
+    ) -> None:
+        self.fleet = fleet
+        self.assessment = assessment
+        self.situation = situation
+        self.records = records
+        self.now = assessment.at
+        self.scale = time_scale(fleet)
+
+    def serves(self, member: Member) -> bool:
+        """Return whether the member's gate should be open."""
+        state = self.situation.pools.get(member.pool)
+        return state is not None and member.cluster in state.open
+
+    def holding(self, member: Member, overtaken: float | None = None) -> Holding:
+        """Return the evidence on a member; ``overtaken`` is when the newest job that it has started was created."""
+        record = self.records.get(member.name)
+        stored = (intent.stranded.kept_up.get(member.name) for intent in self._intents(member) if intent.stranded)
+        kept_up = [record.kept_up if record else None, overtaken and overtaken - OVERTAKEN_BY * self.scale, *stored]
+        return Holding(
+            name=member.name,
+            group=member.gate.group,
+            serves=self.serves(member),
+            failed=self.failed(member),
+            lost=self._runners_lost(member),
+            closed_at=self._closed_at(member),
+            started_at=self.assessment.last_job_at.get(member.name),
+            kept_up=max(filter(None, kept_up), default=None),
+            assigned_at=record.assigned_at if record else None,
+            demand=self._demand(member),
+        )
+
+    def alternative(self, member: Member, *, has_labels: bool = True, overtaken: float | None = None) -> Alternative:
+        """Return the evidence on an open member; ``overtaken`` is as for ``holding``."""
+        return Alternative(member.name, has_labels, self._opened_at(member), overtaken, self._demand(member))
+
+    def failed(self, member: Member) -> bool:
+        """Return whether a member starts no runners, by its verdict or because a failover found that it does not."""
+        flow = self.assessment.flows.get(member.name)
+        if self.assessment.member(member.name).seen is Health.FAILED:
+            return True
+        if self.serves(member):
+            return False
+        if flow is not None and flow.service in {Service.STALLED, Service.DOWN}:
+            return True
+        state = self.situation.pools.get(member.pool)
+        fence = state.fence(member.cluster) if state else None
+        started_at = self.assessment.last_job_at.get(member.name) or 0.0
+        return fence is not None and fence.kind is SwitchKind.FAILOVER and started_at < fence.since
+
+    def replaced(self, member: Member) -> bool:
+        """Return whether another open member of the pool can run the member's jobs."""
+        places = self.fleet.pools[member.pool].places
+        return any(other.name != member.name and self._runs_jobs(other) for other in places)
+
+    def closed(self, member: Member) -> bool:
+        """Return whether the member's gate is closed, so that a re-run can't be assigned to it again."""
+        closed_at = self._closed_at(member)
+        return (
+            not self.serves(member) and closed_at is not None and not self._read_as(member, GateState.OPEN, closed_at)
+        )
+
+    def judge(self, connection: str, runs: Sequence[RunJobs], known: Collection[int] = ()) -> Iterator[Judged]:
+        """Yield each job that is or may be stranded, once for each member that may have it.
+
+        Args:
+            connection: the runs' connection.
+            runs: all runs that were read; their started jobs are evidence too.
+            known: ids of the jobs that were found to be stranded before.
+        """
+        pools = [pool for pool in self.fleet.pools.values() if pool.connection == connection]
+        routing = JobRouting.of(pools, self.assessment.labels)
+        by_labels: dict[frozenset[str], list[tuple[RunJobs, Job]]] = defaultdict(list)
+        for run in runs:
+            for job in run.jobs:
+                # GitHub may list a job of an ended run as queued for ever.
+                if job.status == "completed" or not run.conclusion:
+                    by_labels[routing.candidates(job.labels).fit].append((run, job))
+        for scale_sets, jobs in by_labels.items():
+            members = [member for pool in pools for member in pool.members if member.scale_set in scale_sets]
+            yield from self._judge_alike(members, jobs, known)
+
+    def _judge_alike(
+        self, members: Sequence[Member], jobs: Sequence[tuple[RunJobs, Job]], known: Collection[int]
+    ) -> Iterator[Judged]:
+        """Judge jobs that the same members have the labels for."""
+        newest_started: dict[str, float] = {}
+        for _, job in jobs:
+            if job.started_at is not None:
+                group = job.group.casefold()
+                newest_started[group] = max(job.created_at, newest_started.get(group, 0.0))
+        # A job shows only its runner group, which says nothing where members share one.
+        groups = [member.gate.group.casefold() for member in members]
+        overtaken = {
+            member.name: newest_started.get(group)
+            for member, group in zip(members, groups, strict=True)
+            if groups.count(group) == 1
+        }
+        queued_at = {job.id: _queued_at(job, run) for run, job in jobs}
+        peers = [queued_at[job.id] for _, job in jobs if job.status == "queued"]
+        for member in members:
+            holder = self.holding(member, overtaken.get(member.name))
+            others = [
+                self.alternative(other, has_labels=other in members, overtaken=overtaken.get(other.name))
+                for other in dict.fromkeys([*members, *self.fleet.pools[member.pool].places])
+                if other != member and self._has_jobs(other)
+            ]
+            for run, job in jobs:
+                position = QueuePosition(queued_at[job.id], peers, job.id in known)
+                found = stranding(job, holder, others, self.fleet.thresholds.queue_age, self.now, position, self.scale)
+                if found.state is not StrandingState.NO:
+                    yield Judged(job, run, member, found)
+
+    def _intents(self, member: Member) -> list[Intent]:
+        return [intent for intent in self.situation.intents if member.pool in intent.pools]
+
+    def _closed_at(self, member: Member) -> float | None:
+        """Return when a switch of the last day closed the member's gate; None if it has been opened since."""
+        intents = self._intents(member)
+        closed = [at for intent in intents for at in step_times(intent, StepAction.SHUT, member.name)]
+        opened = [at for intent in intents for at in step_times(intent, StepAction.OPEN, member.name)]
+        return max(closed) if closed and max(closed) >= max(opened, default=0.0) else None
+
+    def _opened_at(self, member: Member) -> float | None:
+        """Return since when the member may have been assigned jobs; None if no switch of the last day opened it."""
+        openings = [
+            intent.created_at
+            for intent in self._intents(member)
+            if any(step.action is StepAction.OPEN and member.name in step.members for step in intent.steps)
+            and not any(state.pool == member.pool and member.cluster in state.open for state in intent.states)
+        ]
+        return max(openings, default=None)
+
+    def _read_as(self, member: Member, state: GateState, changed_at: float | None) -> bool:
+        """Return whether the member's gate was read in this state after a switch changed it."""
+        settled = self.now > (changed_at or 0.0) + self.fleet.timing.freshness
+        return settled and self.assessment.gates.get(member.name) is state
+
+    def _has_jobs(self, member: Member) -> bool:
+        """Return whether a member gets jobs, or is still working through those that it was assigned."""
+        demand = self._demand(member)
+        return self.serves(member) or (demand is not None and demand.waiting > 0 and not self.failed(member))
+
+    def _runs_jobs(self, member: Member) -> bool:
+        if not self.serves(member) or self._read_as(member, GateState.SHUT, self._opened_at(member)):
+            return False
+        seen, started_at = self.assessment.member(member.name).seen, self.assessment.last_job_at.get(member.name)
+        starts_jobs = started_at is not None and self.now - started_at < self.fleet.thresholds.queue_age
+        return seen is Health.HEALTHY or (seen is not Health.FAILED and starts_jobs)
+
+    def _demand(self, member: Member) -> Demand | None:
+        record = self.records.get(member.name)
+        return record.demand if record and self.now - record.demand.at <= self.fleet.timing.freshness else None
+
+    def _runners_lost(self, member: Member) -> bool:
+        """Return whether the member's runners are gone, and not only unable to start: running jobs go on then."""
+        found = (*self.assessment.member(member.name).findings, *self.assessment.cluster(member.cluster).findings)
+        return any(one.code in LOST and one.health is Health.FAILED for one in found)
+
+
+def _queued_at(job: Job, run: RunJobs) -> float:
+    """Return since when a job can have a runner.
+
+    GitHub does not say that. An approval changes the run, so the run's last change counts unless a job explains it.
+    """
+    changes = (at for other in run.jobs for at in (other.created_at, other.started_at, other.completed_at) if at)
+    explained = any(abs(job.run_changed_at - at) <= _SAME_MOMENT for at in changes)
+    return job.created_at if explained else max(job.created_at, job.run_changed_at)

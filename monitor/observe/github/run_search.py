@@ -1,0 +1,277 @@
+"""Read workflow runs with their jobs: one run, or all runs of some repositories that may have a stranded job.
+
+GitHub has no list of an organisation's jobs, only a repository's runs and each run's jobs. A search uses the monitor
+lane, so unchanged responses are not counted and part of the rate limit is left for switches.
+"""
+
+from collections.abc import Coroutine, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from typing import Any, TypeVar
+
+import msgspec
+
+from monitor.model.errors import MonitorError, Permanent
+from monitor.model.github import Job, Run
+from monitor.model.runs import RunJobs, RunQuery, RunSearch
+from monitor.model.text import count
+from monitor.observe.clock import by_our_clock
+from monitor.observe.concurrency import gather_all
+from monitor.observe.github.client import PER_PAGE, GitHubClient
+
+STATUSES = ("queued", "in_progress", "waiting", "pending", "requested")
+"""Statuses of unfinished runs. A run has that of its least advanced job, so any of them may have a queued job."""
+
+LISTED_AT_MOST = 1000
+"""Most runs that GitHub returns for one search, the newest first."""
+
+MOST_SEARCHES = 5
+"""Searches for the runs of one repository and status; each continues where the previous one ended."""
+
+MOST_NEWER = 10
+"""Most runs that are read although they are too new to be stranded."""
+
+MOST_ENDED = 50
+"""Most failed and cancelled runs that are read."""
+
+_UNSUCCESSFUL = frozenset({"failure", "cancelled"})
+_NEVER_RAN = _UNSUCCESSFUL | {"skipped"}
+
+T = TypeVar("T")
+
+
+class _HeadRepository(msgspec.Struct, frozen=True):
+    id: int = 0
+
+
+class RunEntry(msgspec.Struct, frozen=True):
+    """A workflow run."""
+
+    id: int
+    status: str
+    created_at: datetime
+    updated_at: datetime | None = None
+    conclusion: str | None = None
+    run_attempt: int = 1
+    workflow_id: int = 0
+    event: str = ""
+    head_branch: str | None = None
+    head_sha: str = ""
+    head_repository: _HeadRepository | None = None
+
+    def supersedes(self, older: "RunEntry") -> bool:
+        """Return whether this is a later run of the same workflow and branch, for another commit or scheduled time."""
+        same = (self.workflow_id, self.event, self.head_branch, self.head_repository)
+        if same != (older.workflow_id, older.event, older.head_branch, older.head_repository):
+            return False
+        later = (self.created_at, self.id) > (older.created_at, older.id)
+        return later and self.conclusion != "skipped" and (self.head_sha != older.head_sha or self.event == "schedule")
+
+
+class JobEntry(msgspec.Struct, frozen=True):
+    """A job of a run."""
+
+    id: int
+    status: str
+    name: str = ""
+    created_at: datetime | None = None
+    html_url: str | None = None
+    labels: list[str] = []
+    runner_group_name: str | None = None
+    conclusion: str | None = None
+    runner_id: int | None = None
+    runner_name: str | None = None
+    started_at: datetime | None = None
+    completed_at: datetime | None = None
+
+    @property
+    def begun(self) -> bool:
+        """Return whether it has had a runner."""
+        ran = bool(self.runner_id or self.runner_name) or self.conclusion not in _NEVER_RAN
+        return self.status == "in_progress" or (self.status == "completed" and ran)
+
+
+class _Page(msgspec.Struct, frozen=True):
+    workflow_runs: list[RunEntry]
+    total_count: int = 0
+
+
+def repository_path(repository: str) -> str:
+    """Return the API path of a repository; raise Permanent if the name is not a full name."""
+    owner, slash, name = repository.partition("/")
+    if not slash or not owner or not name or "/" in name:
+        raise Permanent(f"{repository!r} is not the full name of a repository")
+    return f"/repos/{owner}/{name}"
+
+
+def run_path(repository: str, run_id: int) -> str:
+    """Return the API path of a run."""
+    return f"{repository_path(repository)}/actions/runs/{run_id}"
+
+
+async def read_run(client: GitHubClient, run: Run) -> RunJobs:
+    """Return a run and its jobs, without any cache. The jobs are read last, as a write may depend on them."""
+    entry = (await client.get(run_path(*run), fresh=True, shape=RunEntry)).data
+    jobs = await client.pages(f"{run_path(*run)}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry, fresh=True)
+    return _run_jobs(run[0], entry, jobs, client.skew, superseded=False)
+
+
+async def read_superseded(client: GitHubClient, run: Run) -> bool:
+    """Return whether one of the newest runs of a run's branch supersedes it, without any cache."""
+    entry = (await client.get(run_path(*run), fresh=True, shape=RunEntry)).data
+    query = {"exclude_pull_requests": "true", "per_page": str(PER_PAGE), "branch": entry.head_branch or ""}
+    query = {name: value for name, value in query.items() if value}
+    page = await client.get(f"{repository_path(run[0])}/actions/runs", query, fresh=True, shape=_Page)
+    return any(other.supersedes(entry) for other in page.data.workflow_runs)
+
+
+@dataclass(frozen=True, slots=True)
+class _Listing:
+    """A repository's unfinished and newest runs by id, and a line for those that GitHub does not list."""
+
+    runs: Mapping[int, RunEntry]
+    unlisted: tuple[str, ...] = ()
+
+
+async def search_runs(client: GitHubClient, query: RunQuery) -> RunSearch:
+    """Read the runs of a query. One unreadable repository or run does not hide the others.
+
+    Raises:
+        MonitorError: nothing could be read.
+    """
+    counted = client.counters.counted
+    tried = await gather_all(_tried(_listing(client, name)) for name in query.repositories)
+    listings = {name: part for name, part in zip(query.repositories, tried, strict=True) if isinstance(part, _Listing)}
+    errors = [part for part in tried if isinstance(part, MonitorError)]
+    if errors and not listings:
+        raise errors[0]
+    listed = {(name, number): run for name, part in listings.items() for number, run in part.runs.items()}
+    chosen, left_out = _chosen(query, listed, client.skew)
+    read = await gather_all(_tried(_with_jobs(client, run, listings.get(run[0]))) for run in chosen)
+    failed = {run: part for run, part in zip(chosen, read, strict=True) if isinstance(part, MonitorError)}
+    unknown = [*map(str, (*errors, *failed.values())), *(line for part in listings.values() for line in part.unlisted)]
+    if left_out:
+        unknown.append(f"jobs of {count(len(left_out), 'more run')}")
+    unread = frozenset({*left_out, *failed})
+    whole = {name for name, part in listings.items() if not part.unlisted}
+    return RunSearch(
+        runs=tuple(part for part in read if isinstance(part, RunJobs)),
+        unknown=tuple(unknown),
+        unread=unread,
+        complete=frozenset(whole - {name for name, _ in unread}),
+        requests=client.counters.counted - counted,
+    )
+
+
+def _chosen(query: RunQuery, listed: Mapping[Run, RunEntry], skew: float | None) -> tuple[list[Run], list[Run]]:
+    """Return the runs to read and those left out. Queued runs come first, oldest first: stranded jobs wait longest."""
+    unfinished: list[Run] = []
+    newer: list[Run] = []
+    ended: list[Run] = []
+    for run in sorted(listed, key=lambda run: (listed[run].created_at, run)):
+        entry = listed[run]
+        too_new = by_our_clock(entry.created_at, skew) > query.until
+        if entry.status != "completed":
+            (newer if too_new else unfinished).append(run)
+        elif entry.conclusion in _UNSUCCESSFUL and not too_new and _changed_at(entry, skew) >= query.since:
+            ended.append(run)
+    unfinished.sort(key=lambda run: listed[run].status != "queued")
+    wanted = list(dict.fromkeys([*query.runs, *unfinished, *ended[::-1][:MOST_ENDED]]))
+    witnesses = sorted(newer, key=lambda run: listed[run].status == "in_progress")[-MOST_NEWER:]
+    return list(dict.fromkeys([*wanted[: query.most], *witnesses])), wanted[query.most :]
+
+
+def _changed_at(run: RunEntry, skew: float | None) -> float:
+    return by_our_clock(run.updated_at or run.created_at, skew)
+
+
+async def _tried(part: Coroutine[Any, Any, T]) -> T | MonitorError:
+    try:
+        return await part
+    except MonitorError as error:
+        return error
+
+
+async def _listing(client: GitHubClient, repository: str) -> _Listing:
+    """Return the repository's newest runs and all unfinished ones. In a quiet repository that takes one request."""
+    path = f"{repository_path(repository)}/actions/runs"
+    async with client.in_bulk:
+        page = (await client.get(path, {"exclude_pull_requests": "true", "per_page": PER_PAGE}, shape=_Page)).data
+    found = {run.id: run for run in page.workflow_runs}
+    if page.total_count <= len(found) or _spans_days(page.workflow_runs):
+        return _Listing(found)
+    cut_short = [status for status in STATUSES if not await _list_status(client, path, status, found)]
+    most = LISTED_AT_MOST * MOST_SEARCHES
+    lines = (f"the oldest {status} runs of {repository}: it has more than {most}" for status in cut_short)
+    return _Listing(found, tuple(lines))
+
+
+def _spans_days(runs: Sequence[RunEntry]) -> bool:
+    """Return whether the newest runs go back so far that an older one can't have a job in the queue for long."""
+    created = [run.created_at for run in runs]
+    return bool(created) and max(created) - min(created) > timedelta(days=2)
+
+
+async def _list_status(client: GitHubClient, path: str, status: str, found: dict[int, RunEntry]) -> bool:
+    """Add the runs with a status to ``found``; return whether that was all of them.
+
+    Stranded jobs wait longest and are listed last, so a long list is continued from its oldest run.
+    """
+    query = {"status": status, "exclude_pull_requests": "true"}
+    for _ in range(MOST_SEARCHES):
+        async with client.in_bulk:
+            listed = await client.pages(path, "workflow_runs", query, most=LISTED_AT_MOST, shape=RunEntry)
+        found.update((run.id, run) for run in listed)
+        # A run that starts while the list is read shifts it: some runs come twice, and the rest is a few short.
+        if len(listed) <= LISTED_AT_MOST - PER_PAGE:
+            return True
+        oldest = min(run.created_at for run in listed).astimezone(UTC)
+        query["created"] = f"<={oldest:%Y-%m-%dT%H:%M:%SZ}"
+    return False
+
+
+async def _with_jobs(client: GitHubClient, run: Run, listing: _Listing | None) -> RunJobs:
+    """Return a run with its jobs; the run itself is read if it was not listed."""
+    others = listing.runs if listing else {}
+    async with client.in_bulk:
+        entry = others.get(run[1]) or (await client.get(run_path(*run), shape=RunEntry)).data
+        jobs = await client.pages(f"{run_path(*run)}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry)
+    superseded = any(other.supersedes(entry) for other in others.values())
+    return _run_jobs(run[0], entry, jobs, client.skew, superseded=superseded)
+
+
+def _run_jobs(
+    repository: str, run: RunEntry, jobs: Sequence[JobEntry], skew: float | None, *, superseded: bool
+) -> RunJobs:
+    conclusion = (run.conclusion or "completed") if run.status == "completed" else ""
+    return RunJobs(
+        repository, run.id, tuple(jobs_of(repository, run, jobs, skew)), conclusion, run.run_attempt, superseded
+    )
+
+
+def jobs_of(repository: str, run: RunEntry, found: Sequence[JobEntry], skew: float | None) -> list[Job]:
+    """Return the jobs of a run as model values, with their times by our clock."""
+    begun, running = any(job.begun for job in found), sum(job.status == "in_progress" for job in found)
+    return [
+        Job(
+            id=job.id,
+            run_id=run.id,
+            repository=repository,
+            name=job.name,
+            status=job.status,
+            labels=tuple(job.labels),
+            created_at=by_our_clock(job.created_at or run.created_at, skew),
+            run_created_at=by_our_clock(run.created_at, skew),
+            run_changed_at=by_our_clock(run.updated_at, skew) if run.updated_at else 0.0,
+            begun=begun,
+            running=running - (job.status == "in_progress"),
+            group=job.runner_group_name or "",
+            url=job.html_url or "",
+            runner=job.runner_name or "",
+            # GitHub sets it for a waiting job too, to the time of its creation.
+            started_at=by_our_clock(job.started_at, skew) if job.started_at and job.begun else None,
+            completed_at=by_our_clock(job.completed_at, skew) if job.completed_at else None,
+            conclusion=job.conclusion or "",
+        )
+        for job in found
+    ]
