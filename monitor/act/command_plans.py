@@ -19,13 +19,15 @@ from monitor.decide.manual import (
     state_of,
 )
 from monitor.decide.moves import Effect, Move, effect_of, plan_move
+from monitor.decide.overflow_moves import requested_end, requested_overflow, routine_move
 from monitor.decide.returns import refuse_short_stay
-from monitor.decide.situation import Situation
+from monitor.decide.situation import DAY, Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, Member, Pool
 from monitor.model.ports import Clock, Store
 from monitor.model.request import PREMISE, REHEARSED, Request, RequestState, Verb, with_times_moved
-from monitor.model.switch import Course, Intent, Outcome, Phase, SwitchKind
+from monitor.model.switch import Course, Intent, Outcome, Phase, Routine, SwitchKind
+from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, Decision
 
 AHEAD = 366 * 86_400.0
@@ -33,6 +35,9 @@ AHEAD = 366 * 86_400.0
 
 CLOCKS_AGREE = 5.0
 """Seconds between a sender's clock and ours that are ignored."""
+
+OPERATOR_HOLD = 3600.0
+"""Seconds for which the daemon does not reverse an overflow, or its end, that an operator has requested."""
 
 _NEEDED = {Verb.SWITCHOVER: "to", Verb.PAUSE: "until"}
 """Required argument by verb; other clients than ours may omit it."""
@@ -126,6 +131,24 @@ class PlannedSwitch:
         return self.refused is None and not self.move.opens and not self.move.shuts
 
 
+def decided_switch(
+    fleet: Fleet, decision: Decision, assessment: Assessment, situation: Situation
+) -> tuple[Move, Cause]:
+    """Return the automatic switch that a decision calls for."""
+    pool = fleet.pools[decision.pool]
+    if decision.code in set(Routine):
+        kind = Routine(decision.code).kind
+        wanted = routine_move(fleet, situation, kind, pool.member((*decision.source, *decision.target)[0]))
+        reason = decision.sentence.removeprefix("proposed: ").partition(": ")[2]
+    else:
+        kind = SwitchKind.FAILBACK if decision.back else SwitchKind.FAILOVER
+        target = decision.target[0] if decision.target else ""
+        wanted = plan_move(fleet, situation.pools, pool, decision.source[0], target, assessment)
+        reason = decision.sentence
+    undoes = decision.returns or decision.undoes
+    return wanted, Cause(kind, "arc-monitor", reason, decision.code, automatic=True, undoes=undoes)
+
+
 class CommandPlanner:
     """Turns requests into planned switches. It reads gates, but writes and sends nothing."""
 
@@ -143,6 +166,8 @@ class CommandPlanner:
             Verb.RESUME: self._resume,
             Verb.UNDO: self._undo,
             Verb.DRILL: self._drill,
+            Verb.OVERFLOW: self._overflow,
+            Verb.OVERFLOW_END: self._end_overflow,
         }
 
     def knows(self, verb: Verb) -> bool:
@@ -171,7 +196,8 @@ class CommandPlanner:
         if switch.refused is not None:
             return switch
         effect = effect_of(self._fleet, switch.move, assessment)
-        found = tuple(losses(self._fleet, switch.move, assessment).values())
+        # The end of an overflow only takes from other scale sets what they did not have before it.
+        found = () if switch.cause.kind.routine else tuple(losses(self._fleet, switch.move, assessment).values())
         # A proposal names the scale sets of no pool.
         named = request.verb is Verb.APPROVE and not effect.without(switch.move.pools[:1]).cut_off
         if not found or named or request.arguments.get("force") == "true":
@@ -208,17 +234,33 @@ class CommandPlanner:
             raise Refused("unknown-proposal", await self.why_gone(request.target, situation))
         self._pool(proposal.pool)
         decision = latest.decisions[proposal.pool]
+        if proposal.code == Routine.OVERFLOW and decision.relief is not None:
+            decision = decision.relief
         if decision.proposal != proposal.id:
             why = "; ".join(block.sentence for block in decision.blocks) or decision.sentence
             other = f"; proposed now: arc-monitor approve {decision.proposal}" if decision.proposal else ""
             raise Refused("not-wanted-now", f"{proposal.id} is not the current decision: {why}{other}")
-        pool = self._fleet.pools[proposal.pool]
-        target = proposal.target[0] if proposal.target else ""
-        wanted = plan_move(self._fleet, situation.pools, pool, proposal.source[0], target, latest.assessment)
-        kind = SwitchKind.FAILBACK if decision.back else SwitchKind.FAILOVER
-        undoes = decision.returns or decision.undoes
-        cause = Cause(kind, request.by, decision.sentence, decision.code, automatic=False, undoes=undoes)
-        return [PlannedSwitch(wanted, cause)]
+        wanted, cause = decided_switch(self._fleet, decision, latest.assessment, situation)
+        return [PlannedSwitch(wanted, replace(cause, by=request.by, automatic=False))]
+
+    async def _overflow(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
+        pool, to = self._pool(request.target), request.arguments.get("to", "")
+        wanted = requested_overflow(self._fleet, pool, to, latest.assessment, situation)
+        return [PlannedSwitch(wanted, self._routine_cause(request, Routine.OVERFLOW))]
+
+    async def _end_overflow(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
+        force = request.arguments.get("force") == "true"
+        wanted = requested_end(self._fleet, self._pool(request.target), latest.assessment, situation, force=force)
+        routine = Routine.OVERFLOW_END if wanted.shuts else Routine.SHED_END
+        return [PlannedSwitch(wanted, self._routine_cause(request, routine))]
+
+    def _routine_cause(self, request: Request, routine: Routine) -> Cause:
+        now = self._clock.now()
+        until = float(request.arguments.get("until") or now + OPERATOR_HOLD)
+        if until > max(now, float(request.arguments.get("at") or 0.0)) + DAY + CLOCKS_AGREE:
+            raise Refused("bad-request", "--for is limited to 24h; to keep both open, set serve: all")
+        reason = request.arguments.get("reason") or f"requested by {request.by}"
+        return Cause(routine.kind, request.by, reason, routine.value, automatic=False, until=until)
 
     async def _switchover(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         cause = _cause(request, SwitchKind.SWITCHOVER, "planned switchover")
@@ -234,7 +276,7 @@ class CommandPlanner:
 
     async def _failback(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         intent = await self._ended(request.target)
-        if not intent.target or not intent.source:
+        if not intent.target or not intent.source or intent.kind.routine:
             raise Refused("nothing-to-do", f"{intent.id} did not move from one cluster to another; see resume and undo")
         cause = _cause(request, SwitchKind.FAILBACK, f"failback of {intent.id}", undoes=intent.id)
         pool = self._pool(intent.pools[0])
@@ -316,6 +358,10 @@ class CommandPlanner:
 
     async def _undo(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         origin = await self._ended(request.target)
+        if origin.kind.routine:
+            if origin.kind in {SwitchKind.OVERFLOW_END, SwitchKind.SHED_END}:
+                raise Refused("nothing-to-do", f"{origin.id} only restored the usual state of {listed(origin.pools)}")
+            return await self._end_overflow(replace(request, target=origin.pools[0]), latest, situation)
         if origin.outcome not in {Outcome.DONE, Outcome.INCOMPLETE} or origin.kind is SwitchKind.DRILL:
             raise Refused(
                 "nothing-to-do", f"{origin.kind} {origin.id} ended {origin.outcome}: there is nothing to undo"
@@ -350,7 +396,7 @@ class CommandPlanner:
         open_here = [
             member
             for member in members
-            if member.pool in situation.pools and member.cluster in situation.pools[member.pool].open
+            if (state := situation.pools.get(member.pool)) is not None and member.cluster in (*state.open, *state.shed)
         ]
         if not open_here:
             raise Refused("nothing-to-do", f"no pool is open in {name}")

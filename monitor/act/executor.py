@@ -41,6 +41,7 @@ from monitor.act.transitions import (
     last_phase,
     left_as_found,
     lost,
+    modes_for,
     nothing_opened,
     outdated,
     owes_a_gate,
@@ -52,7 +53,7 @@ from monitor.act.transitions import (
 from monitor.decide.phases import Event, move
 from monitor.decide.situation import observed
 from monitor.model.errors import Conflict, MonitorError, Permanent, Refused, Transient, Unauthorised
-from monitor.model.fleet import Fleet, GateStrategy, Mode
+from monitor.model.fleet import Fleet, GateStrategy
 from monitor.model.ports import Clock, Gate, Jobs, Store
 from monitor.model.switch import (
     Course,
@@ -338,7 +339,9 @@ class Executor:
         if intent.phase is Phase.NEEDS_HUMAN:
             await self._store.save_intent(replace(intent, tried_at=self._clock.now()))
             raise Transient(str(error), retry_after=AGAIN_AFTER) from error
-        return await self._change_phase(intent, Event.REFUSED, f"{step.name}: {error}")
+        # A routine switch never waits for an operator, as it would block a failover.
+        event = Event.TAKEN_BACK if intent.kind.routine else Event.REFUSED
+        return await self._change_phase(intent, event, f"{step.name}: {error}")
 
     async def _shut_again(self, intent: Intent, error: GateShutAgain) -> Intent | None:
         """Open gates again that others have shut, a few times; None after that.
@@ -391,13 +394,13 @@ class Executor:
         if owes_a_gate(intent):
             return ""
         for pool in intent.pools:
-            if self._fleet.pools[pool].policy.mode is not Mode.AUTO:
+            if self._fleet.pools[pool].policy.mode not in modes_for(intent):
                 return f"the mode of pool {pool} is not auto"
         for pause in await self._store.pauses():
             if pause.until > now and pause.pool in {"", *intent.pools}:
                 return f"paused by {pause.owner}: {pause.reason}"
         missing = failing(intent, assessment) if nothing_opened(intent) else ()
-        if missing and not any(check.passed is False for check in missing):
+        if missing and not intent.kind.routine and not any(check.passed is False for check in missing):
             return f"the target is not known to be ready: {missing[0].text}"
         return ""
 
@@ -438,7 +441,9 @@ class Executor:
         missed = plan.unproven(intent)
         if missed:
             return await self._end(intent, Outcome.INCOMPLETE, f"no job was seen to start at {', '.join(missed)}")
-        return await self._end(intent, Outcome.DONE, "the gates are as desired")
+        # The history has no other entry with the reason for a routine switch.
+        text = intent.reason if intent.kind.routine else "the gates are as desired"
+        return await self._end(intent, Outcome.DONE, text)
 
     async def _roll_back(self, intent: Intent, place: Place) -> Intent:
         """Restore every changed gate to its previous state."""
@@ -475,6 +480,8 @@ class Executor:
         )
         if ended is None:
             ended = [plan.ended(after, states[pool]) for pool in intent.pools if pool in states]
-        await self._store.finish(after, [replace(state, switched_at=now) for state in ended], entry)
+        await self._store.finish(
+            plan.without_images(after), [replace(state, switched_at=now) for state in ended], entry
+        )
         log.info("switch ended", switch=intent.id, outcome=str(outcome), seconds=round(now - intent.created_at, 1))
         return after

@@ -73,7 +73,7 @@ def build(
         reason=cause.reason,
         code=cause.code,
         order=order,
-        steps=_steps(fleet, wanted, course),
+        steps=_steps(fleet, wanted, course, proven=not cause.kind.routine),
         access=access,
         before=before,
         created_at=now,
@@ -100,22 +100,25 @@ def desired(intent: Intent, state: PoolState, back_to: PoolState | None = None) 
         back_to: a state to restore (undo).
     """
     if back_to is not None:
-        opened, fences = back_to.open, back_to.fences
+        opened, fences, overflow, shed = back_to.open, back_to.fences, {*back_to.overflow}, {*back_to.shed}
     else:
         leaving, going = _clusters(intent, state.pool)
         opened = tuple(sorted(({*state.open} - leaving) | going))
         fences = tuple(fence for fence in state.fences if fence.cluster not in going | leaving)
         if intent.kind in {SwitchKind.FAILOVER, SwitchKind.DRAIN}:
             fences += tuple(_fence(intent, cluster) for cluster in intent.source if cluster in leaving)
-    return replace(
+        overflow = {*state.overflow} | going if intent.kind is SwitchKind.OVERFLOW else {*state.overflow} - going
+        shed = {*state.shed} | leaving if intent.kind is SwitchKind.SHED else {*state.shed} - leaving
+    after = replace(
         state,
         epoch=intent.epochs[state.pool],
         open=opened,
         fences=fences,
         phase=intent.phase,
         intent=intent.id,
-        reverts=0,
+        reverts=state.reverts if intent.kind.routine else 0,
     )
+    return after.with_roles(overflow, shed)
 
 
 def ended(intent: Intent, state: PoolState) -> PoolState:
@@ -140,7 +143,18 @@ def _as_before(intent: Intent, state: PoolState) -> PoolState:
         opened = tuple(sorted(({*state.open} - {*intent.target}) | {*intent.source}))
         fences = tuple(fence for fence in state.fences if fence.intent != intent.id)
     changed = (opened, fences) != (state.open, state.fences)
-    return replace(state, epoch=state.epoch + changed, open=opened, fences=fences)
+    roles = before or state
+    return replace(state, epoch=state.epoch + changed, open=opened, fences=fences).with_roles(
+        roles.overflow, roles.shed
+    )
+
+
+def without_images(intent: Intent) -> Intent:
+    """Return an ended routine switch without its readings of the gates, which only an undo would need.
+
+    A pool may have dozens of these switches in a day, each reading has a whole access list, and every cycle reads them.
+    """
+    return replace(intent, before=(), after=()) if intent.kind.routine else intent
 
 
 def current_step(intent: Intent) -> Step | None:
@@ -299,6 +313,9 @@ def route(intent: Intent) -> str:
     pools, source, target = (", ".join(names) for names in (intent.pools, intent.source, intent.target))
     if intent.course is Course.VISIT:
         return f"{pools} tried in {target}"
+    if intent.kind.routine:
+        changes = (f"{verb} in {clusters}" for verb, clusters in (("opened", target), ("closed", source)) if clusters)
+        return f"{pools} {' and '.join(changes)}"
     if not source:
         return f"{pools} into {target}"
     return f"{pools} from {source} to {target}" if target else f"{pools} out of {source}"
@@ -341,14 +358,14 @@ def _fence(intent: Intent, cluster: str) -> Fence:
     )  # fmt: skip
 
 
-def _steps(fleet: Fleet, wanted: Move, course: Course) -> tuple[Step, ...]:
+def _steps(fleet: Fleet, wanted: Move, course: Course, *, proven: bool) -> tuple[Step, ...]:
     opens = _gate_steps(fleet, wanted, StepAction.OPEN, wanted.opens)
     shuts = _gate_steps(fleet, wanted, StepAction.SHUT, wanted.opens if course is Course.VISIT else wanted.shuts)
     proofs = tuple(
         Step(f"{StepAction.VERIFY} {name}", StepAction.VERIFY, step.gate, (name,))
         for step in opens
         for name in step.members
-        if name.rpartition("@")[2] in wanted.target and _serves(wanted, name)
+        if proven and name.rpartition("@")[2] in wanted.target and _serves(wanted, name)
     )
     match course:
         case Course.FENCE_FIRST:

@@ -1,10 +1,11 @@
 """Carry out the decisions of a cycle. Only the leader uses this."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 
 import structlog
 
-from monitor.act.command_plans import CommandPlanner, CycleResult
+from monitor.act.command_plans import CommandPlanner, CycleResult, decided_switch
 from monitor.act.commands import Commands
 from monitor.act.enforce import Enforcer
 from monitor.act.executor import Executor
@@ -15,14 +16,14 @@ from monitor.act.stranded_follow_up import StrandedJobFollowUp
 from monitor.decide import Situation
 from monitor.decide.drains import due
 from monitor.decide.manual import losses
-from monitor.decide.moves import Move, plan_move
+from monitor.decide.moves import Move
 from monitor.decide.pace import Impact, in_order
 from monitor.decide.returns import Rejoin, rejoins
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError, Refused
 from monitor.model.fleet import Fleet
 from monitor.model.ports import Clock, Store
-from monitor.model.switch import Proposal, SwitchKind
+from monitor.model.switch import PoolState, Proposal, SwitchKind
 from monitor.model.verdict import Assessment, BlockCode, Decision, DecisionKind, Health, Subject, SubjectKind
 from monitor.observe.concurrency import gather_all
 from monitor.store.situation import read_situation
@@ -91,8 +92,9 @@ class Reconciler:
         self.moved = await self._commands.serve(CycleResult(assessment, decisions))
         if not self._clock_checked():
             return  # stored times can't be judged yet; without GitHub, no gate could change anyway
-        await self._carry_out(decisions.values(), assessment)
-        await self._keep_proposals(assessment, decisions, situation)
+        steps = (*decisions.values(), *(decision.relief for decision in decisions.values() if decision.relief))
+        await self._carry_out(steps, assessment, situation)
+        await self._keep_proposals(assessment, steps, situation)
         await self._begin_what_is_due(assessment)
         waiting = in_order(await self._store.running(), impact)
         self.moved |= await self._executor.advance_all(waiting, assessment)
@@ -106,7 +108,7 @@ class Reconciler:
         """Search for stranded jobs, in parallel to the cycle; this only reads from GitHub and the clusters."""
         await self._follow_up.look()
 
-    async def _carry_out(self, decisions: Iterable[Decision], assessment: Assessment) -> None:
+    async def _carry_out(self, decisions: Iterable[Decision], assessment: Assessment, situation: Situation) -> None:
         """Start the decided switches, except for pools that are paused or switching already.
 
         An operator may have changed the desired state since the decision, so what other pools lose is checked again.
@@ -123,19 +125,15 @@ class Reconciler:
         for decision in decisions:
             if decision.kind is not DecisionKind.SWITCH:
                 continue
-            target = decision.target[0] if decision.target else ""
-            wanted = plan_move(
-                self._fleet, states, self._fleet.pools[decision.pool], decision.source[0], target, assessment
-            )
+            wanted, cause = decided_switch(self._fleet, decision, assessment, replace(situation, pools=states))
             if (taken | paused) & {*wanted.pools}:
                 continue
-            if left := losses(self._fleet, wanted, assessment):
+            if cause.kind.routine and any(_changed(pool, states, situation) for pool in wanted.pools):
+                continue
+            if not cause.kind.routine and (left := losses(self._fleet, wanted, assessment)):
                 log.warning("switch not started", pools=wanted.pools, reason="; ".join(left.values()))
                 continue
             taken |= {*wanted.pools}
-            kind = SwitchKind.FAILBACK if decision.back else SwitchKind.FAILOVER
-            undoes = decision.returns or decision.undoes
-            cause = Cause(kind, "arc-monitor", decision.sentence, decision.code, automatic=True, undoes=undoes)
             switches.append((wanted, cause))
         await gather_all(self._begin(wanted, cause) for wanted, cause in switches)
 
@@ -176,7 +174,7 @@ class Reconciler:
                 self.no_room = error
 
     async def _keep_proposals(
-        self, assessment: Assessment, decisions: Mapping[str, Decision], situation: Situation
+        self, assessment: Assessment, decisions: Sequence[Decision], situation: Situation
     ) -> None:
         """Store new proposals; delete those that expired or whose fault is over, unless they were denied.
 
@@ -184,18 +182,23 @@ class Reconciler:
         """
         now = self._clock.now()
         early = now < assessment.quiet_until
-        wanted = {decision.proposal for decision in decisions.values() if decision.proposal}
+        wanted = {decision.proposal for decision in decisions if decision.proposal}
         for proposal in situation.proposals:
             stands = early or proposal.id in wanted or proposal.denied or _at_fault(proposal, assessment, situation)
             if proposal.expires_at <= now or not stands:
                 await self._store.remove_proposal(proposal.id)
         known = {proposal.id for proposal in situation.proposals if proposal.expires_at > now}
-        for decision in decisions.values():
+        for decision in decisions:
             if decision.proposal and decision.proposal not in known:
                 await self._store.save_proposal(_proposal(self._fleet, decision, now))
 
     async def _recall(self) -> Situation:
         return await read_situation(self._store, self._fleet, self._clock.now(), stopped=self.stopped())
+
+
+def _changed(pool: str, states: Mapping[str, PoolState], situation: Situation) -> bool:
+    """Return whether the pool's stored state is missing, or newer than the one that a decision is based on."""
+    return pool not in states or states[pool].epoch != situation.pools[pool].epoch
 
 
 def _at_fault(proposal: Proposal, assessment: Assessment, situation: Situation) -> bool:
@@ -204,7 +207,7 @@ def _at_fault(proposal: Proposal, assessment: Assessment, situation: Situation) 
     members = (Subject(SubjectKind.MEMBER, f"{proposal.pool}@{cluster}") for cluster in proposal.source)
     return (
         state is not None
-        and {*proposal.source} <= {*state.open}
+        and {*proposal.source} <= {*state.active}
         and any(one in assessment.verdicts and assessment.verdicts[one].health is Health.FAILED for one in members)
     )
 

@@ -19,8 +19,8 @@ from monitor.model.errors import Conflict, MonitorError, Permanent, Refused, Tra
 from monitor.model.fleet import Fleet, GateRef, GateStrategy
 from monitor.model.github import Visibility
 from monitor.model.ports import Call, Clock, Gate, Store
-from monitor.model.switch import Access, GateImage, HistoryEntry, Intent, Phase, PoolState
-from monitor.model.verdict import BlockCode
+from monitor.model.switch import Access, GateImage, HistoryEntry, Intent, Phase, PoolState, SwitchKind
+from monitor.model.verdict import BlockCode, GateState
 
 
 async def served(
@@ -40,6 +40,8 @@ async def served(
         Transient: the store can't be read.
     """
     carried = [image for ref, image in images.items() if ref.carries_access]
+    if wanted.granted is not None:
+        return plan.merged((wanted.granted, let_in(fleet, (one for one in carried if one.gate not in wanted.shuts))))
     access = let_in(fleet, (*carried, *await _ousted(fleet, store, wanted, states)))
     if carried and access.visibility is Visibility.SELECTED and not access.repositories:
         raise Refused("nothing-to-serve", "no gate of the pool serves any repository, so there is nothing to move")
@@ -148,6 +150,8 @@ class SwitchStarter:
         images = await self._images(wanted, states)
         touched = tuple(images[gate] for gate in (*wanted.opens, *wanted.shuts))
         access = wanted.access or await served(self._fleet, self._store, images, wanted, states)
+        if cause.kind is SwitchKind.SHED:
+            self._refuse_narrower(wanted, states, images, access)
         now = self._clock.now()
         intent = plan.build(_new_id(now), self._fleet, states, wanted, cause, access, touched, now)
         calls = tuple(
@@ -156,6 +160,17 @@ class SwitchStarter:
             for call in self._steps.calls(intent, step, images[step.gate])
         )
         return Preview(intent, calls, tuple(scope_of(image, self._fleet) for image in touched))
+
+    def _refuse_narrower(
+        self, wanted: Move, states: Mapping[str, PoolState], images: Mapping[GateRef, GateImage], access: Access
+    ) -> None:
+        """Refuse to shed load if a repository has been given access that no other open gate gives it."""
+        pool = self._fleet.pools[wanted.pools[0]]
+        staying = (one.gate for one in pool.members if one.cluster in states[pool.name].open)
+        if all(
+            gate in wanted.shuts or self._steps.state(images[gate], access) is not GateState.OPEN for gate in staying
+        ):
+            raise Refused(BlockCode.LAST_OPEN_GATE, f"no other gate is open for all repositories of {pool.name}")
 
     async def _images(self, wanted: Move, states: Mapping[str, PoolState]) -> Mapping[GateRef, GateImage]:
         """Return all gates of the pools, as their access is derived from all of them.

@@ -5,8 +5,11 @@ from dataclasses import replace
 
 from monitor.act import plan
 from monitor.assess.checks import FENCE
+from monitor.decide.overflow import RUNNING_JOBS
+from monitor.decide.overflow_moves import RUNNERS
 from monitor.decide.phases import Event, move
-from monitor.model.fleet import Serve
+from monitor.model.fleet import Mode, Serve
+from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.switch import Course, Intent, Outcome, Pause, Phase, PoolState, Step, StepAction, SwitchKind
 from monitor.model.text import duration
 from monitor.model.verdict import Assessment, Check, GateState, Health, Subject, SubjectKind
@@ -81,8 +84,9 @@ def left_as_found(intent: Intent, state: PoolState, found: Collection[str], serv
     """
     before = next((one for one in intent.states if one.pool == state.pool), state)
     fences = {fence.cluster: fence for fence in (*before.fences, *state.fences) if fence.cluster not in found}
-    wanted = {*found} & {*before.open} if serve is Serve.ONE else {*found}
-    return replace(
+    known = {*before.open, *before.shed, *state.overflow}
+    wanted = {*found} & known if serve is Serve.ONE else {*found}
+    after = replace(
         state,
         epoch=state.epoch + 1,
         open=tuple(sorted(wanted or found)),
@@ -91,6 +95,13 @@ def left_as_found(intent: Intent, state: PoolState, found: Collection[str], serv
         intent="",
         reverts=0,
     )
+    return after.with_roles((*before.overflow, *state.overflow), (*before.shed, *state.shed))
+
+
+def modes_for(intent: Intent) -> frozenset[Mode]:
+    """Return the modes in which an automatic switch may write. An approved overflow ends without a second approval."""
+    ends = intent.kind in {SwitchKind.OVERFLOW_END, SwitchKind.SHED_END}
+    return frozenset({Mode.AUTO, Mode.PROPOSE} if ends else {Mode.AUTO})
 
 
 def turned(intent: Intent, assessment: Assessment) -> Event | None:
@@ -108,6 +119,8 @@ def turned(intent: Intent, assessment: Assessment) -> Event | None:
 
 def lost(intent: Intent, assessment: Assessment) -> Event | None:
     """Return the event that rolls an automatic switch back before its target is open."""
+    if intent.automatic and intent.kind.routine:
+        return _routine_lost(intent, assessment)
     if not nothing_opened(intent) or not (intent.automatic or intent.course is Course.VISIT):
         return None
     if any(check.passed is False for check in failing(intent, assessment)):
@@ -117,6 +130,18 @@ def lost(intent: Intent, assessment: Assessment) -> Event | None:
     sources = plan.members_of(intent, StepAction.SHUT, intent.source)
     if all(_serves_again(name, intent, assessment) for name in sources):
         return Event.SOURCE_BACK
+    return None
+
+
+def _routine_lost(intent: Intent, assessment: Assessment) -> Event | None:
+    """Return the event that ends a routine switch which is not safe any more. It does not wait for better readings."""
+    if intent.course is Course.OPEN_ONLY:
+        ignored = RUNNERS if intent.kind is SwitchKind.SHED_END else ""
+        return Event.TARGET_LOST if any(check.name != ignored for check in failing(intent, assessment)) else None
+    for state in intent.states:
+        staying = (f"{state.pool}@{cluster}" for cluster in state.open if cluster not in intent.source)
+        if not any(assessment.flows.get(name, UNKNOWN_FLOW).service in RUNNING_JOBS for name in staying):
+            return Event.TAKEN_BACK
     return None
 
 

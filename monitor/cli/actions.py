@@ -44,6 +44,15 @@ def switchover(
     to: Annotated[str, typer.Option("--to", help="target cluster or region")] = "",
     source: FromOption = "",
     back: Annotated[str, typer.Option("--back", help="id of the switch to reverse (failback)")] = "",
+    overflow: Annotated[
+        bool, typer.Option("--overflow", help="open a standby and leave the active member open")
+    ] = False,
+    end_overflow: Annotated[
+        bool, typer.Option("--end-overflow", help="close the standby again, and stop shedding load")
+    ] = False,
+    lasting: Annotated[
+        str, typer.Option("--for", help="time before the daemon may reverse --overflow or --end-overflow; default: 1h")
+    ] = "",
     at: AtOption = "",
     reason: ReasonOption = "",
     config: ConfigOption = None,
@@ -57,7 +66,18 @@ def switchover(
 ) -> None:
     """Move a pool, a cluster or a region: open the target, shut the source, verify; --back ID fails back."""
     arguments = _arguments(reason=reason, force=force, at=at, wait=wait_drain)
-    if back:
+    if overflow or end_overflow:
+        if not target or back or source or (end_overflow and (overflow or to)) or (overflow and force):
+            raise UsageError(
+                "use switchover POOL --overflow [--to CLUSTER] or switchover POOL --end-overflow [--force]"
+            )
+        verb = Verb.OVERFLOW if overflow else Verb.OVERFLOW_END
+        arguments["to"] = to
+        if lasting:
+            arguments["until"] = str(float(arguments.get("at", time.time())) + duration(lasting, "--for"))
+    elif lasting:
+        raise UsageError("--for needs --overflow or --end-overflow")
+    elif back:
         if target or to or source:
             raise UsageError("--back names the switch to reverse; it can't be combined with a target, --to or --from")
         verb, target = Verb.FAILBACK, back

@@ -13,10 +13,11 @@ from monitor.decide.moves import Effect, Move, candidates, doubts
 from monitor.decide.pace import SwitchPace, limiting, same_outage
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member, Mode, Order, Pool, Serve
-from monitor.model.flow import MARGIN, SLOWEST
+from monitor.model.flow import MARGIN, SLOWEST, UNKNOWN_FLOW
+from monitor.model.service import Service
 from monitor.model.signal import Path
 from monitor.model.switch import Intent, Outcome, PoolState
-from monitor.model.text import span
+from monitor.model.text import count, listed, span
 from monitor.model.verdict import (
     Assessment,
     Block,
@@ -242,6 +243,26 @@ def last_open_gate(case: Case) -> Block | None:
     return Block(BlockCode.LAST_OPEN_GATE, f"no other member is {lacks}; this gate stays open")
 
 
+def less_capacity(case: Case) -> Block | None:
+    """Block if the members that would be left can run fewer jobs than the source still does. Both stay open then.
+
+    Running jobs count as capacity only while the source still starts new ones.
+    """
+    flows = case.assessment.flows
+    source = flows.get(case.member.name)
+    if source is None or source.service is Service.DOWN or source.started_at is None or case.to_last_resort:
+        return None
+    if case.now - source.started_at > case.fleet.thresholds.queue_age or not (case.target or case.survivors):
+        return None
+    clusters = {*case.state.open, *([case.target.cluster] if case.target else [])} - {case.member.cluster}
+    limits = [flows.get(f"{case.pool.name}@{cluster}", UNKNOWN_FLOW).limit for cluster in clusters]
+    capacity, running = sum(filter(None, limits)), source.running or 0
+    if None in limits or capacity >= running:
+        return None
+    text = f"{case.member.cluster} is still running {count(running, 'job')}, and maxRunners is only {capacity}"
+    return Block(BlockCode.LESS_CAPACITY, f"{text} in {listed(sorted(clusters))}")
+
+
 def shared_gate(case: Case) -> Block | None:
     """Block if a healthy pool in the failed cluster would move too; an operator must approve that.
 
@@ -261,7 +282,7 @@ def shared_gate(case: Case) -> Block | None:
     beside = {
         name: case.assessment.member(f"{name}@{case.member.cluster}")
         for name in case.moving.scope
-        if case.member.cluster in {*case.situation.pools.get(name, _NOTHING).open} & case.moving.leaves(pools[name])
+        if case.member.cluster in {*case.situation.pools.get(name, _NOTHING).active} & case.moving.leaves(pools[name])
     }
     beside = {name: verdict for name, verdict in beside.items() if not _suffers(verdict, case.now)}
     well = [name for name, verdict in beside.items() if verdict.seen is not Health.FAILED]
@@ -425,6 +446,7 @@ BLOCKS: tuple[Callable[[Case], Block | None], ...] = (
     gate_unknown,
     no_ready_target,
     last_open_gate,
+    less_capacity,
     switch_running,
     store_unwritable,
     denied,

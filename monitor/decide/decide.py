@@ -4,7 +4,6 @@ Findings request a reaction; blocks are conditions that prevent it. There are no
 of the leading finding, the move that it requests, and the list of blocks, so it is easy to explain.
 """
 
-import hashlib
 from collections.abc import Mapping
 from dataclasses import replace
 
@@ -12,9 +11,10 @@ from monitor.decide import returns
 from monitor.decide.blocks import SOFT, Case, blocks
 from monitor.decide.manual import remedy
 from monitor.decide.moves import Effect, Move, choose_target, effect_of, last_resort, plan_move, survivors
+from monitor.decide.overflow_blocks import relief_decisions
 from monitor.decide.pace import SwitchPace, taken_back, traffic
 from monitor.decide.phases import Event, move
-from monitor.decide.situation import Situation
+from monitor.decide.situation import Situation, proposal_id
 from monitor.model.fleet import Fleet, Member, Mode, Pool, Serve
 from monitor.model.switch import Phase, PoolState, SwitchKind
 from monitor.model.text import quoted
@@ -47,6 +47,8 @@ def decide(fleet: Fleet, assessment: Assessment, situation: Situation, now: floa
         if decision.kind is DecisionKind.SWITCH:
             on_the_way = on_the_way.joined(fleet, (name, *decision.scope), decision.source, now)
         decisions[name] = decision
+    for name, relief in relief_decisions(fleet, assessment, situation, decisions, now).items():
+        decisions[name] = replace(decisions[name], relief=relief)
     return {
         name: replace(decision, remedy=remedy(fleet, decision, assessment, situation))
         if decision.needs_operator
@@ -67,18 +69,6 @@ def phase_of(state: PoolState, decision: Decision) -> Phase:
         return phase
     phase = move(phase, Event.FAULT_CONFIRMED)
     return move(phase, Event.PROPOSED) if decision.kind is DecisionKind.PROPOSE else phase
-
-
-def proposal_id(
-    pool: str, source: str, target: str, kind: SwitchKind = SwitchKind.FAILOVER, *, asks: bool = False
-) -> str:
-    """Return a stable id of a proposal: the same move has the same id, whatever finding leads to it.
-
-    So a denial is valid until it expires. With ``asks`` the finding always needs approval: its denial does not affect a
-    later fault that needs none.
-    """
-    digest = hashlib.sha256(repr((pool, source, target, str(kind), asks)).encode()).hexdigest()
-    return f"p-{digest[:8]}"
 
 
 def _decide_pool(
@@ -102,14 +92,14 @@ def _held_back(decision: Decision) -> int:
 
 
 def _sick(pool: Pool, state: PoolState, assessment: Assessment) -> list[tuple[Member, Verdict]]:
-    """Return the open members that should be left.
+    """Return the active members that should be left; an overflow that fails is only closed again.
 
     Confirmed ones before suspected ones, then in order of preference.
     """
     sick = [
         (member, verdict)
         for member in pool.members
-        if member.cluster in state.open and _asking(verdict := assessment.member(member.name))
+        if member.cluster in state.active and _asking(verdict := assessment.member(member.name))
     ]
     return sorted(sick, key=lambda pair: pair[1].health is not Health.FAILED)
 

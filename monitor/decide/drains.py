@@ -90,8 +90,8 @@ def reopens(fleet: Fleet, pools: tuple[str, ...], cluster: str, origin: Intent |
         return False
     before = {state.pool: state for state in origin.states}
     return any(
-        cluster in (before[pool].open if pool in before else origin.source)
-        and (fleet.pools[pool].policy.serve is Serve.ALL or not {*state_of(situation, pool).open} - {cluster})
+        cluster in (before[pool].active if pool in before else origin.source)
+        and (fleet.pools[pool].policy.serve is Serve.ALL or not {*state_of(situation, pool).active} - {cluster})
         for pool in pools
     )
 
@@ -102,7 +102,7 @@ def ousted(pools: tuple[str, ...], member: Member, origin: Intent | None) -> Gat
     Others had given repositories access to a standby; the drain removed it, because a drained member serves none. The
     access is restored with the end of the fence. None if the switch removed nothing, or left a serving member.
     """
-    if origin is None or any(member.cluster in state.open for state in origin.states if state.pool in pools):
+    if origin is None or any(member.cluster in (*one.open, *one.shed) for one in origin.states if one.pool in pools):
         return None
     if len({state.pool for state in origin.states} & {*pools}) < len(pools):
         return None
@@ -148,6 +148,8 @@ def resuming(
         _refuse_changed(changed, origin)
         _refuse_unfit(pools, member.cluster, assessment)
     goal = tuple(image for image in origin.before if image.gate == member.gate and not changed.get(image.gate))
+    if any(member.cluster in state.shed for state in origin.states):  # it was closed before the fence, too
+        goal = ()
     return Move(pools, (), (member.cluster,), (member.gate,), (), goal=goal, access=origin.access)
 
 
@@ -298,6 +300,8 @@ def _standby(pool: Pool, target: str, situation: Situation) -> Member:
     if pool.policy.serve is Serve.ALL:
         raise Refused("nothing-to-do", f"every member of {pool.name} serves all the time, so it has no standby")
     state = state_of(situation, pool.name)
+    if state.overflow:
+        raise Refused(UNWELL, f"{pool.name} has an overflow in {', '.join(state.overflow)}; drills wait until it ends")
     others = [m for m in candidates(pool, state, "") if m.cluster not in state.open and target in {"", m.cluster}]
     if not others:
         where = f"in {target!r} " if target else ""

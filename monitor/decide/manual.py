@@ -247,17 +247,17 @@ def _target(fleet: Fleet, pool: Pool, state: PoolState, target: str, source: str
     if not there:
         clusters = ", ".join(member.cluster for member in pool.places)
         raise Refused("unknown-target", f"pool {pool.name} has no member in {target!r}; it has {clusters}")
-    shut = [member for member in there if member.cluster not in state.open] or there
+    shut = [member for member in there if member.cluster not in state.active] or there
     ready = [m for m in shut if (found := assessment.readiness.get(m.name)) is not None and fit(found)]
     return (ready or shut)[0].cluster
 
 
 def _source(pool: Pool, state: PoolState, target: str, source: str) -> str:
-    if source and source not in state.open:
+    if source and source not in (*state.open, *state.shed):
         raise Refused("not-open", f"{pool.name} is not open in {source}")
     if source and source == target:
         raise Refused("nothing-to-do", f"{pool.name} can't leave {source} for {source}: name two clusters")
-    leaving = [source] if source else [cluster for cluster in state.open if cluster != target]
+    leaving = [source] if source else [cluster for cluster in state.active if cluster != target] or [*state.overflow]
     if not leaving:
         raise Refused("nothing-to-do", f"{pool.name} is open in {', '.join(state.open) or 'no cluster'} already")
     if len(leaving) > 1:
@@ -369,7 +369,7 @@ def joint_remedy(fleet: Fleet, states: Mapping[str, PoolState], decisions: Itera
         return first.remedy
     cluster = first.source[0]
     alike = all(one.source == first.source and _forces(one.pool) in one.remedy for one in found)
-    there = {name for name, state in states.items() if cluster in state.open}
+    there = {name for name, state in states.items() if cluster in state.active}
     if not alike or not there <= names or cluster in fleet.pools:
         return ""
     return first.remedy.replace(_forces(first.pool), _forces(cluster))
@@ -384,7 +384,7 @@ def _requests(
 ) -> Iterator[tuple[str, Callable[[], Move]]]:
     """Yield the commands that could move a pool away from a failed cluster, each with the function that plans it."""
     state = state_of(situation, pool.name)
-    several = f" --from {quoted(source)}" if len(state.open) > 1 else ""
+    several = f" --from {quoted(source)}" if len(state.active) > 1 else ""
     failover, members = f"failover {quoted(pool.name)}{several}", replace(pool, last_resort=None)
     yield failover, partial(forced, fleet, members, "", assessment, situation, source=source)
     switches = {intent.id: intent for intent in situation.intents}

@@ -31,6 +31,7 @@ class Move:
         goal: exact states for gates to reach.
         access: the access to open and shut the gates for; None for what they serve now.
         back_to: desired states to restore; () if they follow from the clusters.
+        granted: the access that the overflow which ends began with; what only its own gate has got since is kept.
     """
 
     pools: tuple[str, ...]
@@ -41,6 +42,7 @@ class Move:
     goal: tuple[GateImage, ...] = ()
     access: Access | None = None
     back_to: tuple[PoolState, ...] = ()
+    granted: Access | None = None
 
     @property
     def crossed(self) -> tuple[GateRef, ...]:
@@ -73,9 +75,12 @@ def candidates(pool: Pool, state: PoolState, source: str) -> tuple[Member, ...]:
 def choose_target(pool: Pool, state: PoolState, source: str, assessment: Assessment) -> Member | None:
     """Return the most preferred candidate that is ready now; None if there is none.
 
-    A degraded but ready candidate is chosen only if no healthy one is ready.
+    During an overflow, a member that is open already comes first. Otherwise a degraded but ready candidate is chosen
+    only if no healthy one is ready.
     """
     ready = [member for member in candidates(pool, state, source) if _can_serve(member, assessment)]
+    if state.overflow:
+        ready = [member for member in ready if member.cluster in state.open] or ready
     healthy = (member for member in ready if assessment.member(member.name).seen is Health.HEALTHY)
     return next(healthy, ready[0] if ready else None)
 
@@ -212,7 +217,7 @@ def _affected(pool: Pool, state: PoolState | None, opens: tuple[GateRef, ...], s
 
 
 def _leaving(pool: Pool, state: PoolState | None, shuts: tuple[GateRef, ...]) -> list[Member]:
-    opened = state.open if state else ()
+    opened = (*state.open, *state.shed) if state else ()
     return [member for member in pool.places if member.gate in shuts and member.cluster in opened]
 
 

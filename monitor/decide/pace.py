@@ -36,7 +36,7 @@ class SwitchPace:
 
 def traffic(fleet: Fleet, situation: Situation, now: float) -> SwitchPace:
     """Return the pace at the start of a cycle."""
-    automatic = [intent for intent in situation.intents if intent.automatic]
+    automatic = [intent for intent in situation.intents if intent.automatic and not intent.kind.routine]
     left: dict[str, float] = {}
     for intent in automatic:
         if intent.kind is not SwitchKind.FAILOVER or intent.created_at <= now - fleet.pace.region_gap:
@@ -69,6 +69,7 @@ def taken_back(situation: Situation, pool: str, source: str, target: str, now: f
         for one in situation.intents
         if pool in one.pools
         and one.kind is not SwitchKind.DRILL
+        and not one.kind.routine
         and one.outcome not in {Outcome.ROLLED_BACK, Outcome.ABANDONED}
     ]
     newest = max(moves, key=lambda one: one.created_at, default=None)
@@ -141,12 +142,21 @@ def in_order(intents: tuple[Intent, ...], impact: Mapping[str, Impact]) -> list[
     """Return the running switches, the most urgent first.
 
     Order: rollbacks, as something is wrong; switches that still have to open a gate, as a pool without an open gate is
-    worse than one with two; manual before automatic ones; most waiting jobs; oldest.
+    worse than one with two; routine switches last; manual before automatic ones; most waiting jobs; oldest.
     """
 
-    def rank(intent: Intent) -> tuple[bool, bool, bool, int, float, float, str]:
+    def rank(intent: Intent) -> tuple[bool, bool, bool, bool, int, float, float, str]:
         jobs, oldest = max((impact.get(pool, NO_IMPACT) for pool in intent.pools), default=NO_IMPACT)
         back, opening = intent.phase is Phase.ROLLING_BACK, intent.phase is Phase.OPENING
-        return not back, not opening, intent.automatic, -jobs, -oldest, intent.created_at, intent.id
+        return (
+            not back,
+            not opening,
+            intent.kind.routine,
+            intent.automatic,
+            -jobs,
+            -oldest,
+            intent.created_at,
+            intent.id,
+        )
 
     return sorted(intents, key=rank)

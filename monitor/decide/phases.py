@@ -81,7 +81,7 @@ TABLE: tuple[Move, ...] = (
     Move(Phase.OPENING, Event.OPENED, _MAKE, Phase.SHUTTING, "the target was read back open; the source may shut"),
     Move(Phase.OPENING, Event.OPENED, _FENCE, Phase.VERIFYING, "the source is shut, the target was read back open"),
     Move(Phase.OPENING, Event.OPENED, _OPEN, Phase.VERIFYING, "it was read back open"),
-    Move(Phase.OPENING, Event.RESTORED, _OPEN, Phase.STABLE, "it is a standby again, as before: no job is expected"),
+    Move(Phase.OPENING, Event.RESTORED, _OPEN, Phase.STABLE, "it was read back open, and no proof is needed: done"),
     Move(Phase.OPENING, Event.OPENED, _VISIT, Phase.VERIFYING, "the standby was read back open, like the source"),
     Move(Phase.OPENING, Event.TARGET_LOST, None, Phase.ROLLING_BACK, "the target can't serve any more"),
     Move(Phase.OPENING, Event.SOURCE_BACK, None, Phase.ROLLING_BACK, "the source serves again before anything opened"),

@@ -115,9 +115,9 @@ def case(
     A pool leaves GitHub-hosted runners whatever its policy says about failback.
     """
     state = situation.pools.get(pool.name)
-    if state is None or pool.policy.serve is Serve.ALL or len(state.open) != 1:
+    if state is None or pool.policy.serve is Serve.ALL or len(state.active) != 1:
         return None
-    source = pool.member(state.open[0])
+    source = pool.member(state.active[0])
     if source == pool.last_resort:
         target = way_home(pool, state, assessment, now)
     else:
@@ -276,7 +276,7 @@ def _free_to_return(pool: Pool, state: PoolState, member: Member) -> bool:
     mode must allow. A pool with automatic failback needs the fence for that.
     """
     back = way_back(pool, state)
-    if pool.policy.serve is Serve.ONE and state.open:
+    if pool.policy.serve is Serve.ONE and state.active:
         return back is None or back[0] != member
     return pool.policy.mode is Mode.AUTO
 

@@ -3,6 +3,7 @@
 The open gates of a new pool become its desired state. The same applies if all clusters of a pool were renamed.
 """
 
+import hashlib
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
@@ -23,6 +24,7 @@ class Situation:
         intents: the intents of the last day and all running ones.
         stopped: why all changes are blocked (the kill switch); empty if they are allowed.
         store_writable: False if the last write to the store failed; then no intent can be stored.
+        routine: those of ``intents`` that open or end an overflow, or shed load.
     """
 
     pools: Mapping[str, PoolState]
@@ -33,6 +35,7 @@ class Situation:
     store_reason: str = ""
     stopped: str = ""
     lost: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    routine: tuple[Intent, ...] = field(init=False, default=(), repr=False)
     _by_pool: Mapping[str, tuple[Intent, ...]] = field(init=False, default_factory=dict, repr=False)
 
     def __post_init__(self) -> None:
@@ -41,6 +44,11 @@ class Situation:
             for pool in intent.pools:
                 by_pool.setdefault(pool, []).append(intent)
         object.__setattr__(self, "_by_pool", {pool: tuple(intents) for pool, intents in by_pool.items()})
+        object.__setattr__(self, "routine", tuple(intent for intent in self.intents if intent.kind.routine))
+
+    def of_pool(self, pool: str) -> tuple[Intent, ...]:
+        """Return the pool's intents, oldest first."""
+        return self._by_pool.get(pool, ())
 
     def running(self, pool: str) -> Intent | None:
         """Return the running intent of the pool."""
@@ -49,12 +57,13 @@ class Situation:
     def automatic(self, pool: str, now: float) -> tuple[Intent, ...]:
         """Return the automatic switches of the pool in the last 24 hours, oldest first, including rolled back ones.
 
-        Drills do not count: they move nothing, and must not delay a failover.
+        Drills and routine switches do not count: they move nothing, and must not delay a failover.
         """
         return tuple(
             intent
             for intent in self._by_pool.get(pool, ())
             if intent.automatic and intent.kind is not SwitchKind.DRILL and intent.created_at > now - DAY
+            if not intent.kind.routine
         )
 
     def pause(self, pool: str, now: float) -> Pause | None:
@@ -65,6 +74,18 @@ class Situation:
     def proposal(self, proposal_id: str, now: float) -> Proposal | None:
         """Return the proposal with this id, unless it has expired."""
         return next((item for item in self.proposals if item.id == proposal_id and item.expires_at > now), None)
+
+
+def proposal_id(
+    pool: str, source: str, target: str, kind: SwitchKind = SwitchKind.FAILOVER, *, asks: bool = False
+) -> str:
+    """Return a stable id of a proposal: the same move has the same id, whatever finding leads to it.
+
+    So a denial is valid until it expires. With ``asks`` the finding always needs approval: its denial does not affect a
+    later fault that needs none.
+    """
+    digest = hashlib.sha256(repr((pool, source, target, str(kind), asks)).encode()).hexdigest()
+    return f"p-{digest[:8]}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -232,6 +232,7 @@ class Flow:
         service: how the member serves its jobs; ``state`` is the coarser form that older clients read.
         limit: its ``maxRunners``; None if it has none, or that is unknown.
         peak: the most runners that it has wanted at once in the last day or two.
+        kept_up_since: since when its service has been idle or serving without a break; None while it is not.
     """
 
     state: FlowState
@@ -246,6 +247,7 @@ class Flow:
     service: Service = Service.UNKNOWN
     limit: int | None = None
     peak: int = 0
+    kept_up_since: float | None = None
 
     def ledger(self, now: float) -> Ledger:
         """Return what a later process needs to know; what GitHub lists is kept only where nothing else counts jobs."""

@@ -18,6 +18,8 @@ class Verb(StrEnum):
     RESUME = "resume"
     UNDO = "undo"
     DRILL = "drill"
+    OVERFLOW = "overflow"
+    OVERFLOW_END = "overflow-end"
     STRANDED = "stranded"
     PAUSE = "pause"
     UNPAUSE = "unpause"

@@ -4,8 +4,8 @@ Times are seconds since the epoch by the monitor's steady clock.
 """
 
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from urllib.parse import urlsplit
 
@@ -117,6 +117,33 @@ class SwitchKind(StrEnum):
     RESUME = "resume"
     UNDO = "undo"
     DRILL = "drill"
+    OVERFLOW = "overflow"
+    OVERFLOW_END = "overflow-end"
+    SHED = "shed"
+    SHED_END = "shed-end"
+
+    @property
+    def routine(self) -> bool:
+        """Whether it only adapts a pool to its load: nothing is fenced, and the active member stays the same."""
+        return self in _ROUTINE_KINDS
+
+
+class Routine(StrEnum):
+    """Code of a routine switch and of the decision that leads to it."""
+
+    OVERFLOW = "Overflow"
+    OVERFLOW_END = "OverflowEnd"
+    OVERFLOW_FAILED = "OverflowFailed"
+    SHED = "Shed"
+    SHED_END = "ShedEnd"
+
+    @property
+    def kind(self) -> SwitchKind:
+        """The kind of its switch."""
+        return SwitchKind.OVERFLOW_END if self is Routine.OVERFLOW_FAILED else SwitchKind[self.name]
+
+
+_ROUTINE_KINDS = frozenset(routine.kind for routine in Routine)
 
 
 class Course(StrEnum):
@@ -295,7 +322,7 @@ class Intent:
         goal: exact states for gates to reach; the others are opened or shut for ``access``.
         after: every gate as it was read back after its step.
         states: each pool's previous desired state.
-        until: when its fences expire; None if they do not.
+        until: when its fences expire, or when the daemon may reverse an operator's overflow or its end; else None.
         overrides: objections that the operator has overridden, one sentence each.
         request: id of the operator's request; empty for an automatic switch.
         unanswered: gates with a request that got no response and may still take effect.
@@ -348,6 +375,11 @@ class Intent:
     def running(self) -> bool:
         """Whether it has not ended yet."""
         return self.outcome is None
+
+    @property
+    def swallowed(self) -> bool:
+        """Whether it closed an overflow that failed, so that jobs may be stranded there."""
+        return self.code == Routine.OVERFLOW_FAILED
 
     def canary_run(self, step: Step) -> str:
         """Return the web address of the canary run for a step; empty if there is none."""
@@ -406,6 +438,8 @@ class PoolState:
         unanswered: requests that restore a fence and may still take effect, even after the fence is gone.
         switched_at: when the last switch ended; None before the first, and in older stores. A reading of the gates from
             before that says nothing about the desired state.
+        overflow: those of ``open`` that are standbys, open next to the active member for as long as it needs them.
+        shed: active clusters that are not in ``open`` while they work off their backlog. They are not fenced.
     """
 
     pool: str
@@ -419,6 +453,25 @@ class PoolState:
     drill_passed_at: float | None = None
     unanswered: tuple[Unanswered, ...] = ()
     switched_at: float | None = field(default=None, compare=False)
+    overflow: tuple[str, ...] = ()
+    shed: tuple[str, ...] = ()
+
+    @property
+    def active(self) -> tuple[str, ...]:
+        """The clusters that serve the pool when there is no overflow and no load is shed."""
+        if not self.overflow and not self.shed:
+            return self.open
+        return tuple(sorted({*self.open, *self.shed} - {*self.overflow}))
+
+    def with_roles(self, overflow: Iterable[str], shed: Iterable[str]) -> "PoolState":
+        """Return the state with these roles, as far as they fit its open and fenced clusters.
+
+        If no active member is left, the first overflow becomes the active one.
+        """
+        standbys = sorted({*overflow} & {*self.open})
+        closed = tuple(sorted({*shed} - {*self.open} - self.fenced))
+        promoted = not closed and len(standbys) == len(self.open)
+        return replace(self, overflow=tuple(standbys[promoted:]), shed=closed)
 
     @property
     def fenced(self) -> frozenset[str]:

@@ -364,6 +364,7 @@ class BlockCode(StrEnum):
     MANY_AT_ONCE = "many-at-once"
     OTHER_REGION = "other-region"
     ASK_FIRST = "ask-first"
+    LESS_CAPACITY = "less-capacity"
 
 
 _TEMPORARY = frozenset(
@@ -429,6 +430,7 @@ class Decision:
         cut_off: those of ``loses`` whose pool has no other open gate afterwards.
         remedy: what an operator can do now so that jobs run again, with its command in backticks; empty if nothing is
             known to help, or if the switch begins by itself within minutes.
+        relief: the routine switch that the pool needs meanwhile, with a ``Routine`` as its code; None if there is none.
     """
 
     pool: str
@@ -449,6 +451,7 @@ class Decision:
     cut_off: tuple[str, ...] = ()
     undoes: str = ""
     remedy: str = ""
+    relief: "Decision | None" = None
 
     @property
     def wanted(self) -> bool:

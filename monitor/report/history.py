@@ -35,7 +35,8 @@ def with_ended(before: SwitchTotals, intents: Iterable[Intent], started_at: floa
     if not fresh:
         return before
     newest = dict(before.newest)
-    for end in fresh:
+    # A routine switch must not hide how the last failover ended.
+    for end in (end for end in fresh if not end.kind.routine):
         newest |= {pool: end for pool in end.pools if pool not in newest or newest[pool].at <= end.at}
     return SwitchTotals((*before.counted, *(end for end in fresh if end.at >= started_at)), newest)
 

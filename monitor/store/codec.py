@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields, replace
 from itertools import chain
 from sys import intern
-from typing import Any, Final, TypeVar, get_type_hints
+from typing import Any, Final, TypeVar, cast, get_type_hints
 
 import msgspec
 
@@ -26,7 +26,7 @@ from monitor.model.github import GitHubObservation, StatusObservation
 from monitor.model.kubernetes import OLDER_CAUSE, ClusterObservation, ListenerExit, ListenerPod
 from monitor.model.signal import Answer, Signal
 from monitor.model.status import Status
-from monitor.model.switch import Intent, Pause, Phase, PoolState
+from monitor.model.switch import Intent, Pause, Phase, PoolState, Routine, SwitchKind
 from monitor.model.verdict import Decision
 
 T = TypeVar("T")
@@ -42,7 +42,7 @@ def encode(value: Any) -> str:
     """
     kind = type(value)
     try:
-        data = msgspec.json.encode(value, enc_hook=_plain)
+        data = msgspec.json.encode(_with_older_kind(value), enc_hook=_plain)
         _decoder(kind).decode(data)
     except (TypeError, ValueError) as error:
         raise Permanent(f"a {kind.__name__} can't be stored: {error}") from error
@@ -61,7 +61,25 @@ def decode(kind: type[T], text: str) -> T:
         raise Permanent(
             f"the store holds a {kind.__name__} that can't be read ({error}); it may come from a newer version"
         ) from error
-    return value
+    return _with_newer_kind(value)
+
+
+_ROUTINE_KINDS = {routine.value: routine.kind for routine in Routine}
+
+
+def _with_older_kind(value: T) -> T:
+    """Return a routine switch as a switchover, which versions without overflows can read. Its code tells them apart."""
+    if not isinstance(value, Intent) or not value.kind.routine:
+        return value
+    code = value.code if _ROUTINE_KINDS.get(value.code) is value.kind else Routine[value.kind.name].value
+    return cast("T", replace(value, kind=SwitchKind.SWITCHOVER, code=code))
+
+
+def _with_newer_kind(value: T) -> T:
+    """Undo ``_with_older_kind``."""
+    if not isinstance(value, Intent) or value.kind is not SwitchKind.SWITCHOVER or value.code not in _ROUTINE_KINDS:
+        return value
+    return cast("T", replace(value, kind=_ROUTINE_KINDS[value.code]))
 
 
 def _decoder(kind: type[Any]) -> msgspec.json.Decoder[Any]:
@@ -266,7 +284,8 @@ def _stored(state: PoolState) -> PoolState:
 def _gist(decision: Decision) -> tuple[object, ...]:
     """Return what makes two decisions differ for a reader; their texts contain counters of seconds."""
     codes = tuple(block.code for block in decision.blocks)
-    return decision.kind, decision.code, decision.source, decision.target, codes, decision.proposal
+    relief = decision.relief and _gist(decision.relief)
+    return decision.kind, decision.code, decision.source, decision.target, codes, decision.proposal, relief
 
 
 def _timeless(value: Any) -> Any:

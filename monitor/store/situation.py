@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from monitor.decide.situation import DAY, Situation
-from monitor.model.fleet import Fleet
+from monitor.model.fleet import Fleet, Serve
 from monitor.model.ports import Store
 from monitor.model.switch import PoolState
 
@@ -28,7 +28,7 @@ async def read_situation(
         store_writable=writable,
         store_reason=reason,
         stopped=stopped,
-        lost={name: stored[name].open for name, own in pools.items() if not own.open and stored[name].open},
+        lost={name: stored[name].open for name, own in pools.items() if not own.active and stored[name].open},
     )
 
 
@@ -46,10 +46,12 @@ def _own(fleet: Fleet, state: PoolState) -> PoolState:
     if pool is None:
         return state
     here = {member.cluster for member in pool.places}
-    if here.issuperset(state.open) and here.issuperset(state.fenced):
+    overflow = state.overflow if pool.policy.serve is Serve.ONE else ()
+    if here.issuperset((*state.open, *state.shed, *state.fenced)) and overflow == state.overflow:
         return state
-    return replace(
+    own = replace(
         state,
         open=tuple(cluster for cluster in state.open if cluster in here),
         fences=tuple(fence for fence in state.fences if fence.cluster in here),
     )
+    return own.with_roles(overflow, here.intersection(state.shed))

@@ -6,6 +6,7 @@ transaction that is on disk when the call returns (WAL with ``synchronous=FULL``
 
 import asyncio
 import errno
+import json
 import os
 import sqlite3
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -19,7 +20,7 @@ from monitor.model.errors import Conflict, Permanent
 from monitor.model.ports import Clock
 from monitor.model.request import Request
 from monitor.model.status import Notice
-from monitor.model.switch import HistoryEntry, Intent, LeftBehind, Pause, PoolState, Proposal
+from monitor.model.switch import HistoryEntry, Intent, LeftBehind, Pause, PoolState, Proposal, Routine
 from monitor.store.codec import decode, encode
 from monitor.store.contents import Contents, Filed
 from monitor.store.invariants import (
@@ -48,6 +49,13 @@ T = TypeVar("T")
 _HISTORY_KEPT = 10_000
 _INTENTS_KEPT = 1_000
 _REQUEST_KEPT_SECONDS = 30 * 86400.0
+
+_FORGET_INTENTS = """
+    DELETE FROM intent WHERE NOT running AND id IN (
+        SELECT id FROM intent WHERE (json_extract(body, '$.code') IN (SELECT value FROM json_each(?))) = ?
+        ORDER BY created_at DESC, id DESC LIMIT -1 OFFSET ?
+    )"""
+"""Routine switches are counted apart, so that they never displace the failover that a failback needs."""
 
 
 class SqliteStore:
@@ -141,11 +149,7 @@ class SqliteStore:
                 "INSERT INTO intent (id, created_at, running, body) VALUES (?, ?, ?, ?)",
                 (intent.id, intent.created_at, intent.running, encode(intent)),
             )
-            sql.execute(
-                "DELETE FROM intent WHERE NOT running AND id NOT IN"
-                " (SELECT id FROM intent ORDER BY created_at DESC, id DESC LIMIT ?)",
-                (_INTENTS_KEPT,),
-            )
+            sql.execute(_FORGET_INTENTS, (json.dumps(list(Routine)), intent.kind.routine, _INTENTS_KEPT))
 
         await self._write(write)
 
@@ -180,7 +184,7 @@ class SqliteStore:
         await self._write(write)
 
     async def intent(self, intent_id: str) -> Intent | None:
-        """Return one intent, running or ended; the newest 1,000 ended ones are kept."""
+        """Return one intent, running or ended; the newest 1,000 ended ones are kept, and as many routine ones."""
         return await self._read(lambda sql: _intent(sql, intent_id))
 
     async def running(self) -> tuple[Intent, ...]:

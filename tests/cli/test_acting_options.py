@@ -11,7 +11,7 @@ from monitor.model.request import Verb
 SENDS_NOTHING = {Verb.PAUSE, Verb.UNPAUSE, Verb.DENY}
 """They change what is desired of the daemon alone."""
 
-AS_AN_OPTION = {Verb.FAILBACK: "switchover"}
+AS_AN_OPTION = dict.fromkeys((Verb.FAILBACK, Verb.OVERFLOW, Verb.OVERFLOW_END), "switchover")
 ACTING = sorted({AS_AN_OPTION.get(verb, str(verb)) for verb in Verb if verb not in {*SENDS_NOTHING, Verb.UNKNOWN}})
 
 

@@ -5,7 +5,9 @@ from dataclasses import dataclass, field, replace
 
 from monitor.decide import Situation, decide
 from monitor.model.fleet import Cluster, Fleet, GateRef, GateStrategy, Member, Mode, Order, Policy, Pool
+from monitor.model.flow import UNKNOWN_FLOW, Flow
 from monitor.model.github import Visibility
+from monitor.model.service import Relief, Service
 from monitor.model.signal import Path
 from monitor.model.switch import Access, Intent, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.verdict import (
@@ -104,6 +106,8 @@ class Scene:
     started: dict[str, float | None] = field(default_factory=lambda: {f"linux@{EU}": NOW - 7200.0})
     situation: Situation = field(default_factory=lambda: Situation({}))
     regions: Mapping[str, str] = field(default_factory=dict)
+    flows: dict[str, Flow] = field(default_factory=dict)
+    relief: dict[str, Relief] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         for item in self.pools:
@@ -130,6 +134,14 @@ class Scene:
         self.put(verdict(SubjectKind.MEMBER, member, Health.FAILED, findings=(finding_value,)))
         return self
 
+    def flow(self, member: str, service: Service, relief: Relief | None = None, **values: object) -> "Scene":
+        """Set a member's service state. One that keeps up has done so for an hour."""
+        since = NOW - 3600 if service in {Service.IDLE, Service.SERVING} else None
+        self.flows[member] = replace(UNKNOWN_FLOW, **({"service": service, "kept_up_since": since} | values))
+        self.relief.pop(member, None)
+        self.relief |= {member: relief} if relief else {}
+        return self
+
     @property
     def fleet(self) -> Fleet:
         return fleet(*self.pools, regions=self.regions)
@@ -138,7 +150,7 @@ class Scene:
     def assessment(self) -> Assessment:
         return Assessment(
             NOW, self.verdicts, self.gates, {name: _readiness(name, ok) for name, ok in self.ready.items()},
-            quiet_until=self.quiet_until, last_job_at=self.started,
+            quiet_until=self.quiet_until, last_job_at=self.started, flows=self.flows, relief=self.relief,
             hosted={
                 item.last_resort.name: self.verdicts[Subject(SubjectKind.GITHUB, "acme")]
                 for item in self.pools if item.last_resort is not None

@@ -6,8 +6,9 @@ from dataclasses import replace
 from decide.scene import AP, EU, NOW, US, Scene, fault, hold, intent, pool, verdict
 
 from monitor.decide import Situation
-from monitor.decide.decide import proposal_id
+from monitor.decide.situation import proposal_id
 from monitor.model.fleet import Mode, Order, Policy, Serve
+from monitor.model.service import Service
 from monitor.model.signal import Path
 from monitor.model.switch import Fence, Pause, Phase, PoolState, Proposal
 from monitor.model.verdict import BlockCode, GateState, Health, Reaction, SubjectKind
@@ -247,6 +248,10 @@ def never_urged(scene: Scene) -> Scene:
     return scene
 
 
+def small_standby(scene: Scene) -> Scene:
+    return scene.flow(SICK, Service.STALLED, running=6, started_at=NOW - 100).flow(SPARE, Service.IDLE, limit=1)
+
+
 SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
     (observe, BlockCode.MODE_OBSERVE),
     (paused_pool, BlockCode.PAUSED),
@@ -269,6 +274,7 @@ SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
     (last_gate, BlockCode.LAST_OPEN_GATE),
     (survivor_in_doubt, BlockCode.LAST_OPEN_GATE),
     (survivor_not_known, BlockCode.LAST_OPEN_GATE),
+    (small_standby, BlockCode.LESS_CAPACITY),
     (running, BlockCode.SWITCH_RUNNING),
     (unwritable, BlockCode.STORE_UNWRITABLE),
     (denied, BlockCode.DENIED),

@@ -22,7 +22,8 @@ from decide.spoilers import (
 )
 
 from monitor.decide import decide
-from monitor.decide.decide import phase_of, proposal_id
+from monitor.decide.decide import phase_of
+from monitor.decide.situation import proposal_id
 from monitor.model.fleet import Mode, Policy, Serve
 from monitor.model.switch import Phase, PoolState, Proposal
 from monitor.model.verdict import BlockCode, DecisionKind, GateState, Health, Reaction, SubjectKind

@@ -253,6 +253,10 @@ class People(Story):
 
         self.do(self.drained(doom))
 
+    @rule(fates=FATES, doom=DOOM)
+    def opens_an_overflow_and_ends_it(self, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+        self.do(self.overflowed(fates, doom))
+
     @rule(cluster=CLUSTER)
     def drains_any(self, cluster: str) -> None:
         self.do(self.answered(Verb.DRAIN, f"{POOL}@{cluster}", reason="a test"))
@@ -283,6 +287,13 @@ class People(Story):
             await self.it.run(10)
         self.it.fates, self.it.store.doomed = list(fates), doom
         await self.answered(verb, done.id)
+
+    async def overflowed(self, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
+        if not await self.calm():
+            return
+        for verb in (Verb.OVERFLOW, Verb.OVERFLOW_END):
+            self.it.fates, self.it.store.doomed = list(fates), doom
+            await self.answered(verb, POOL, until=str(self.it.clock.now() + 60))
 
     async def drained(self, doom: Phase | None) -> None:
         if not await self.calm():
@@ -336,6 +347,8 @@ class Asked(People):
                 self.do(self.taken_back(Verb.FAILOVER, [], None))
             case Verb.DRAIN:
                 self.do(self.drained(None))
+            case Verb.OVERFLOW:
+                self.do(self.overflowed([], None))
             case verb:
                 self.do(self.moved(verb, [], None))
 

@@ -181,5 +181,6 @@ HOLDS: Mapping[BlockCode, Hold] = {
 
 ELSEWHERE = {
     BlockCode.ASK_FIRST: "tests/e2e/test_scenario_files.py",
+    BlockCode.LESS_CAPACITY: "tests/decide/test_overflow.py",
 }
 """What needs other jobs than the house has, and where it is tested."""

@@ -43,8 +43,9 @@ QUICK = {
     "clear_readings": 5,
     "cooldown": "15m",
     "verify_within": "5m",
+    "overflow": "never",
 }
-"""A policy whose times are short, so that a walk gets far."""
+"""A policy whose times are short, so that a walk gets far. Stories with overflows say so."""
 
 
 class Fate(StrEnum):
@@ -353,7 +354,8 @@ class House:
         return len(self.world.github.landed)
 
     async def switches(self) -> tuple[Intent, ...]:
-        return await self.store.intents(since=0.0)
+        """Return the switches that change which cluster is active, and drills."""
+        return tuple(switch for switch in await self.store.intents(since=0.0) if not switch.kind.routine)
 
 
 async def _refuse(send: Any) -> None:

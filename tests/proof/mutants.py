@@ -216,6 +216,7 @@ RULE_OF = {
     BlockCode.NO_USER_IMPACT: "S11",
     BlockCode.GATE_UNKNOWN: "S12",
     BlockCode.NO_READY_TARGET: "S12",
+    BlockCode.LESS_CAPACITY: "S12",
     BlockCode.CORRELATED: "S13",
     BlockCode.OTHER_REGION: "S13",
     BlockCode.COOL_DOWN: "S14",

@@ -67,6 +67,7 @@ ASKED = {
     Verb.FAILBACK: {"by hand: failover": 1, "by hand: failback": 1},
     Verb.DRAIN: {"by hand: drain": 1, "by hand: resume": 1},
     Verb.DRILL: {"by hand: drill": 1},
+    Verb.OVERFLOW: {"by hand: overflow": 1, "by hand: overflow-end": 1},
 }
 """What a person asks for first, and the switches that come of it."""
 
@@ -139,5 +140,5 @@ def test_the_floors_hold_what_the_proof_stands_on() -> None:
     assert floors["automatic: failover"] >= 15
     wanted = [f"killed in {phase}" for phase in DEATHS] + [f"a request was {fate}" for fate in Fate]
     wanted += ["automatic: failback", "left in time"]
-    wanted += [f"by hand: {kind}" for kind in SwitchKind]
+    wanted += [f"by hand: {kind}" for kind in {*SwitchKind} - {SwitchKind.SHED, SwitchKind.SHED_END}]
     assert not [what for what in wanted if not floors[what]]

@@ -101,6 +101,12 @@ def _gate_not_as_desired(view: View) -> Iterator[Finding]:
     for member in view.members:
         if member.state is None or member.moving or member.fence is not None:
             continue
+        state, cluster = member.state, member.member.cluster
+        # An overflow whose gate was changed ends, and an edit of one list makes the other one look incomplete.
+        if cluster in state.shed or (cluster in state.overflow and not state.shed):
+            continue
+        if state.overflow and member.gate is GateState.PARTIAL:
+            continue
         if member.expected and member.gate in {GateState.SHUT, GateState.PARTIAL}:
             yield _differs(view, member, wanted=GateState.OPEN)
         elif not member.expected and member.gate in {GateState.OPEN, GateState.PARTIAL} and _reports_surplus(member):
@@ -169,12 +175,15 @@ def _both_open(view: View) -> Iterator[Finding]:
         if members[0].pool.policy.serve is not Serve.ONE or members[0].moving:
             continue
         ajar = [member for member in members if member.gate in {GateState.OPEN, GateState.PARTIAL}]
-        if len(ajar) < 2:
+        state = members[0].state
+        wanted, overflow = (state.active, state.overflow) if state else ((), ())
+        if sum(member.member.cluster not in overflow for member in ajar) < 2:
             continue
-        wanted = members[0].state.open if members[0].state else ()
         names = listed([member.member.cluster for member in ajar])
         meant = f" ({wanted[0]})" if len(wanted) == 1 else ""
-        surplus = [member.member.cluster for member in ajar if member.member.cluster not in wanted] or [names]
+        surplus = [member.member.cluster for member in ajar if member.member.cluster not in (*wanted, *overflow)] or [
+            names
+        ]
         sentence = (
             f"{pool} should be served by one cluster{meant} and is open in {names}: that is safe, but GitHub decides "
             "where jobs go."
@@ -189,7 +198,7 @@ BOTH_OPEN = Rule(
     code="BothOpen",
     catalogue=("A9",),
     title="More than one gate of an active/standby pool is open",
-    looks_for="two or more open gates in a pool with serve: one, with no switch under way",
+    looks_for="two or more open gates in a pool with serve: one, with no switch or overflow under way",
     evidence_against="one open gate, or serve: all",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,

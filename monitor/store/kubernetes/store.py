@@ -24,7 +24,7 @@ from monitor.model.ports import Clock
 from monitor.model.request import REHEARSED, Request
 from monitor.model.status import Notice
 from monitor.model.switch import HistoryEntry, Intent, LeftBehind, Pause, PoolState, Proposal
-from monitor.store.copying import Contents, Filed
+from monitor.store.contents import Contents, Filed
 from monitor.store.invariants import (
     check_answer,
     check_begin,
@@ -478,9 +478,13 @@ def _history(view: JournalView) -> tuple[HistoryEntry, ...]:
 
 
 def _outdated(intents: Iterable[Intent], now: float) -> frozenset[str]:
-    """Return ids of the ended switches that are neither among the newest nor of the last day."""
+    """Return ids of the ended switches that are neither among the newest nor of the last day.
+
+    Routine switches are kept for a day only, so that they never displace the failover that a failback needs.
+    """
     ended = [intent for intent in intents if not intent.running]
-    old = ended[: max(0, len(ended) - SWITCHES_KEPT)]
+    kept = {intent.id for intent in [intent for intent in ended if not intent.kind.routine][-SWITCHES_KEPT:]}
+    old = (intent for intent in ended if intent.id not in kept)
     return frozenset(intent.id for intent in old if (intent.finished_at or intent.created_at) < now - DAY)
 
 

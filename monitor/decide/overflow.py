@@ -1,0 +1,254 @@
+"""Choose when to open a standby next to the active member, when to shed load, and when to end either. Pure.
+
+These routine switches need no proof, because they fence nothing and are reversed automatically. Each repetition lasts
+longer than the one before, so that a pool does not flap. ``overflow_blocks`` has their conditions.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from monitor.decide.moves import choose_target
+from monitor.decide.situation import Situation
+from monitor.model.fleet import Fleet, Member, Mode, Order, Overflow, Pool, Serve
+from monitor.model.flow import UNKNOWN_FLOW, Flow
+from monitor.model.service import NO_RELIEF, Relief, Service
+from monitor.model.switch import Intent, Outcome, PoolState, Routine, SwitchKind
+from monitor.model.text import span
+from monitor.model.verdict import Assessment, GateState, Health
+
+FAILING = frozenset({Service.STALLED, Service.DOWN})
+KEEPING_UP = frozenset({Service.IDLE, Service.SERVING})
+RUNNING_JOBS = KEEPING_UP | {Service.FULL, Service.SLOW}
+
+HOLD = 120.0
+"""Seconds for which the active member must keep up before an overflow ends, and for which shedding lasts."""
+
+FAILED_HOLD = 600.0
+"""Seconds for which a standby stays closed after it did not start its jobs."""
+
+RETRY = 60.0
+"""Seconds before a step that was rolled back is tried again, and between two steps that widen the relief."""
+
+LONGEST_HOLD = 3600.0
+"""Limit of these times, which double with each repetition within ``REPEATS_WITHIN`` seconds."""
+
+REPEATS_WITHIN = 7200.0
+
+BUSY_STANDBY = 900.0
+"""Seconds after which an overflow ends although the standby, which keeps up, always has a job that is starting."""
+
+
+@dataclass(frozen=True, slots=True)
+class Wish:
+    """A routine switch that a pool needs.
+
+    Attributes:
+        member: the member whose gate opens or closes.
+        reason: why, as a sentence without its full stop.
+        urgent: whether it answers a failure, not load.
+    """
+
+    routine: Routine
+    member: Member
+    reason: str
+    urgent: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class PoolLoad:
+    """One pool with everything that its routine switches depend on."""
+
+    fleet: Fleet
+    pool: Pool
+    state: PoolState
+    assessment: Assessment
+    situation: Situation
+    now: float
+
+    def members(self, clusters: tuple[str, ...]) -> list[Member]:
+        """Return the pool's members in these clusters, in order of preference."""
+        return [member for member in self.pool.members if member.cluster in clusters]
+
+    def flow(self, member: Member) -> Flow:
+        """Return the member's flow of jobs."""
+        return self.assessment.flows.get(member.name, UNKNOWN_FLOW)
+
+    def relief(self, member: Member) -> Relief:
+        """Return what would shorten the member's queue."""
+        return self.assessment.relief.get(member.name, NO_RELIEF)
+
+    def closed_by_others(self, member: Member) -> bool:
+        """Return whether a gate that should be open is closed; a reading from before the last switch does not count."""
+        settled = self.now > (self.state.switched_at or 0.0) + self.fleet.timing.freshness
+        return settled and self.assessment.gates.get(member.name) is GateState.SHUT
+
+    def others(self, member: Member, services: frozenset[Service]) -> list[Member]:
+        """Return the pool's other open members that are in one of these states and show no failure."""
+        return [
+            other
+            for other in self.members(self.state.open)
+            if other != member
+            and self.flow(other).service in services
+            and self.assessment.member(other.name).seen is not Health.FAILED
+            and not self.closed_by_others(other)
+        ]
+
+    def switches(self, kind: SwitchKind, member: Member) -> list[Intent]:
+        """Return the last day's switches of this kind that concerned the member, oldest first."""
+        return [
+            switch
+            for switch in self.situation.of_pool(self.pool.name)
+            if switch.kind is kind and member.cluster in (*switch.source, *switch.target)
+        ]
+
+    def backoff(self, seconds: float, switches: list[Intent]) -> float:
+        """Return ``seconds``, doubled for each recent one of these switches but the first."""
+        repeats = sum(switch.created_at > self.now - REPEATS_WITHIN for switch in switches) - 1
+        return min(seconds * 2.0 ** min(max(repeats, 0), 10), LONGEST_HOLD)
+
+
+def wishes(load: PoolLoad) -> Iterator[Wish]:
+    """Yield the routine switches that a pool needs now, the most important first."""
+    for member in load.members(load.state.shed):
+        if reason := _why_reopen(load, member):
+            yield Wish(Routine.SHED_END, member, reason, urgent=True)
+    for member in load.members(load.state.overflow):
+        if reason := _why_failed(load, member):
+            yield Wish(Routine.OVERFLOW_FAILED, member, reason, urgent=True)
+        elif reason := why_unneeded(load, member):
+            yield Wish(Routine.OVERFLOW_END, member, reason)
+    if load.pool.policy.overflow is Overflow.NEVER or exclusive(load.pool):
+        return
+    yield from _overflow(load)
+    for member in load.members(load.state.open) if load.pool.policy.mode is Mode.AUTO else ():
+        relief = load.relief(member)
+        if relief.shed and member.cluster in load.state.active and relieved_by(load, member):
+            yield Wish(Routine.SHED, member, relief.reason or f"{member.cluster} is slow")
+
+
+def exclusive(pool: Pool) -> bool:
+    """Return whether the pool can never have two members open."""
+    return pool.policy.order is Order.FENCE_FIRST or any(member.gate.variable for member in pool.members)
+
+
+def not_before(load: PoolLoad, wish: Wish) -> tuple[float, str]:
+    """Return the earliest time for a step and the reason for it; the time is 0.0 if nothing delays the step."""
+    member, kind = wish.member, wish.routine.kind
+    delays = [(0.0, "")]
+    attempts = load.switches(kind, member)
+    if attempts and attempts[-1].outcome is not Outcome.DONE:
+        failed = [switch for switch in attempts if switch.outcome is not Outcome.DONE]
+        delays.append((_ended(failed[-1]) + load.backoff(RETRY, failed), f"the last {kind} did not succeed"))
+    reversed_ = [switch for switch in load.switches(_OPPOSITE[kind], member) if switch.outcome is Outcome.DONE]
+    last = reversed_[-1] if reversed_ else None
+    # An operator's overflow is no reason to let a standby swallow jobs.
+    if last is not None and last.until is not None and wish.routine is not Routine.OVERFLOW_FAILED:
+        delays.append((last.until, f"{last.by} requested the last {last.kind}"))
+    if last is not None and last.swallowed:
+        hold = load.backoff(FAILED_HOLD, [switch for switch in reversed_ if switch.swallowed])
+        delays.append((_ended(last) + hold, f"the last overflow to {member.cluster} failed"))
+    if last is not None and kind is SwitchKind.SHED:
+        delays.append((_ended(last) + RETRY, f"{member.cluster} has just reopened"))
+    return max(delays)
+
+
+_OPPOSITE = {
+    SwitchKind.OVERFLOW: SwitchKind.OVERFLOW_END,
+    SwitchKind.OVERFLOW_END: SwitchKind.OVERFLOW,
+    SwitchKind.SHED: SwitchKind.SHED_END,
+    SwitchKind.SHED_END: SwitchKind.SHED,
+}
+
+
+def _ended(switch: Intent) -> float:
+    return switch.finished_at or switch.created_at
+
+
+def _overflow(load: PoolLoad) -> Iterator[Wish]:
+    """Yield the standbys to open, the best first, if no open member has room for the jobs."""
+    state, active = load.state, load.members(load.state.active)
+    if load.pool.policy.serve is Serve.ALL or state.shed or not active:
+        return
+    if not all(load.relief(member).overflow for member in active):
+        return
+    for opened in load.members(state.overflow):
+        since = max(map(_ended, load.switches(SwitchKind.OVERFLOW, opened)), default=0.0)
+        exhausted = load.relief(opened).overflow or load.flow(opened).service in {Service.FULL, *FAILING}
+        if not exhausted or load.now < since + RETRY:
+            return
+    standbys = [member for member in load.pool.members if member.eligible and member.cluster not in state.open]
+    best = choose_target(replace(load.pool, members=tuple(standbys)), state, "", load.assessment)
+    reason = load.relief(active[0]).reason or f"{active[0].cluster} is {load.flow(active[0]).service}"
+    urgent = any(load.flow(member).service in FAILING for member in active)
+    for standby in sorted(standbys, key=lambda member: member != best):
+        yield Wish(Routine.OVERFLOW, standby, reason, urgent)
+
+
+def _why_failed(load: PoolLoad, standby: Member) -> str:
+    """Return why an overflow does harm; empty if it does not, or if no other member would do better."""
+    flow = load.flow(standby)
+    if not load.others(standby, RUNNING_JOBS):
+        return ""
+    if load.closed_by_others(standby):
+        return f"Another process closed {standby.gate}"
+    if flow.service in FAILING or load.assessment.member(standby.name).seen is Health.FAILED:
+        return f"{standby.cluster} isn't starting its jobs"
+    if flow.service is Service.SLOW and (flow.oldest or 0.0) >= load.fleet.thresholds.queue_age:
+        return f"Jobs have been queued in {standby.cluster} for {span(flow.oldest or 0.0)}"
+    return ""
+
+
+def why_unneeded(load: PoolLoad, standby: Member) -> str:
+    """Return why an overflow can end; empty while it is still needed."""
+    active = load.members(load.state.active)
+    if load.state.shed or not active or not {*active} <= {*load.others(standby, KEEPING_UP)}:
+        return ""
+    began = load.switches(SwitchKind.OVERFLOW, standby)
+    since = [load.flow(member).kept_up_since for member in active]
+    if None in since:
+        return ""
+    kept_up = load.now - max([*filter(None, since), *map(_ended, began[-1:])], default=0.0)
+    flow = load.flow(standby)
+    if kept_up < load.backoff(HOLD, began) or not _has_room_for(load, active, flow):
+        return ""
+    if flow.waiting and flow.service is not Service.FULL and kept_up < BUSY_STANDBY:
+        return ""
+    return f"{active[0].cluster} has kept up for {span(kept_up)}"
+
+
+def _has_room_for(load: PoolLoad, active: list[Member], standby: Flow) -> bool:
+    """Return whether the active members could run the standby's jobs too. If not, the overflow would start again."""
+    flows = [load.flow(member) for member in active]
+    if load.pool.policy.overflow is not Overflow.ON_LOAD or any(flow.limit is None for flow in flows):
+        return True
+    return sum(map(_demand, (*flows, standby))) <= sum(flow.limit or 0 for flow in flows)
+
+
+def _demand(flow: Flow) -> int:
+    return (flow.running or 0) + (flow.waiting or 0)
+
+
+def relieved_by(load: PoolLoad, member: Member) -> Member | None:
+    """Return an open member that keeps up, has room, and can run as many jobs as ``member`` does; None if none can."""
+    running = load.flow(member).running or 0
+    for other in load.others(member, KEEPING_UP):
+        flow = load.flow(other)
+        if flow.limit is None or (flow.limit > _demand(flow) and flow.limit >= running):
+            return other
+    return None
+
+
+def _why_reopen(load: PoolLoad, member: Member) -> str:
+    """Return why a shed member should get jobs again; empty while it should not."""
+    flow = load.flow(member)
+    # Reopening would not help the jobs of a member whose own queue is the shorter one.
+    slow = load.others(member, frozenset({Service.SLOW}))
+    if not load.others(member, KEEPING_UP) and all(
+        (load.flow(one).oldest or 0.0) > (flow.oldest or 0.0) for one in slow
+    ):
+        return "No other member is keeping up"
+    began = load.switches(SwitchKind.SHED, member)
+    lasted = load.now - max(map(_ended, began), default=0.0)
+    if flow.service in KEEPING_UP and not flow.waiting and lasted >= load.backoff(HOLD, began):
+        return f"{member.cluster} has no backlog any more"
+    return ""

@@ -1,0 +1,227 @@
+"""Decide on the routine switches that pools need: every unmet condition is a named block. Pure.
+
+Neither the cool-down nor the daily limit of failovers applies. Routine switches have limits of their own, which keep
+them far below GitHub's limit of 500 writes an hour and bound what they add to the store.
+"""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from monitor.decide import blocks as guard
+from monitor.decide.blocks import Case
+from monitor.decide.moves import Move, effect_of
+from monitor.decide.overflow import (
+    FAILING,
+    RUNNING_JOBS,
+    PoolLoad,
+    Wish,
+    not_before,
+    relieved_by,
+    why_unneeded,
+    wishes,
+)
+from monitor.decide.overflow_moves import RUNNERS, routine_move, sharing_obstacle, unready_behind
+from monitor.decide.situation import DAY, Situation, proposal_id
+from monitor.model.fleet import Fleet, GateRef, Member, Mode, Overflow
+from monitor.model.switch import Phase, Routine, SwitchKind
+from monitor.model.verdict import Assessment, Block, BlockCode, Decision, DecisionKind, GateState
+
+PER_HOUR, PER_DAY = 60, 400
+"""Routine switches of all pools after which no further one starts because of load."""
+
+_GUARDS = (
+    guard.kill_switch,
+    guard.mode_observe,
+    guard.paused,
+    guard.observer_blind,
+    guard.quiet_start,
+    guard.github_unwell,
+    guard.gate_unknown,
+    guard.switch_running,
+    guard.store_unwritable,
+    guard.denied,
+)
+
+_GOALS = {
+    SwitchKind.OVERFLOW: "open {cluster} as an overflow for {pool}",
+    SwitchKind.OVERFLOW_END: "end the overflow of {pool} in {cluster}",
+    SwitchKind.SHED: "close {pool} in {cluster} to shed load",
+    SwitchKind.SHED_END: "reopen {pool} in {cluster}",
+}
+
+
+def relief_decisions(
+    fleet: Fleet, assessment: Assessment, situation: Situation, decisions: Mapping[str, Decision], now: float
+) -> dict[str, Decision]:
+    """Return the routine switch of each pool that needs one. Of the pools behind one gate, the first one has it.
+
+    ``decisions`` are those about failovers, which come first.
+    """
+    strained = {name.rpartition("@")[0] for name in assessment.relief}
+    moving = {name for one in decisions.values() if _supersedes(fleet, one) for name in (one.pool, *one.scope)}
+    loads = [
+        PoolLoad(fleet, fleet.pools[name], state, assessment, situation, now)
+        for name, state in situation.pools.items()
+        if (name in strained or state.overflow or state.shed) and name in fleet.pools and name not in moving
+        if state.phase is not Phase.NEEDS_HUMAN
+    ]
+    wanted = [(load, found) for load in loads if (found := list(wishes(load)))]
+    judged: set[tuple[Routine, GateRef]] = set()
+    result: dict[str, Decision] = {}
+    starting = 0
+    for load, found in sorted(wanted, key=lambda pair: (not pair[1][0].urgent, pair[0].pool.name)):
+        fresh = [wish for wish in found if (wish.routine, wish.member.gate) not in judged]
+        if not fresh or load.pool.name in moving:
+            continue
+        judged.update((wish.routine, wish.member.gate) for wish in fresh)
+        options = [_decision(load, wish, starting) for wish in fresh if _all_agree(load, wish)]
+        if not options:
+            continue
+        result[load.pool.name] = chosen = max(options, key=lambda option: option.kind)
+        if chosen.kind is DecisionKind.SWITCH:
+            starting += 1
+            moving.update(chosen.scope)
+    return result
+
+
+def _supersedes(fleet: Fleet, decision: Decision) -> bool:
+    """Return whether a switch starts, or an operator is asked about one, so that a second question would distract."""
+    asks = decision.kind is DecisionKind.PROPOSE and fleet.pools[decision.pool].policy.mode is Mode.PROPOSE
+    return asks or decision.kind is DecisionKind.SWITCH
+
+
+def _behind(load: PoolLoad, gate: GateRef) -> Iterator[tuple[PoolLoad, Member]]:
+    """Yield each member behind a gate, with the load of its pool."""
+    for member in load.fleet.sharing(gate):
+        if (state := load.situation.pools.get(member.pool)) is not None:
+            yield replace(load, pool=load.fleet.pools[member.pool], state=state), member
+
+
+def _all_agree(load: PoolLoad, wish: Wish) -> bool:
+    """Return whether no other pool behind the gate still needs it open."""
+    behind = _behind(load, wish.member.gate)
+    match wish.routine:
+        case Routine.OVERFLOW_END:
+            return all(member.cluster in one.state.overflow and why_unneeded(one, member) for one, member in behind)
+        case Routine.OVERFLOW_FAILED:
+            return all(
+                member.cluster in one.state.overflow and one.others(member, RUNNING_JOBS) for one, member in behind
+            )
+        case Routine.SHED:
+            return all(relieved_by(one, member) for one, member in behind)
+        case _:
+            return True
+
+
+def _decision(load: PoolLoad, wish: Wish, starting: int) -> Decision:
+    """Return the decision on one wish; ``starting`` routine switches of other pools were decided in this cycle."""
+    pool, member, kind = load.pool, wish.member, wish.routine.kind
+    move = routine_move(load.fleet, load.situation, kind, member)
+    proposal = proposal_id(pool.name, "", member.cluster, kind)
+    case = Case(
+        fleet=load.fleet,
+        pool=pool,
+        state=load.state,
+        member=member,
+        verdict=load.assessment.member(member.name),
+        findings=(),
+        target=None,
+        survivors=(),
+        moving=move,
+        assessment=load.assessment,
+        situation=load.situation,
+        proposal=proposal,
+        now=load.now,
+    )
+    guards = (*_GUARDS, guard.correlated) if kind is SwitchKind.OVERFLOW else _GUARDS
+    blocks = (*guard.blocks(case, guards), *_of_gate(load, wish, move), *_of_pace(load, wish, starting))
+    asks = kind is SwitchKind.OVERFLOW and any(
+        load.fleet.pools[name].policy.mode is Mode.PROPOSE for name in move.pools
+    )
+    goal = _GOALS[kind].format(pool=pool.name, cluster=member.cluster)
+    if blocks:
+        verdict, sentence = DecisionKind.HOLD, f"would {goal}, but {blocks[0].sentence}"
+    elif asks:
+        verdict, sentence = DecisionKind.PROPOSE, f"proposed: {goal}: {wish.reason}"
+    else:
+        verdict, sentence = DecisionKind.SWITCH, f"{goal}: {wish.reason}"
+    return Decision(
+        pool=pool.name,
+        kind=verdict,
+        code=wish.routine.value,
+        sentence=sentence,
+        at=load.now,
+        source=move.source,
+        target=move.target,
+        scope=move.scope,
+        blocks=blocks,
+        proposal=proposal if verdict is DecisionKind.PROPOSE else "",
+    )
+
+
+def _of_gate(load: PoolLoad, wish: Wish, move: Move) -> Iterator[Block]:
+    """Yield what speaks against changing the gate, for any of the scale sets behind it."""
+    fleet, assessment, member, kind = load.fleet, load.assessment, wish.member, wish.routine.kind
+    if kind in {SwitchKind.OVERFLOW, SwitchKind.SHED}:
+        if obstacle := sharing_obstacle(fleet, load.situation, member) or _not_allowed(fleet, wish, move):
+            yield Block(BlockCode.SHARED_GATE, obstacle)
+        if unexpected := _unexpected_gate(load, member):
+            yield Block(BlockCode.GATE_UNKNOWN, unexpected)
+    if kind is SwitchKind.SHED and (cut_off := guard.cut_off_sentence(effect_of(fleet, move, assessment), move)):
+        yield Block(BlockCode.SHARED_GATE, cut_off)
+    if move.opens:
+        unready = unready_behind(fleet, assessment, member.gate, RUNNERS if kind is SwitchKind.SHED_END else "")
+        flows = ((one.name, load.flow(one).service) for one in fleet.sharing(member.gate))
+        if (
+            why := unready
+            or _fenced(load, member.gate)
+            or next((f"{name} is {service}" for name, service in flows if service in FAILING), "")
+        ):
+            yield Block(BlockCode.NO_READY_TARGET, why)
+
+
+def _fenced(load: PoolLoad, gate: GateRef) -> str:
+    """Return which member behind a gate is fenced; empty if none is."""
+    return next(
+        (f"{member.name} is fenced" for one, member in _behind(load, gate) if member.cluster in one.state.fenced), ""
+    )
+
+
+def _not_allowed(fleet: Fleet, wish: Wish, move: Move) -> str:
+    """Return which other pool behind the gate does not allow the step; empty if all do."""
+    for name in move.scope:
+        policy = fleet.pools[name].policy
+        for_load = wish.routine is Routine.OVERFLOW and not wish.urgent
+        if policy.overflow is Overflow.NEVER or (for_load and policy.overflow is not Overflow.ON_LOAD):
+            return f"pool {name} shares the gate and has overflow: {policy.overflow}"
+        if wish.routine is Routine.SHED and policy.mode is not Mode.AUTO:
+            return f"pool {name} shares the gate and is in mode {policy.mode}"
+    return ""
+
+
+def _unexpected_gate(load: PoolLoad, changing: Member) -> str:
+    """Return which gate differs from the desired state; empty if none does. Its list would be copied or lost."""
+    for member in dict.fromkeys((changing, *load.members(load.state.open))):
+        wanted = GateState.OPEN if member.cluster in load.state.open else GateState.SHUT
+        if load.assessment.gates.get(member.name) is not wanted:
+            return f"{member.gate} was not read as {'open' if wanted is GateState.OPEN else 'closed'}"
+    return ""
+
+
+def _of_pace(load: PoolLoad, wish: Wish, starting: int) -> Iterator[Block]:
+    """Yield the limits on how often and how many routine switches start."""
+    until, why = not_before(load, wish)
+    if load.now < until:
+        yield Block(BlockCode.COOL_DOWN, why, until)
+    routine = load.situation.routine
+    if (changing := starting + sum(switch.running for switch in routine)) >= load.fleet.pace.max_at_once:
+        yield Block(BlockCode.MANY_AT_ONCE, f"{changing} routine switches are changing gates already")
+    # A failover would need the same write, and what has begun must be able to end.
+    if wish.urgent or wish.routine is Routine.OVERFLOW_END:
+        return
+    for limit, seconds, period in ((PER_HOUR, 3600.0, "an hour"), (PER_DAY, DAY, "a day")):
+        times = [*(one.created_at for one in routine if one.created_at > load.now - seconds), *[load.now] * starting]
+        if len(times) >= limit:
+            text = f"the limit of {limit} routine switches in {period} is reached"
+            yield Block(BlockCode.BUDGET_SPENT, text, times[-limit] + seconds)
+            return

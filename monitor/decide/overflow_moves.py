@@ -1,0 +1,135 @@
+"""Compute the gates and pools of a routine switch, and check those that an operator requests. Pure."""
+
+from dataclasses import replace
+
+from monitor.decide.manual import refuse_running, refuse_stopped, refuse_unread, state_of
+from monitor.decide.moves import Move, choose_target
+from monitor.decide.overflow import exclusive
+from monitor.decide.situation import Situation
+from monitor.model.errors import Refused
+from monitor.model.fleet import Fleet, GateRef, Member, Pool, Serve
+from monitor.model.switch import Access, Outcome, StepAction, SwitchKind
+from monitor.model.text import listed
+from monitor.model.verdict import Assessment, BlockCode, GateState, Health
+
+OPENING = frozenset({SwitchKind.OVERFLOW, SwitchKind.SHED_END})
+
+RUNNERS = "runners"
+"""The readiness check that does not keep a shed member closed: a slow member always has runners that are starting."""
+
+
+def routine_move(fleet: Fleet, situation: Situation, kind: SwitchKind, member: Member) -> Move:
+    """Return the move that opens or closes the member's gate, for all pools behind it."""
+    behind = (member, *fleet.sharing(member.gate))
+    pools = tuple(dict.fromkeys(one.pool for one in behind))
+    clusters = tuple(dict.fromkeys(one.cluster for one in behind))
+    if kind in OPENING:
+        return Move(pools, (), clusters, (member.gate,), ())
+    granted = _granted(situation, member) if kind is SwitchKind.OVERFLOW_END else None
+    return Move(pools, clusters, (), (), (member.gate,), granted=granted)
+
+
+def _granted(situation: Situation, member: Member) -> Access | None:
+    """Return the access that the member's overflow began with; None if that was more than a day ago."""
+    for switch in reversed(situation.of_pool(member.pool)):
+        opens = (step.gate for step in switch.steps if step.action is StepAction.OPEN)
+        if switch.kind is SwitchKind.OVERFLOW and switch.outcome is Outcome.DONE and member.gate in opens:
+            return switch.access
+    return None
+
+
+def sharing_obstacle(fleet: Fleet, situation: Situation, member: Member) -> str:
+    """Return why the member's gate can't open or close on its own; empty if it can.
+
+    A routine switch copies one access list for all pools behind the gate, so they must be served by the same gates.
+    """
+    own = _open_gates(fleet, situation, member.pool)
+    for other in fleet.shut_by(member.gate):
+        if exclusive(fleet.pools[other.pool]):
+            return f"pool {other.pool} must never be open in two clusters"
+        if other.gate != member.gate or _open_gates(fleet, situation, other.pool) != own:
+            return f"{member.gate} also serves pool {other.pool}, which is open behind other gates"
+    return ""
+
+
+def _open_gates(fleet: Fleet, situation: Situation, pool: str) -> set[GateRef]:
+    state = situation.pools.get(pool)
+    return {member.gate for member in fleet.pools[pool].places if state and member.cluster in state.open}
+
+
+def unready_behind(fleet: Fleet, assessment: Assessment, gate: GateRef, ignored: str = "") -> str:
+    """Return which scale set behind a gate must not get jobs, and why; empty if all are ready.
+
+    ``ignored`` is the name of a readiness check that does not count.
+    """
+    for member in fleet.sharing(gate):
+        readiness, verdict = assessment.readiness.get(member.name), assessment.member(member.name)
+        if readiness is None:
+            return f"there is no data about {member.name} yet"
+        if check := next((check for check in readiness.failing if check.name != ignored), None):
+            return f"{member.name} is not ready: {check.text}"
+        if failure := {verdict.seen, verdict.health} & {Health.FAILED, Health.BLIND}:
+            return f"{member.name} is {min(failure).word}"
+    strangers = assessment.strangers.get((gate.connection, gate.group.casefold()), ()) if gate.carries_access else ()
+    return next((f"the unmanaged scale set {one} is not ready" for one in strangers if not one.well), "")
+
+
+def requested_overflow(fleet: Fleet, pool: Pool, target: str, assessment: Assessment, situation: Situation) -> Move:
+    """Return the move that opens a standby for an operator: the one in ``target``, or else the best one.
+
+    Raises:
+        Refused: with a code and one sentence.
+    """
+    state = state_of(situation, pool.name)
+    closed = tuple(member for member in pool.members if member.cluster not in (*state.open, *state.shed))
+    named = [member for member in closed if target in {"", member.cluster, fleet.clusters[member.cluster].region}]
+    if pool.policy.serve is Serve.ALL or not named:
+        where = f" in {target!r}" if target else ""
+        raise Refused("nothing-to-do", f"pool {pool.name} has no closed standby{where}")
+    if not state.active:
+        raise Refused("not-open", f"pool {pool.name} has no active member; resume one first")
+    standby = choose_target(replace(pool, members=tuple(named)), state, "", assessment) or named[0]
+    if obstacle := sharing_obstacle(fleet, situation, standby):
+        raise Refused(BlockCode.SHARED_GATE, obstacle)
+    move = routine_move(fleet, situation, SwitchKind.OVERFLOW, standby)
+    _refuse_busy(fleet, move, assessment, situation)
+    if unready := unready_behind(fleet, assessment, standby.gate):
+        raise Refused(BlockCode.NO_READY_TARGET, unready)
+    return move
+
+
+def requested_end(fleet: Fleet, pool: Pool, assessment: Assessment, situation: Situation, *, force: bool) -> Move:
+    """Return the move that reopens a pool's shed members and closes its overflow, for an operator.
+
+    Raises:
+        Refused: with a code and one sentence.
+    """
+    state = state_of(situation, pool.name)
+    parts = [
+        *(routine_move(fleet, situation, SwitchKind.SHED_END, pool.member(cluster)) for cluster in state.shed),
+        *(routine_move(fleet, situation, SwitchKind.OVERFLOW_END, pool.member(cluster)) for cluster in state.overflow),
+    ]
+    if not parts:
+        raise Refused("nothing-to-do", f"pool {pool.name} has no overflow and is not shedding load")
+    move = Move(
+        pools=tuple(dict.fromkeys(name for part in parts for name in part.pools)),
+        source=tuple(cluster for part in parts for cluster in part.source),
+        target=tuple(cluster for part in parts for cluster in part.target),
+        opens=tuple(gate for part in parts for gate in part.opens),
+        shuts=tuple(gate for part in parts for gate in part.shuts),
+        granted=parts[0].granted,
+    )
+    _refuse_busy(fleet, move, assessment, situation)
+    active = [f"{name}@{cluster}" for name in move.pools for cluster in state_of(situation, name).active]
+    failed = [name for name in active if assessment.member(name).seen is Health.FAILED]
+    if failed and not force:
+        raise Refused(BlockCode.LAST_OPEN_GATE, f"{listed(failed)} can't run jobs; --force ends the overflow anyway")
+    if not move.opens and all(assessment.gates.get(name) is GateState.SHUT for name in active):
+        raise Refused(BlockCode.LAST_OPEN_GATE, f"the gate of {listed(active)} is closed")
+    return move
+
+
+def _refuse_busy(fleet: Fleet, move: Move, assessment: Assessment, situation: Situation) -> None:
+    refuse_running(move.pools, situation)
+    refuse_unread(fleet, (*move.opens, *move.shuts), assessment)
+    refuse_stopped(situation)
