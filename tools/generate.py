@@ -189,7 +189,8 @@ arc-monitor demo --scenario my-own.yaml --speed 30
 
 It exits with 0 only if everything that the file expects happened, and nothing that it forbids. You can write a file for
 your own fleet with the same keys. Each key is described in [`schema.py`](../monitor/demo/scenario/schema.py), the
-faults in [`monitor/sim/faults`](../monitor/sim/faults). A whole file:
+faults in [`monitor/sim/faults`](../monitor/sim/faults), and traffic and nodes with the
+[simulator](development/simulator.md#traffic-and-nodes). A whole file:
 
 """
 DASHBOARDS_HEAD = """\
@@ -215,6 +216,10 @@ returns no data.
 SCENARIO_ROOMS = {
     "catalogue": ("The failure catalogue", "The ids are those of the last column of [findings](findings.md)."),
     "pairs": ("Two faults at once", "Faults that hide each other, or that begin at the worst moment of another."),
+    "fleets": (
+        "Real fleets",
+        "Uneven traffic, autoscaled nodes and an unreliable GitHub, judged by what users and the people on call see.",
+    ),
     "further": ("Further cases", "Variants of these faults, the modes, and a fault without a rule."),
 }
 EXPLAINS = """\
@@ -388,12 +393,17 @@ def _scenario_row(scenario: Scenario, path: Path) -> str:
     blocks = sorted({block for one in expect.decided for block in one.blocks})
     kinds = sorted({one.kind for one in expect.decided if one.kind})
     decided = [*switches, *(kinds if not switches else []), *([f"held by {', '.join(blocks)}"] if blocks else [])]
+    decided += [f"{cluster} open within {within}" for cluster, within in expect.opened.items()]
+    decided += [f"a standby or a page within {expect.helped_within}"] if expect.helped_within else []
+    decided += [f"queue time at most {expect.wait.at_most} from {expect.wait.since} on"] if expect.wait else []
     if expect.refused:
         found, decided = "nothing", ["the configuration is refused"]
     forbidden = [
         *(["a write at GitHub"] if never.write else []),
         *(["a switch"] if never.switch else []),
-        *(["a page"] if never.pages else []),
+        *(["a page"] if never.pages or never.paged else []),
+        *(["a cancelled run"] if never.cancel else []),
+        *(f"{cluster} {what}" for what in ("blamed", "fenced", "opened", "closed") for cluster in getattr(never, what)),
         *(f"`{code}`" for code in never.codes),
     ]
     cells = (

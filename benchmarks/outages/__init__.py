@@ -17,7 +17,10 @@ from benchmarks.outages.cases import CASES
 from benchmarks.outages.cell import COLUMNS, ORACLE, POLICIES, VARIANTS, Cell, Result, busy_hours, play
 from benchmarks.tables import show
 
-SEEDS = 3
+SEEDS = {"even": (0, 1, 2), "biased": (1, 2), "trace": (0, 1)}
+"""By variant; as many as keep the whole table under ten minutes on two cores."""
+
+QUICK_SEEDS = (1,)
 TRACES = "ARC_TRAFFIC"
 """Environment variable that names a folder with a trace."""
 
@@ -29,7 +32,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("outages", "Lists are separated by commas; the default is everything.")
     for name, known in (("cases", CASES), ("columns", COLUMNS), ("variants", VARIANTS)):
         group.add_argument(f"--{name}", type=_among(known), metavar="LIST", help=", ".join(known))
-    group.add_argument("--seeds", type=_seeds, metavar="LIST", help=f"by default 0 to {SEEDS - 1}; with --quick, 0")
+    group.add_argument("--seeds", type=_seeds, metavar="LIST", help="by default two or three; with --quick, one")
     group.add_argument("--trace", metavar="CSV", help=f"by default the first one in the folder ${TRACES}")
     group.add_argument("--processes", type=int, default=0, metavar="N", help="by default one for each core")
     group.add_argument("--explain", action="store_true", help="print what the daemon finds and decides, and when")
@@ -60,8 +63,8 @@ def run(options: argparse.Namespace) -> None:
     if "trace" in variants:
         _check(trace)
     cases, columns = options.cases or list(CASES), options.columns or list(COLUMNS)
-    seeds = options.seeds or list(range(1 if options.quick else SEEDS))
     for variant in variants:
+        seeds = options.seeds or (QUICK_SEEDS if options.quick else SEEDS[variant])
         cells = [Cell(variant, *chosen, trace) for chosen in product(cases, columns, seeds)]
         results = defaultdict(list)
         for cell, result in zip(cells, _played(cells, options), strict=True):

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import secrets
 import socket
 import sys
 import tempfile
@@ -15,13 +16,15 @@ from pathlib import Path
 import msgspec
 
 from monitor.config import parse
-from monitor.demo.scenario.schema import FleetPart, laid_over, world_arguments
+from monitor.demo.deliveries import receiver
+from monitor.demo.scenario.schema import WEBHOOK_DELAY, WEBHOOK_SECRET_FILE, FleetPart, laid_over, world_arguments
 from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.fleet import Policy, Thresholds, Timing
 from monitor.observe.http import HttpClient
 from monitor.report.document.schema import StatusDocument, decode
 from monitor.sim.build import CANARY, Layout, build_world, group_name, scale_set_name, variable_name
 from monitor.sim.server import HOST, Places, WorldFiles, held_port, organization_url, serve, write_files
+from monitor.sim.webhooks import Webhooks
 from monitor.sim.world import World
 
 POOLS = ("linux", "gpu")
@@ -174,6 +177,7 @@ class Stage:
         if self.second is None:
             other = json.loads(self.config.read_text(encoding="utf-8"))
             other["web"]["listen"] = f"127.0.0.1:{held_port()}"
+            other.pop("webhook", None)  # the first daemon has its port
             config = self.config.with_name("second.yaml")
             config.write_text(json.dumps(other), encoding="utf-8")
             self.second = await _daemon(config, self.log.with_name("second.log"))
@@ -235,6 +239,8 @@ async def set_stage(speed: float, port: int, fleet: FleetPart | None = None) -> 
             web_port = port or held_port()
             config = folder / "config.yaml"
             text = configuration(world, places, files, web_port, speed, fleet)
+            if fleet and fleet.webhooks:
+                text = _with_webhooks(text, world, folder)
             parse(text, str(config))
             config.write_text(text, encoding="utf-8")
             url, log = f"http://127.0.0.1:{web_port}", folder / "daemon.log"
@@ -246,6 +252,15 @@ async def set_stage(speed: float, port: int, fleet: FleetPart | None = None) -> 
                 await _end(stage.daemon)
                 if stage.second is not None:
                     await _end(stage.second)
+
+
+def _with_webhooks(text: str, world: World, folder: Path) -> str:
+    """Send the world's webhooks to a free port, and return the configuration with which the daemon listens there."""
+    document, port, secret = json.loads(text), held_port(), secrets.token_hex()
+    (folder / WEBHOOK_SECRET_FILE).write_text(secret, encoding="utf-8")
+    document["webhook"]["listen"] = f"{HOST}:{port}"
+    Webhooks(world.github, receiver(port, world.github.organization, secret), delay=WEBHOOK_DELAY)
+    return json.dumps(document, indent=2)
 
 
 async def _daemon(config: Path, log: Path) -> asyncio.subprocess.Process:

@@ -25,6 +25,9 @@ CANARY = "canary"
 REPOSITORIES = ("web", "api", "worker")
 """Default names of the users' repositories."""
 
+_LOCAL_INTERVAL = 20.0
+"""Seconds between the jobs of a local pool in a world whose other pools have no regular jobs."""
+
 
 class Layout(StrEnum):
     """How scale sets share runner groups.
@@ -75,6 +78,7 @@ def build_world(
     traffic: Mapping[str, TrafficPart] | None = None,
     nodes: Mapping[str, NodesPart] | None = None,
     limits: Mapping[str, int] | None = None,
+    local_pools: Mapping[str, str] | None = None,
     pace: float = 1.0,
     seed: int = 0,
     url: str = "https://github.example/acme",
@@ -98,6 +102,7 @@ def build_world(
         traffic: runs by pool, which such a pool gets instead of a job every ``interval``.
         nodes: autoscaled nodes by cluster, or for ``all`` other clusters.
         limits: other values of ``max_runners``, by ``pool@cluster``, pool or cluster, in this order.
+        local_pools: the only cluster of each further pool, which has an open runner group of its own.
         pace: speed of simulated time relative to the clock.
         seed: of the random numbers.
         url: the organisation's URL.
@@ -134,6 +139,10 @@ def build_world(
             world.add_traffic(pool, traffic[pool], runs_on)
         elif interval:
             world.add_workload(pool, tuple(repositories), interval=interval, duration=duration, runs_on=runs_on)
+    for pool, cluster in (local_pools or {}).items():
+        world.github.add_group(group_name(pool), known)
+        world.arcs[cluster].install(pool, group_name(pool), max_runners=max_runners, runner_image=runner_image)
+        world.add_workload(pool, tuple(repositories), interval=interval or _LOCAL_INTERVAL, duration=duration)
     return world
 
 

@@ -189,13 +189,14 @@ class EphemeralRunner:
         known = self.arc.objects.job_status(str(job.id), job.id, job.repository.full_name, job.run_id)
         self._status(phase="Running", **known)
         fails_after, evicts_after = self.arc.jobs_fail_after, self.arc.evicts_after
-        if evicts_after is not None and self._drawn(self.arc.evicts_share):
+        seconds, conclusion = self.arc.github.course(job)
+        seconds *= self.arc.job_slowdown
+        if evicts_after is not None and self._drawn(self.arc.evicts_share) and evicts_after < seconds:
             self._while_alive(evicts_after, self._evicted)
         elif fails_after is not None and self._drawn(self.arc.jobs_fail_share):
             self._while_alive(fails_after, lambda: self.arc.github.end_job(job, "failure"))
         else:
-            seconds, conclusion = self.arc.github.course(job)
-            self._while_alive(seconds * self.arc.job_slowdown, lambda: self.arc.github.end_job(job, conclusion))
+            self._while_alive(seconds, lambda: self.arc.github.end_job(job, conclusion))
 
     def _while_alive(self, seconds: float, action: Action) -> None:
         """Schedule what the runner's process does, unless its pod or its node is lost before."""

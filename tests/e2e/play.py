@@ -10,11 +10,20 @@ from e2e.rig import Rig
 from monitor.config.units import parse_duration
 from monitor.daemon import Daemon
 from monitor.demo.scenario import Judge, Scenario
-from monitor.demo.scenario.schema import Event, FleetPart, laid_over, world_arguments
+from monitor.demo.scenario.pages import Pager
+from monitor.demo.scenario.schema import (
+    WEBHOOK_DELAY,
+    WEBHOOK_SECRET_FILE,
+    Event,
+    FleetPart,
+    laid_over,
+    world_arguments,
+)
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.status import Status
 from monitor.report.document.build import document
 from monitor.sim.build import Layout
+from monitor.sim.webhooks import Webhooks
 
 GITHUB_COM = "https://github.com/acme"
 """Has GitHub-hosted runners, which no GitHub Enterprise Server has."""
@@ -49,9 +58,16 @@ class ScenarioRig(Rig):
         self.options = asked | {"url": self.url}
         self.second: Daemon | None = None
         self.judge: Judge | None = None
+        if self.fleet.webhooks:
+            (self.folder / WEBHOOK_SECRET_FILE).write_text("planted0secret\n")
         super().__post_init__()
+        if self.fleet.webhooks:
+            Webhooks(self.world.github, self._deliver, delay=WEBHOOK_DELAY)
         for group in self.fleet.groups:
             self.world.github.add_group(group)
+
+    def _deliver(self, delivery: str, body: bytes) -> None:
+        self.daemon.webhooks["acme"].take(delivery, body)
 
     def document(self) -> Mapping[str, object]:
         return laid_over(super().document(), self.fleet)
@@ -78,7 +94,8 @@ async def play(
     ``look`` is shown every cycle, those before the timeline too. ``briefly`` ends with the first unexpected event.
     """
     rig = kind(folder, fleet=scenario.fleet)
-    judge = rig.judge = Judge(scenario)
+    pager = Pager()
+    judge = rig.judge = Judge(scenario, pages=pager.sent)
     status = await rig.run(parse_duration(scenario.settle), watch=look)
     judge.begin(document(status), rig.world)
     began = rig.clock.now()
@@ -86,6 +103,8 @@ async def play(
 
     def watch(status: Status) -> None:
         judge.see(document(status))
+        if scenario.never.paged or scenario.expect.helped_within:
+            pager.see(status, status.at)
         if look is not None:
             look(status)
         if briefly and judge.wrong:

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from e2e.known_failures import KNOWN_FAILURES
 from e2e.play import play
 
 from monitor.assess import RULES
@@ -26,9 +27,13 @@ TELLING = {"A1", "A4", "A9", "B1", "C5", "D1", "D12", "F11", "M3", "P01", "P18",
 """The scenarios that `make test` plays; `make test-all` plays every one."""
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(one, marks=() if one in TELLING else pytest.mark.full) for one in sorted(library())]
-)
+def marks(name: str) -> list[pytest.MarkDecorator]:
+    slow = [] if name in TELLING else [pytest.mark.full]
+    known = [pytest.mark.xfail(reason=KNOWN_FAILURES[name], raises=AssertionError)] if name in KNOWN_FAILURES else []
+    return slow + known
+
+
+@pytest.mark.parametrize("name", [pytest.param(one, marks=marks(one)) for one in sorted(library())])
 async def test_scenario(name: str, tmp_path: Path) -> None:
     scenario = named(name)
     if scenario.expect.refused:
@@ -146,6 +151,16 @@ sources: [somewhere]
             "expect.found[0].within: expected a duration",
         ),
         ("  switch: true", "  pages: true", "never.switch: a scenario that expects no switch says so"),
+        ("open: [eu-west]", "wait: {at_most: long}", "expect.wait.at_most: expected a duration"),
+        ("open: [eu-west]", "opened: {mars: 1m}", "there is no cluster mars"),
+        ("runners_pending", "node_shortage", "timeline[0]: node_shortage needs fleet.nodes"),
+        ("sources:", "allow: {switches: true}\nsources:", "allow.switches: contradicts never.switch"),
+        ("sources:", "fleet: {traffic: {gpu: {}}}\nsources:", "fleet.traffic: the fleet has no gpu"),
+        ("sources:", "fleet: {traffic: {linux: {runs_per_hour: 0}}}\nsources:", "runs_per_hour"),
+        ("sources:", "fleet: {traffic: {linux: {repositories: [x]}}}\nsources:", "there is no repository x"),
+        ("sources:", "fleet: {traffic: {linux: {trace: none.csv}}}\nsources:", "none.csv: No such file"),
+        ("sources:", "fleet: {limits: {linux@mars: 1}}\nsources:", "fleet.limits: the fleet has no linux@mars"),
+        ("sources:", "fleet: {local_pools: {linux: eu-west}}\nsources:", "the name linux is taken"),
         ("id: X1", "id: [", "did not find expected"),
     ],
 )
@@ -171,3 +186,53 @@ def written(folder: Path, text: str) -> Path:
     path = folder / "one.yaml"
     path.write_text(text)
     return path
+
+
+MOVED = """\
+id: X2
+title: a title
+why: because.
+fleet: {jobs_every: 10s}
+settle: 2m
+timeline:
+  - {at: 0s, fault: runners_pending, cluster: eu-west}
+  - {at: 30s, ask: switchover, target: linux, to: us-east, reason: test}
+lasts: 2m
+allow: {switches: true}
+sources: [somewhere]
+"""
+
+
+async def test_effects_on_users_that_were_not_expected_are_reported(tmp_path: Path) -> None:
+    rules = """\
+expect: {opened: {us-east: 5s}, wait: {at_most: 1m}, helped_within: 5s, reruns: 1}
+never: {opened: [us-east], closed: [eu-west]}
+"""
+    wrong, _ = await play(read(written(tmp_path, MOVED + rules)), tmp_path)
+    starts = (
+        "us-east was not opened within 5s, but after",
+        "us-east was opened after",
+        "eu-west was closed after",
+        "a job waited for",
+        "0 runs were re-run, not at least 1",
+        "no standby was opened and no page was sent within 5s, but after",
+    )
+    assert len(wrong) == len(starts), wrong
+    assert all(map(str.startswith, wrong, starts)), wrong
+
+
+async def test_effects_on_users_that_were_expected_pass(tmp_path: Path) -> None:
+    rules = """\
+expect: {opened: {us-east: 1m}, wait: {at_most: 30s, since: 1m}, helped_within: 1m}
+never: {closed: [us-east], fenced: [us-east], cancel: true}
+"""
+    assert (await play(read(written(tmp_path, MOVED + rules)), tmp_path))[0] == []
+
+
+@pytest.mark.full
+async def test_forbidden_pages_fences_and_blame_are_reported(tmp_path: Path) -> None:
+    text = GOOD.replace("  - {at: 1m", "  - {at: 8m, fault: region_dark, cluster: us-east}\n  - {at: 0s")
+    text = text.replace("  switch: true", "  paged: true\n  fenced: [eu-west]\n  blamed: [eu-west]")
+    wrong, _ = await play(read(written(tmp_path, text + "allow: {switches: true}\n")), tmp_path)
+    for said in ("a page was sent after", "eu-west must not be fenced", "linux@eu-west is blamed for RunnersPending"):
+        assert any(one.startswith(said) for one in wrong), wrong

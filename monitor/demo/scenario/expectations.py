@@ -4,11 +4,14 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from monitor.config.units import format_duration, parse_duration
+from monitor.demo.scenario.pages import Page
 from monitor.demo.scenario.schema import DecidedPart, FoundPart, Scenario, SwitchPart
-from monitor.model.fleet import HOSTED
+from monitor.demo.scenario.users import Users, open_clusters
 from monitor.report.document.schema import DecisionDoc, FindingDoc, StatusDocument, SwitchDoc
-from monitor.sim.build import CANARY, Layout, group_name, scale_set_name, variable_name
 from monitor.sim.world import World
+
+ROUTINE = frozenset({"overflow", "overflow-end"})
+"""Kinds of switches that harm nobody, so that a scenario need not list them."""
 
 
 def findings(status: StatusDocument) -> list[FindingDoc]:
@@ -24,21 +27,6 @@ def findings(status: StatusDocument) -> list[FindingDoc]:
 def speaks(finding: FindingDoc) -> bool:
     """Return whether a finding requires a reaction."""
     return finding.reaction != "none" and finding.severity != "info"
-
-
-def open_clusters(world: World, layout: str, pools: Iterable[str] = ()) -> set[str]:
-    """Return the clusters that accept users' jobs according to GitHub, not to the daemon: by runner group or variable.
-
-    ``HOSTED`` is among them if the variable of a pool names no cluster's scale set.
-    """
-    github = world.github
-    if layout == Layout.NAME_PER_CLUSTER:
-        values = {pool: github.home.variables.get(variable_name(pool)) for pool in pools}
-        named = {scale_set_name(pool, name, layout): name for pool in pools for name in world.clusters}
-        return {named.get(found.value, HOSTED) for found in values.values() if found is not None}
-    users = [one for one in github.repositories_of(github.home) if one.name != CANARY]
-    groups = {name: github.groups.named(group_name(name, layout)) for name in world.clusters}
-    return {name for name, group in groups.items() if group is not None and any(map(group.serves, users))}
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,6 +46,7 @@ class Judge:
     Attributes:
         scale: seconds of the scenario per second of the daemon's clock.
         slack: seconds of the scenario that are added to each ``within``.
+        pages: those that the daemon has sent; None if the player can't see them, so that they are not checked.
         wrong: descriptions of unexpected or late events.
         decisions: when each kind of decision, with its code, was first made, in seconds of the scenario.
     """
@@ -65,6 +54,7 @@ class Judge:
     scenario: Scenario
     scale: float = 1.0
     slack: float = 0.0
+    pages: list[Page] | None = None
     wrong: list[str] = field(default_factory=list)
     decisions: dict[tuple[str, str], float] = field(default_factory=dict)
     _began: float = 0.0
@@ -73,12 +63,14 @@ class Judge:
     _switches: dict[str, SwitchDoc] = field(default_factory=dict)
     _landed: int = 0
     _status: StatusDocument | None = None
+    _users: Users | None = None
     _seen: set[str] = field(default_factory=set)
 
     def begin(self, status: StatusDocument, world: World) -> None:
         """Start the timeline; findings that exist already are errors, earlier writes are ignored."""
         self._began, self._status = status.at, status
         self._landed = len(world.github.landed)
+        self._users = Users(self.scenario, world, self.slack, self.pages)
         early = {one.code for one in findings(status) if speaks(one)} - set(self.scenario.settled)
         if early:
             self.wrong.append(f"before anything happened there was {', '.join(sorted(early))}")
@@ -101,6 +93,9 @@ class Judge:
         """Check one status, and return the expected events that it shows for the first time."""
         self._status = status
         elapsed = (status.at - self._began) * self.scale
+        if self._users is not None:
+            self._users.look()
+        self._see_fences(status)
         return [
             *self._see_findings(status, elapsed),
             *self._see_decisions(status, elapsed),
@@ -122,6 +117,13 @@ class Judge:
                 self._fault(f"a page that must not be: {finding.code} of {finding.subject}: {finding.sentence}")
             if {finding.code, f"{finding.code} {finding.subject}"} & set(never.codes):
                 self._fault(f"{finding.code} of {finding.subject} must not be found: {finding.sentence}")
+            if speaks(finding) and finding.subject.rpartition("@")[2] in never.blamed:
+                self._fault(f"{finding.subject} is blamed for {finding.code}: {finding.sentence}")
+
+    def _see_fences(self, status: StatusDocument) -> None:
+        for member in (member for pool in status.pools for member in pool.members):
+            if member.fence is not None and member.cluster in self.scenario.never.fenced:
+                self._fault(f"{member.cluster} must not be fenced")
 
     def _see_decisions(self, status: StatusDocument, elapsed: float) -> Iterable[Sight]:
         for pool in status.pools:
@@ -134,16 +136,20 @@ class Judge:
                     yield Sight(f"it decides for pool {pool.name}: {_wish(one)}", decision=decision)
 
     def _see_switches(self, status: StatusDocument, elapsed: float) -> Iterable[Sight]:
+        wanted = self.scenario.expect.switches
+        ignored = ROUTINE - {one.kind for one in wanted}
         for switch in sorted((*status.switches, *status.running), key=lambda one: (one.created_at, one.id)):
+            if switch.kind in ignored:
+                continue
             new = switch.id not in self._switches
             self._switches[switch.id] = switch
             if not new:
                 continue
-            wanted = self.scenario.expect.switches
             text = f"{switch.kind} from {_names(switch.source)} to {_names(switch.target)} begins"
             order = len(self._switches) - 1
             if order >= len(wanted):
-                self._fault(f"a switch that must not be: {text}: {switch.reason}")
+                if not self.scenario.allow.switches:
+                    self._fault(f"a switch that must not be: {text}: {switch.reason}")
             elif elapsed > parse_duration(wanted[order].within) + self.slack:
                 self._fault(f"{text} after {format_duration(round(elapsed))}, not within {wanted[order].within}")
             yield Sight(text, switch=switch)
@@ -193,6 +199,7 @@ class Judge:
         for one in expect.answered:
             if answers.get(one.verb) != one.code:
                 ended.append(f"{one.verb} was answered {answers.get(one.verb, 'not at all')}, not {one.code}")
+        ended += self._users.differences() if self._users is not None else ()
         there = open_clusters(world, self.scenario.fleet.layout, self.scenario.fleet.pools)
         if expect.open and there != set(expect.open):
             ended.append(f"GitHub lets jobs into {_names(there)}, not into {_names(expect.open)}")

@@ -37,6 +37,8 @@ def outcome(scenario: Scenario) -> str:
         return "the configuration is refused"
     if scenario.expect.switches:
         return ", ".join(one.kind for one in scenario.expect.switches)
+    if scenario.allow.switches:
+        return "judged by its effects on users"
     blocks = sorted({block for one in scenario.expect.decided for block in one.blocks})
     if blocks:
         return f"no switch: {', '.join(blocks)}"
@@ -83,6 +85,8 @@ class Performance:
         narrator.act(f"{scenario.id}: {scenario.title}")
         narrator.note(scenario.why)
         narrator.note(f"status page {self._stage.url}/")
+        if scenario.never.paged or scenario.expect.helped_within:
+            narrator.note("the demo has no receiver of notifications, so it does not check which pages are sent")
         if scenario.expect.refused:
             self._console.print("the configuration was accepted", style="red")
             return False

@@ -19,15 +19,21 @@ from monitor.model.request import Verb
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.verdict import BlockCode, DecisionKind, Reaction
 from monitor.sim.arc_objects import RUNNER_IMAGE
-from monitor.sim.build import REPOSITORIES, Layout
+from monitor.sim.build import REPOSITORIES, Layout, group_name
 from monitor.sim.faults.group import ALL
-from monitor.sim.faults.injector import Faults
+from monitor.sim.faults.injector import FaultName, Faults
 from monitor.sim.nodes import NodesPart
 from monitor.sim.traffic import TrafficPart, read_trace
 
 DEFAULT_REGIONS = {"eu": ["eu-west"], "us": ["us-east"]}
 DOES = ("fault", "clear", "ask", "daemon")
 """Kinds of timeline entries."""
+
+WEBHOOK_SECRET_FILE = "webhook-secret"  # noqa: S105 - the name of a file beside the configuration
+WEBHOOK_DELAY = 3.0
+"""Longest time in seconds that the delivery of a webhook takes."""
+
+_NEED_NODES = frozenset({FaultName.NODE_SHORTAGE, FaultName.IMAGE_PULL_SLOW})
 
 
 class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
@@ -50,6 +56,8 @@ class FleetPart(_Part, frozen=True, kw_only=True):
         traffic: random or recorded runs by pool, which such a pool gets instead of ``jobs_every``.
         nodes: autoscaled nodes by cluster, or for ``all`` other clusters.
         limits: other values of ``max_runners``, by ``pool@cluster``, pool or cluster.
+        local_pools: further pools by name, each in only this cluster and in a runner group of its own.
+        webhooks: GitHub sends the daemon a webhook for every change of a job.
     """
 
     regions: dict[str, list[str]] = msgspec.field(default_factory=lambda: dict(DEFAULT_REGIONS))
@@ -68,6 +76,8 @@ class FleetPart(_Part, frozen=True, kw_only=True):
     traffic: dict[str, TrafficPart] = {}
     nodes: dict[str, NodesPart] = {}
     limits: dict[str, Annotated[int, msgspec.Meta(ge=0)]] = {}
+    local_pools: dict[str, str] = {}
+    webhooks: bool = False
 
     @property
     def clusters(self) -> tuple[str, ...]:
@@ -127,11 +137,25 @@ class AnswerPart(_Part, frozen=True, kw_only=True):
     code: str
 
 
+class WaitPart(_Part, frozen=True, kw_only=True):
+    """The longest time from a job's creation to its start, across re-runs.
+
+    Attributes:
+        since: only jobs that are created from this time of the timeline on count.
+    """
+
+    at_most: str
+    since: str = "0s"
+
+
 class ExpectPart(_Part, frozen=True, kw_only=True):
     """What must be seen.
 
     Attributes:
-        switches: exactly these and no others.
+        switches: exactly these and no others. Overflows and their ends count only if their kind is listed.
+        opened: latest time at which each cluster begins to accept users' jobs, according to GitHub.
+        helped_within: latest time at which a standby is opened or a page is sent.
+        reruns: at least so many runs are re-run after their jobs were cancelled.
         open: clusters that accept users' jobs at the end, according to GitHub.
         healthy: at the end, no finding requires a reaction.
         refused: part of the error for an invalid configuration; then nothing is played.
@@ -142,6 +166,10 @@ class ExpectPart(_Part, frozen=True, kw_only=True):
     switches: list[SwitchPart] = []
     answered: list[AnswerPart] = []
     open: list[str] = []
+    opened: dict[str, str] = {}
+    wait: WaitPart | None = None
+    helped_within: str = ""
+    reruns: int = 0
     healthy: bool = False
     refused: str = ""
 
@@ -154,12 +182,36 @@ class NeverPart(_Part, frozen=True, kw_only=True):
         switch: any switch that is not in ``expect.switches``.
         codes: findings; ``CODE SUBJECT`` for one subject only.
         pages: any finding of severity ``page`` that is not in ``expect.found``.
+        paged: any page that reaches people, other than those in ``allow.pages``.
+        blamed: clusters about which, or about whose members, no finding may require a reaction.
+        fenced: clusters that are never fenced.
+        opened: clusters that never begin to accept users' jobs.
+        closed: clusters that never stop accepting them.
+        cancel: any request to cancel a run.
     """
 
     write: bool = False
     switch: bool = False
     codes: list[str] = []
     pages: bool = False
+    paged: bool = False
+    blamed: list[str] = []
+    fenced: list[str] = []
+    opened: list[str] = []
+    closed: list[str] = []
+    cancel: bool = False
+
+
+class AllowPart(_Part, frozen=True, kw_only=True):
+    """What may happen or not.
+
+    Attributes:
+        switches: any switch after those of ``expect.switches``, for a scenario that is judged by its effects.
+        pages: codes of findings, or names of alerts, that ``never.paged`` does not apply to.
+    """
+
+    switches: bool = False
+    pages: list[str] = []
 
 
 class Scenario(_Part, frozen=True, kw_only=True):
@@ -186,6 +238,7 @@ class Scenario(_Part, frozen=True, kw_only=True):
     lasts: str = "15m"
     expect: ExpectPart
     never: NeverPart
+    allow: AllowPart = AllowPart()
     sources: list[str]
 
     @property
@@ -255,6 +308,7 @@ def world_arguments(fleet: FleetPart) -> dict[str, Any]:
         "traffic": fleet.traffic,
         "nodes": fleet.nodes,
         "limits": fleet.limits,
+        "local_pools": fleet.local_pools,
     }
 
 
@@ -263,7 +317,15 @@ def laid_over(base: Mapping[str, Any], fleet: FleetPart, speed: float = 1.0) -> 
     own: dict[str, Any] = {
         section: _faster(part, speed) if section in _SECTIONS else part for section, part in fleet.config.items()
     }
-    return _merged(_merged(base, {"defaults": _faster(fleet.policy, speed)}), own)
+    implied: dict[str, Any] = {"defaults": _faster(fleet.policy, speed), "pools": {}}
+    for pool, cluster in fleet.local_pools.items():
+        implied["pools"][pool] = {
+            "mode": "observe",
+            "members": [{"cluster": cluster, "runner_group": group_name(pool)}],
+        }
+    if fleet.webhooks:
+        implied["webhook"] = {"secret_file": WEBHOOK_SECRET_FILE}
+    return _merged(_merged(base, implied), own)
 
 
 def _merged(base: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
@@ -353,7 +415,14 @@ def problems(scenario: Scenario) -> Iterator[str]:
             continue
         for problem in _event(event, {*clusters, *scenario.fleet.regions, ALL}):
             yield f"{where}: {problem}"
+        if event.what in _NEED_NODES and not _autoscaled(scenario.fleet, event.arguments.get("cluster", ALL)):
+            yield f"{where}: {event.what} needs fleet.nodes for its clusters"
     yield from _expectations(scenario)
+
+
+def _autoscaled(fleet: FleetPart, place: object) -> bool:
+    clusters = fleet.clusters if place == ALL else fleet.regions.get(str(place), [str(place)])
+    return ALL in fleet.nodes or set(clusters) <= set(fleet.nodes)
 
 
 def _fleet(fleet: FleetPart) -> Iterator[str]:
@@ -362,8 +431,11 @@ def _fleet(fleet: FleetPart) -> Iterator[str]:
         ("traffic", fleet.traffic, {*fleet.pools}),
         ("nodes", fleet.nodes, {*fleet.clusters, ALL}),
         ("limits", fleet.limits, {*members, *fleet.pools, *fleet.clusters}),
+        ("local_pools", fleet.local_pools.values(), {*fleet.clusters}),
     ):
         yield from (f"fleet.{key}: the fleet has no {name}" for name in written if name not in known)
+    for name in sorted(set(fleet.local_pools) & {*fleet.pools, *fleet.clusters}):
+        yield f"fleet.local_pools: the name {name} is taken"
     for pool, traffic in fleet.traffic.items():
         for name in sorted(set(traffic.repositories) - set(REPOSITORIES)):
             yield f"fleet.traffic.{pool}: there is no repository {name}; there are {', '.join(REPOSITORIES)}"
@@ -382,7 +454,11 @@ def _durations(scenario: Scenario) -> Iterator[str]:
         "fleet.jobs_last": scenario.fleet.jobs_last,
         **{f"expect.found[{index}].within": one.within for index, one in enumerate(scenario.expect.found)},
         **{f"expect.switches[{index}].within": one.within for index, one in enumerate(scenario.expect.switches)},
+        **{f"expect.opened.{cluster}": within for cluster, within in scenario.expect.opened.items()},
+        "expect.helped_within": scenario.expect.helped_within or "0s",
     }
+    if (wait := scenario.expect.wait) is not None:
+        written |= {"expect.wait.at_most": wait.at_most, "expect.wait.since": wait.since}
     for where, text in written.items():
         try:
             parse_duration(text)
@@ -414,6 +490,7 @@ def _event(event: Event, places: set[str]) -> Iterator[str]:
 def _expectations(scenario: Scenario) -> Iterator[str]:
     expect, never = scenario.expect, scenario.never
     codes = [*(one.code for one in expect.found), *(one.split(" ")[0] for one in never.codes), *scenario.settled]
+    protected = (*never.blamed, *never.fenced, *never.opened, *never.closed)
     pairs = (
         ("code", codes, _CODES),
         ("reaction", [one.reaction for one in expect.found if one.reaction], set(Reaction)),
@@ -422,11 +499,13 @@ def _expectations(scenario: Scenario) -> Iterator[str]:
         ("kind of switch", [one.kind for one in expect.switches], set(SwitchKind)),
         ("outcome", [one.outcome for one in expect.switches if one.outcome], set(Outcome)),
         ("pool", [one.pool for one in expect.decided], set(scenario.fleet.pools)),
-        ("cluster", [*expect.open, *_moved(scenario)], {*scenario.fleet.clusters, HOSTED}),
+        ("cluster", [*expect.open, *expect.opened, *_moved(scenario), *protected], {*scenario.fleet.clusters, HOSTED}),
     )
     for word, written, known in pairs:
         yield from (f"there is no {word} {one}" for one in written if one not in known)
-    if not expect.switches and not never.switch and not expect.refused:
+    if never.switch and scenario.allow.switches:
+        yield "allow.switches: contradicts never.switch"
+    if not (expect.switches or never.switch or scenario.allow.switches or expect.refused):
         yield "never.switch: a scenario that expects no switch says so"
     if never.write and expect.switches:
         yield "never.write: a switch that is expected has to write"

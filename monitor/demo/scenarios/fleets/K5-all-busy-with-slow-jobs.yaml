@@ -1,0 +1,16 @@
+id: K5
+title: Jobs take twelve times as long in one region, so all its runners are busy next to an idle standby
+why: Queue times grow without bound, so the daemon uses the standby or pages.
+fleet:
+  jobs_every: 25s
+  max_runners: 6
+  config: {clusters: {eu-west: {listener_metrics: true}, us-east: {listener_metrics: true}}}
+timeline:
+  - {at: 0s, fault: jobs_slow, cluster: eu-west, factor: 12}
+lasts: 28m
+expect:
+  helped_within: 27m
+never:
+  fenced: [eu-west, us-east]
+allow: {switches: true}
+sources: ["design: page when jobs wait and a person can help"]

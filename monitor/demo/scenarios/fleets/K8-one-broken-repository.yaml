@@ -1,0 +1,17 @@
+id: K8
+title: A package is withdrawn, and every job of one repository fails after 20 seconds
+why: Webhooks show that only one repository is affected, which the cluster team can't fix.
+fleet:
+  traffic:
+    linux: {repositories: [api], runs_per_hour: 100, lasts: 60}
+  webhooks: true
+timeline:
+  - {at: 0s, fault: workflow_broken, repository: api, after: 20}
+lasts: 14m
+expect:
+  open: [eu-west]
+never:
+  write: true
+  switch: true
+  paged: true
+sources: ["design: page when jobs wait and a person can help"]
