@@ -3,7 +3,7 @@
 import asyncio
 import itertools
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 
 import structlog
@@ -15,9 +15,11 @@ from monitor.cycle import Cycle
 from monitor.model.board import ConfigReading
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
+from monitor.model.github import Need, Needs
 from monitor.model.ports import Clock, Lease, Store
 from monitor.model.settings import Settings
 from monitor.model.status import Status
+from monitor.model.verdict import Health, SubjectKind
 from monitor.observe.board import Board
 from monitor.observe.tracing import scope
 from monitor.report.document.build import RenderInterval, packed
@@ -38,6 +40,14 @@ _LOGGED = 10
 
 HANGS_AFTER = 5
 """Number of lease durations after which a running cycle is considered hung."""
+
+
+def _in_doubt(status: Status) -> Iterator[str]:
+    """Return the members that have a problem, and those that a running switch changes."""
+    for subject, verdict in status.assessment.verdicts.items():
+        if subject.kind is SubjectKind.MEMBER and max(verdict.seen, verdict.health) is not Health.HEALTHY:
+            yield subject.name
+    yield from (member for intent in status.running for step in intent.steps for member in step.members)
 
 
 class Daemon:
@@ -72,6 +82,7 @@ class Daemon:
         self._wanted: Settings | None = None
         self._waits_for = ""
         self._compare_at = 0.0
+        self._doubts: dict[str, Need] = {}
         self._differs: tuple[str, ...] = ()
         self.refitted: Callable[[], None] = lambda: None
         """Called after a new configuration was applied."""
@@ -161,13 +172,17 @@ class Daemon:
             if self._components.probes.clusters.get(name) is cluster:  # else it was replaced
                 self.board.put_cluster(seen, late=late)
         elif kind == "github" and (connection := probes.github.get(name)):
-            found = await connection.poll(self._cycle.labels, self._cycle.runner_versions)
+            found = await connection.poll(self._cycle.labels, self._cycle.runner_versions, self._needs())
             if self._components.probes.github.get(name) is connection:
                 self.board.put_github(found, late=late)
         elif kind == STATUS_PAGE and (page := probes.page):
             read = await page.poll()
             if self._components.probes.page is page:
                 self.board.put_status(read, late=late)
+
+    def _needs(self) -> Needs:
+        """Return where GitHub's runner lists are needed, by the newest poll of each cluster and the last cycle."""
+        return self._doubts | dict.fromkeys(self.board.unanswered, Need.URGENT)
 
     async def take_turn(self) -> None:
         """Run one cycle, unless the process is stopping: a cycle may become due at the same moment."""
@@ -236,6 +251,7 @@ class Daemon:
 
     async def _report(self, status: Status) -> None:
         """Pass the result of a cycle to the status page, metrics, store and notifiers."""
+        self._doubts = dict.fromkeys(_in_doubt(status), Need.DOUBT)
         if self._recorder is not None:
             self._recorder.record(status)
             status = replace(status, recorded=self._recorder.recorded)

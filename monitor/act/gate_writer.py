@@ -18,13 +18,15 @@ from asyncio import Future, get_running_loop
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext
 from dataclasses import dataclass, replace
-from itertools import count
+from itertools import count, takewhile
 
 import structlog
 
 from monitor.act import plan
+from monitor.act.gates.base import single_entry
 from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef, GateStrategy
+from monitor.model.github import Visibility
 from monitor.model.ports import Call, Clock, Gate, Lease, Store
 from monitor.model.switch import Access, Course, GateImage, Intent, Step, StepAction
 from monitor.model.verdict import BlockCode, GateState
@@ -90,6 +92,15 @@ class GateShutAgain(Refused):
         self.steps = tuple(steps)
 
 
+def _with_canaries(intent: Intent, ref: GateRef, canaries: frozenset[str]) -> Access:
+    """Return the switch's access; for a group that had no list, with the canaries that its new list needs."""
+    if not any(image.gate == ref and image.visibility is not Visibility.SELECTED for image in intent.before):
+        return intent.access
+    names = {name.casefold() for name in canaries}
+    known = {one for image in intent.before for one in image.repositories if one.full_name.casefold() in names}
+    return replace(intent.access, repositories=tuple(sorted({*intent.access.repositories, *known})))
+
+
 class GateReader:
     """Reads gates, and compares them with what switches need."""
 
@@ -129,7 +140,8 @@ class GateReader:
             case StepAction.OPEN:
                 return gate.open_calls(image, intent.access)
             case StepAction.SHUT:
-                return gate.shut_calls(image, intent.access, self._fleet.canaries(step.gate))
+                canaries = self._fleet.canaries(step.gate)
+                return gate.shut_calls(image, _with_canaries(intent, step.gate, canaries), canaries)
 
     def state(self, image: GateImage, access: Access) -> GateState:
         """Return whether a gate is open, shut or partly open for ``access``."""
@@ -262,6 +274,11 @@ class WriteQueue:
 MAX_ROUNDS = 6
 """Readings of a gate that others keep changing, before the next cycle continues."""
 
+ENTRIES_PER_CYCLE = 30
+"""Single entries that a switch changes in a row; at one a second, more would outdate the cycle's data."""
+
+PARTIAL_VIEW = "only the repositories that the credentials can see were changed; any others keep their access"
+
 
 class ChangeNotVisible(Transient):
     """A change was sent, and GitHub does not show it yet."""
@@ -290,8 +307,11 @@ async def write_gate(
     admit: Callable[[], Awaitable[None]],
     what: str,
     turn: Callable[[], AbstractAsyncContextManager[None]] = nullcontext,
+    most_entries: int | None = None,
 ) -> WriteResult:
     """Send the requests that ``wanted`` returns, one at a time, until it returns none.
+
+    Changes of single entries are sent in a row, without readings in between.
 
     Args:
         gate: the gate's strategy.
@@ -301,10 +321,11 @@ async def write_gate(
         admit: final check before each request; raises if nothing may be sent.
         what: for messages.
         turn: allows one write per connection at a time; not needed if nothing else writes.
+        most_entries: most single entries to change in this call; None for all.
 
     Raises:
         ChangeNotVisible: GitHub does not show a change that was sent; retry later.
-        Transient: others keep changing the gate; retry later.
+        Transient: others keep changing the gate, or more entries are left; retry later.
         MonitorError: as raised by the gate and ``admit``.
     """
     image = await gate.read(ref)
@@ -314,7 +335,8 @@ async def write_gate(
     for _ in range(MAX_ROUNDS):
         calls = wanted(image)
         if not calls:
-            return WriteResult(image, tuple(sent), tuple(edits))
+            notes = [PARTIAL_VIEW] if image.partial_view and any(map(single_entry, written)) else []
+            return WriteResult(image, tuple(sent), (*edits, *notes))
         call = calls[0]
         if call in written:
             raise ChangeNotVisible(f"{what}: GitHub does not show the change yet")
@@ -322,13 +344,18 @@ async def write_gate(
             before = await gate.read(ref)
             edits += gate.edits(image, before, access)
             image = before
-            if wanted(before)[:1] != (call,):
+            calls = wanted(before)
+            if calls[:1] != (call,):
                 continue
-            await admit()
-            request_id = await gate.send(ref, call)
-        written.append(call)
-        sent.append(f"{call} -> {request_id}")
-        log.info("gate written", why=what, call=str(call), github_request=request_id)
+            batch = tuple(takewhile(single_entry, calls)) or (call,)
+            for one in batch[:most_entries]:
+                await admit()
+                request_id = await gate.send(ref, one)
+                written.append(one)
+                sent.append(f"{one} -> {request_id}")
+                log.info("gate written", why=what, call=str(one), github_request=request_id)
+        if most_entries is not None and len(batch) > most_entries:
+            raise Transient(f"{what}: {len(batch) - most_entries} entries are left for the next cycle", retry_after=0.0)
         image = await gate.read(ref)
         edits += gate.edits(before, image, access)
     raise Transient(f"{what}: another user or program keeps changing {ref}")
@@ -360,6 +387,7 @@ class GateWriter:
             lambda: self._admit(intent, step.gate),
             f"{step.name} of {intent.id}",
             lambda: self._turn(intent, step, place),
+            ENTRIES_PER_CYCLE,
         )
 
     async def restore(self, intent: Intent, ref: GateRef, place: Place) -> None:
@@ -373,6 +401,7 @@ class GateWriter:
             lambda: self._admit(intent, ref),
             f"rolling back {ref} of {intent.id}",
             lambda: self._queue(ref).turn(place),
+            ENTRIES_PER_CYCLE,
         )
 
     @asynccontextmanager

@@ -255,7 +255,7 @@ async def _poll_github(
     client: GitHubClient, access: GitHubAccess, settings: Settings, clock: Clock
 ) -> GitHubObservation:
     pools = tuple(settings.fleet.pools.values())
-    return await RestProbe(access, client, pools, clock, settings.fleet.timing, None).poll()
+    return await RestProbe(access, client, pools, clock, settings.fleet.timing, None).complete()
 
 
 async def judge(found: Discovery, probes: Mapping[str, KubernetesProbe], clock: Clock, tell: Tell) -> Discovery:

@@ -248,11 +248,26 @@ class Job:
 
 @dataclass(frozen=True, slots=True)
 class RateBudget:
-    """GitHub's primary rate limit from the newest response headers; ``reset_at`` in epoch seconds."""
+    """GitHub's primary rate limit from the newest response headers; ``reset_at`` in epoch seconds.
+
+    Attributes:
+        own: how many of the used requests this process has sent; None in recordings of older versions.
+        reserve: below this many remaining requests, only what a switch depends on is read.
+    """
 
     limit: int
     remaining: int
     reset_at: float
+    own: int | None = field(default=None, compare=False)
+    reserve: int = field(default=0, compare=False)
+
+    @property
+    def used_by(self) -> str:
+        """Who has used this hour's requests, as text."""
+        used = self.limit - self.remaining
+        if self.own is None:
+            return f"{used} of {self.limit} requests were used"
+        return f"this process sent {self.own} of {self.limit} requests, others with its credentials {used - self.own}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -332,7 +347,11 @@ class GitHubObservation:
     Attributes:
         connection: its name in the configuration.
         groups: runner groups by name.
-        runners: counts by group name, for the groups that pools use.
+        runners: counts by group name, for the groups that pools use; each was read completely in this poll. A missing
+            group is unknown. It has a gap, or is one of ``runners_skipped``.
+        runners_skipped: groups whose runners were left out of this poll to save requests.
+        lists_read_at: by group name, when an access list was last read whole. Only for long lists, of which each check
+            reads the length and the first page, and for lists that are older than ``freshness`` to save requests.
         queue: waiting jobs by scale set, from the sentinel repositories and ``feed``; None if neither is complete. A
             missing scale set is unknown; one without waiting jobs has a count of zero.
         variables: the Actions variables that serve as gates, by name; None if one could not be read.
@@ -369,6 +388,8 @@ class GitHubObservation:
     waits: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     overtaken: Mapping[str, float] = field(default_factory=dict)
     unroutable: Mapping[str, QueuedJobs] = field(default_factory=dict)
+    runners_skipped: tuple[str, ...] = ()
+    lists_read_at: Mapping[str, float] = field(default_factory=dict)
 
 
 class ServiceStatus(StrEnum):

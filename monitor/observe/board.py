@@ -55,6 +55,11 @@ class Board:
         """Statistics of the polls by target."""
         return dict(self._polls)
 
+    @property
+    def unanswered(self) -> list[str]:
+        """Clusters whose newest poll did not show their runners."""
+        return [name for name, seen in self._clusters.items() if seen.runner_sets is None]
+
     def follow(self, targets: tuple[str, ...]) -> None:
         """Set the targets, and drop observations of all others."""
         self._polls = {target: self._polls.get(target, PollStats(target)) for target in targets}

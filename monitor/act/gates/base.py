@@ -8,8 +8,9 @@ from monitor.model.fleet import GateRef
 from monitor.model.github import Repository, RunnerGroup, Variable, Visibility
 from monitor.model.ports import Call, Clock
 from monitor.model.switch import Access, GateImage, Placement
+from monitor.observe.github.access_lists import pager, read_fresh
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.schemas import GroupShape, OrganizationShape, RepositoryShape
+from monitor.observe.github.schemas import GroupShape
 
 
 def bare_image(
@@ -44,15 +45,26 @@ def list_path(gate: GateRef, group_id: int) -> str:
     return f"{groups_path(gate)}/{group_id}/{'organizations' if gate.enterprise else 'repositories'}"
 
 
-async def read_groups(client: GitHubClient, gate: GateRef, *names: str) -> tuple[RunnerGroup, ...]:
-    """Return runner groups by name, in the given order, each with its complete access list, without any cache.
+def single_entry(call: Call) -> bool:
+    """Return whether a request adds or removes one entry of a list, and so can't overwrite a change by others."""
+    return call.body is None and call.method in {"PUT", "DELETE"}
+
+
+async def read_groups(client: GitHubClient, gate: GateRef, clock: Clock, *names: str) -> tuple[RunnerGroup, ...]:
+    """Return runner groups by name, in the given order, each with its access list; see ``read_group``."""
+    shapes = await client.pages(groups_path(gate), "runner_groups", fresh=True, shape=GroupShape)
+    return tuple([(await _whole(client, gate, named(gate, name, shapes), clock))[0] for name in names])
+
+
+async def read_group(client: GitHubClient, gate: GateRef, clock: Clock) -> tuple[RunnerGroup, frozenset[int]]:
+    """Return the gate's runner group with its access list, and the ids of its private entries, without any cache.
 
     Raises:
         Refused: ``gate-unknown`` if a group does not exist, ``gate-inherited`` if it belongs to the enterprise.
-        MonitorError: one can't be read completely.
+        MonitorError: it can't be read completely.
     """
     shapes = await client.pages(groups_path(gate), "runner_groups", fresh=True, shape=GroupShape)
-    return tuple([await _whole(client, gate, named(gate, name, shapes)) for name in names])
+    return await _whole(client, gate, named(gate, gate.group, shapes), clock)
 
 
 def named(gate: GateRef, name: str, shapes: Iterable[GroupShape]) -> GroupShape:
@@ -71,22 +83,20 @@ def named(gate: GateRef, name: str, shapes: Iterable[GroupShape]) -> GroupShape:
     return found[0]
 
 
-async def _whole(client: GitHubClient, gate: GateRef, shape: GroupShape) -> RunnerGroup:
+async def _whole(
+    client: GitHubClient, gate: GateRef, shape: GroupShape, clock: Clock
+) -> tuple[RunnerGroup, frozenset[int]]:
     try:
         group = shape.value()
     except ValueError:
         whose = f"{gate.organization}/{shape.name}"
         raise Refused("gate-unknown", f"runner group {whose} has an unknown visibility") from None
     if group.visibility is not Visibility.SELECTED:
-        return group
-    path = list_path(gate, group.id)
+        return group, frozenset()
     # Read the list last: the write that replaces it follows at once, so that others have little time for changes.
-    entries: Iterable[OrganizationShape | RepositoryShape]
-    if gate.enterprise:
-        entries = await client.pages(path, "organizations", fresh=True, shape=OrganizationShape)
-    else:
-        entries = await client.pages(path, "repositories", fresh=True, shape=RepositoryShape)
-    return shape.value(tuple(sorted(one.value() for one in entries)))
+    pages = pager(client, f"{groups_path(gate)}/{group.id}", enterprise=gate.enterprise, fresh=True)
+    whole = await read_fresh(pages, group.id, clock)
+    return shape.value(whole.entries), whole.private
 
 
 class GateBase:

@@ -7,19 +7,24 @@ GitHub offers no compare-and-set here. Each write therefore sends the whole stat
 PATCH with all five settings, because omitting one may reset it, and PUT with the whole list. Only read-only values are
 omitted: the restriction to workflows, for some groups. If two requests are needed, their order ensures that a crash in
 between gives access to no repository that has none both before and after.
+
+A PATCH with visibility ``selected`` empties the list (measured on github.com by zenchron-foundry), so the list is
+written after it. Credentials that may see only a part of a list never replace it: they add and remove single entries.
 """
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from monitor.act.gates.base import GateBase, groups_path, list_path, read_groups
+from monitor.act.gates.base import GateBase, groups_path, list_path, read_group, single_entry
 from monitor.assess.gates import lets_through, without
+from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.fleet import GateRef
 from monitor.model.github import Repository, Visibility
 from monitor.model.ports import Call
 from monitor.model.switch import Access, GateImage
 from monitor.model.verdict import GateState
 from monitor.observe.concurrency import gather_all
+from monitor.observe.github.access_lists import sees_whole
 
 _WIDTH = (Visibility.SELECTED, Visibility.PRIVATE, Visibility.ALL)
 
@@ -46,7 +51,7 @@ def open_calls(image: GateImage, access: Access) -> tuple[Call, ...]:
     added = {repository.id for repository in access.repositories} - listed
     if not added:
         return ()
-    return (_put(image, listed | added, f"give {len(added)} more repositories access to {image.gate.group}"),)
+    return _write(image, listed | added, f"give {len(added)} more repositories access to {image.gate.group}")
 
 
 def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tuple[Call, ...]:
@@ -63,14 +68,14 @@ def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tupl
     if image.visibility is not Visibility.SELECTED:
         settings = _Settings.of(image, Visibility.SELECTED)
         why = f"shut {image.gate.group}: from {image.visibility} to a list"
-        return _patch(image, settings, why), _put(image, kept, f"keep {len(kept)} canaries in {image.gate.group}")
+        return _patch(image, settings, why), *_write(image, kept, f"keep {len(kept)} canaries in {image.gate.group}")
     listed = {repository.id for repository in image.repositories}
     served = {repository.id for repository in access.repositories}
     wanted = kept if access.visibility is not Visibility.SELECTED else (listed - served) | kept
     if wanted == listed:
         return ()
     why = f"shut {image.gate.group}: remove {len(listed - wanted)} repositories, keep {len(wanted)}"
-    return (_put(image, wanted, why),)
+    return _write(image, wanted, why)
 
 
 def restore_calls(image: GateImage, before: GateImage, access: Access | None = None) -> tuple[Call, ...]:
@@ -88,27 +93,31 @@ def restore_calls(image: GateImage, before: GateImage, access: Access | None = N
     calls = []
     has_list = then.visibility is Visibility.SELECTED
     narrow = now.meet(then)
-    if has_list and now.visibility is Visibility.PRIVATE:
-        # The old list takes effect, and public repositories on it had no access before and will have none after.
+    if has_list and now.visibility is Visibility.PRIVATE and access is None:
+        # An old list may take effect, and public repositories on it had no access before and will have none after.
+        # With ``access``, the next reading would take this precaution for a change by others, and keep it.
         narrow = replace(narrow, allows_public_repositories=False)
+    ids = {repository.id for repository in before.repositories}
+    why = f"restore the list of {image.gate.group}: {len(ids)} entries"
+    emptied = replace(image, repositories=())
     if narrow != now:
         calls.append(_patch(image, narrow, f"narrow {image.gate.group} to its previous settings"))
-    ids = {repository.id for repository in before.repositories}
-    listed = {repository.id for repository in image.repositories}
-    if has_list and (now.visibility is not Visibility.SELECTED or ids != listed):
-        calls.append(_put(image, ids, f"restore the list of {image.gate.group}: {len(ids)} entries"))
+    if has_list and (narrow != now or ids != {repository.id for repository in image.repositories}):
+        calls += _write(image if narrow == now else emptied, ids, why)
     if narrow != then:
         calls.append(_patch(image, then, f"restore the settings of {image.gate.group}"))
+        calls += _write(emptied, ids, why) if has_list else ()
     return tuple(calls)
 
 
 def merged(image: GateImage, before: GateImage, access: Access) -> GateImage:
     """Return ``before`` with later changes by others: a switch only restores visibility and the access that it moved.
 
-    If the switch moved no list (``all``, ``private``), all repositories on the list count as moved.
+    If the switch moved no list (``all``, ``private``), all repositories on the list count as moved. So they do if the
+    list is empty, as a PATCH leaves it.
     """
     carried = {repository.id for repository in access.repositories}
-    if access.visibility is not Visibility.SELECTED:
+    if access.visibility is not Visibility.SELECTED or not image.repositories:
         carried |= {repository.id for repository in before.repositories}
     kept = [one for one in image.repositories if one.id not in carried]
     back = [one for one in before.repositories if one.id in carried]
@@ -152,7 +161,8 @@ class RunnerGroupAccess(GateBase):
             MonitorError: it can't be read completely.
         """
         at = self._clock.now()
-        (group,) = await read_groups(self._client(gate), gate, gate.group)
+        client = self._client(gate)
+        group, private = await read_group(client, gate, self._clock)
         return GateImage(
             gate=gate,
             group_id=group.id,
@@ -163,7 +173,22 @@ class RunnerGroupAccess(GateBase):
             repositories=group.repositories or (),
             at=at,
             workflow_restrictions_read_only=group.workflow_restrictions_read_only,
+            partial_view=not gate.enterprise and not await sees_whole(client, private),
         )
+
+    async def send(self, gate: GateRef, call: Call) -> str:
+        """Send one request without retries; return GitHub's request id.
+
+        Raises:
+            Permanent: also if a single entry is refused, which may be a deleted repository.
+            MonitorError: as ``GitHubClient.send``.
+        """
+        try:
+            return await super().send(gate, call)
+        except Unauthorised as error:
+            if single_entry(call):
+                raise Permanent(str(error)) from error
+            raise
 
     async def gone(self, gate: GateRef, repositories: Sequence[Repository]) -> tuple[Repository, ...]:
         """Return the repositories for which GitHub answers 404, which it also does for missing permissions.
@@ -233,6 +258,12 @@ def _patch(image: GateImage, settings: _Settings, why: str) -> Call:
     return Call("PATCH", _path(image), body, why)
 
 
-def _put(image: GateImage, ids: Iterable[int], why: str) -> Call:
-    key = "selected_organization_ids" if image.gate.enterprise else "selected_repository_ids"
-    return Call("PUT", list_path(image.gate, image.group_id), {key: sorted(ids)}, why)
+def _write(image: GateImage, ids: set[int], why: str) -> tuple[Call, ...]:
+    """Return the requests that turn the image's list into ``ids``."""
+    path = list_path(image.gate, image.group_id)
+    if not image.partial_view:
+        key = "selected_organization_ids" if image.gate.enterprise else "selected_repository_ids"
+        return (Call("PUT", path, {key: sorted(ids)}, why),)
+    listed = {repository.id for repository in image.repositories}
+    changes = [*(("PUT", one) for one in sorted(ids - listed)), *(("DELETE", one) for one in sorted(listed - ids))]
+    return tuple(Call(method, f"{path}/{one}", None, why) for method, one in changes)

@@ -96,7 +96,7 @@ class ScaleSetGroup(GateBase):
         """
         client = self._client(gate)
         at = self._clock.now()
-        (parking,) = await read_groups(client, gate, gate.parking_group)
+        (parking,) = await read_groups(client, gate, self._clock, gate.parking_group)
         home_id = await _group_id(client.service, gate.group)
         parking_id = await _group_id(client.service, gate.parking_group)
         parked = await client.service.find(parking_id, gate.scale_set, fresh=True)

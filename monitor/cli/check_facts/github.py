@@ -17,10 +17,13 @@ from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess, Settings, TlsFiles
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.urls import Scope
+from monitor.observe.concurrency import gather_all
+from monitor.observe.github.access_lists import pager, read_fresh, sees_whole
 from monitor.observe.github.actions_service import token_path
+from monitor.observe.github.activity import read_activity
 from monitor.observe.github.auth import Rights, variables
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.cost import busy, hourly
+from monitor.observe.github.cost import LIMIT, active, hourly
 from monitor.observe.github.probe import RestProbe, VersionEndReader, full_names
 from monitor.observe.github.schemas import FullNameShape, RegistrationTokenShape
 from monitor.observe.github.workflows import read_inputs, read_pinned, workflow_state
@@ -105,15 +108,6 @@ _ADMIN = {
 _REGISTRATIONS = 2
 """Requests per hour that locate the Actions service; they count against the limit."""
 
-_MANY_RUNS = 30
-"""Runs that are active all the time in a busy organisation's sentinel repositories."""
-
-
-class _Entry(msgspec.Struct, frozen=True):
-    id: int
-    full_name: str
-    private: bool
-
 
 class _Runner(msgspec.Struct, frozen=True):
     id: int
@@ -143,7 +137,7 @@ async def connection_facts(
     limit = TIMEOUTS * timing.request_timeout
     try:
         seen, token, may_write = await asyncio.gather(
-            in_time(probe.poll(), limit),
+            in_time(probe.complete(), 3 * limit),
             in_time(_token(client, access), limit),
             tried(_write_proof(client, access), limit),
         )
@@ -155,7 +149,6 @@ async def connection_facts(
             token=token,
             may_write=may_write,
             hourly=(counted, sum(cost.free for cost in costs)),
-            busy=counted + busy(access, timing, _MANY_RUNS),
         )
         if seen is None or seen.signal.answer is not Answer.OK:
             quiet = Tried(None, "not tried: GitHub does not respond")
@@ -167,7 +160,13 @@ async def connection_facts(
         mine = [pool for pool in pools if pool.connection == name]
         scopes = token.scopes if token is not None else None
         facts = replace(facts, canaries=await canary_facts(client, mine, scopes, limit))
-        facts = await _deeper(facts, seen, client, groups, parked, repository_keys(settings, name), limit)
+        facts = await _deeper(facts, seen, client, parked, repository_keys(settings, name), limit)
+        facts = await in_time(_with_lists(facts, client, groups, mine, clock), limit) or facts
+        activity = await in_time(
+            read_activity(client, access.url, seen, groups, full_names(access), timing.poll), limit
+        )
+        if activity is not None and seen.runners is not None:
+            facts = replace(facts, busy=active(activity, timing, seen.budget.limit if seen.budget else LIMIT))
         ends = VersionEndReader(client, access.url, clock)
         listed = {version for versions in (facts.runner_versions or {}).values() for version in versions}
         await in_time(ends.read(dict.fromkeys(listed | await runner_versions(), 0.0)), limit)
@@ -180,7 +179,6 @@ async def _deeper(
     facts: ConnectionFacts,
     seen: GitHubObservation,
     client: GitHubClient,
-    groups: list[RunnerGroup],
     parked: set[str],
     named: Iterable[str],
     limit: float,
@@ -191,15 +189,13 @@ async def _deeper(
         facts: the facts so far; ``seen`` is the result of the poll.
         seen: see there.
         client: client of the connection.
-        groups: those that pools use.
         parked: case-folded names of parking groups.
         named: full names of the configured repositories.
         limit: time limit in seconds for each request.
     """
     access, names = facts.access, full_names(facts.access)
-    sentinels, public, versions, workflows, renamed = await asyncio.gather(
+    sentinels, versions, workflows, renamed = await asyncio.gather(
         asyncio.gather(*(tried(_runs(client, name), limit) for name in names)),
-        _public(client, access, groups, limit),
         in_time(_versions(client, access), limit),
         asyncio.gather(*(in_time(read_pinned(client, name), limit) for name in names)),
         _renamed(client, named, limit),
@@ -208,7 +204,6 @@ async def _deeper(
     return replace(
         facts,
         sentinels=dict(zip(names, sentinels, strict=True)),
-        public=public,
         runner_versions=versions,
         pinned=_pinned(read),
         workflows_of=tuple(read),
@@ -297,24 +292,28 @@ async def _renamed(client: GitHubClient, named: Iterable[str], limit: float) -> 
     return {name: now for name, now in present.items() if now.casefold() != name.casefold()}
 
 
-async def _public(
-    client: GitHubClient, access: GitHubAccess, groups: list[RunnerGroup], limit: float
-) -> dict[str, tuple[str, ...]]:
-    """Return public repositories by case-folded group name, for groups that do not allow them."""
-    asked = [
-        group
-        for group in groups
-        if group.visibility is Visibility.SELECTED and not group.allows_public_repositories and group.repositories
-    ]
-    if access.url.scope is not Scope.ORGANIZATION:
-        return {}
-    paths = [f"{access.url.path}/actions/runner-groups/{group.id}/repositories" for group in asked]
-    lists = await asyncio.gather(*(in_time(client.pages(path, "repositories", shape=_Entry), limit) for path in paths))
-    return {
-        group.name.casefold(): tuple(sorted(one.full_name for one in listed if not one.private))
-        for group, listed in zip(asked, lists, strict=True)
-        if listed is not None
+async def _with_lists(
+    facts: ConnectionFacts, client: GitHubClient, groups: list[RunnerGroup], pools: list[Pool], clock: Clock
+) -> ConnectionFacts:
+    """Add the public repositories of groups that do not allow them, and the lists that may be seen only in part."""
+    if facts.access.url.scope is not Scope.ORGANIZATION:
+        return facts
+    path = f"{facts.access.url.path}/actions/runner-groups"
+    selected = [group for group in groups if group.visibility is Visibility.SELECTED and group.repositories]
+    lists = await gather_all(
+        read_fresh(pager(client, f"{path}/{group.id}", enterprise=False, fresh=True), group.id, clock)
+        for group in selected
+    )
+    public = {
+        group.name.casefold(): tuple(sorted(one.full_name for one in whole.entries if one.id not in whole.private))
+        for group, whole in zip(selected, lists, strict=True)
+        if not group.allows_public_repositories
     }
+    if await sees_whole(client, frozenset[int]().union(*(whole.private for whole in lists))):
+        return replace(facts, public=public)
+    gates = {member.gate.group for pool in pools for member in pool.members if member.gate.carries_access}
+    partial = {group.name: len(group.repositories or ()) for group in groups if group.name in gates}
+    return replace(facts, public=public, partial_lists=partial)
 
 
 async def _versions(client: GitHubClient, access: GitHubAccess) -> dict[int, tuple[str, ...]]:

@@ -251,12 +251,14 @@ class _Installed:
     token: str = field(repr=False)
     expires_at: float
     permissions: Mapping[str, str] = field(default_factory=dict)
+    selection: str = ""
 
 
 class _Minted(msgspec.Struct):
     token: str
     expires_at: datetime
     permissions: dict[str, str] = {}
+    repository_selection: str = "all"
 
 
 class AppCredentials:
@@ -309,6 +311,11 @@ class AppCredentials:
         """Return the token's permissions with their level, as GitHub reported them. Raises as ``token``."""
         await self.token(rights)
         return self._held[rights].permissions
+
+    async def selection(self) -> str:
+        """Return whether the App is installed on ``all`` or on ``selected`` repositories. Raises as ``token``."""
+        await self.token(Rights.READ)
+        return self._held[Rights.READ].selection
 
     async def _mint(self, rights: Rights) -> _Installed:
         refused: list[str] = []
@@ -363,7 +370,9 @@ class AppCredentials:
         except (msgspec.DecodeError, UnicodeDecodeError):
             message = f"{what}: unreadable response (request {request_id(response)})"
             raise Transient(message, cause=UnknownCause.UNREADABLE) from None
-        return _Installed(_checked(minted.token, what), minted.expires_at.timestamp(), minted.permissions)
+        return _Installed(
+            _checked(minted.token, what), minted.expires_at.timestamp(), minted.permissions, minted.repository_selection
+        )
 
     def _sign(self, path: Path) -> str:
         import jwt  # noqa: PLC0415 - 8 MB with its cryptography, which only those with an App have a use for
@@ -411,11 +420,15 @@ def _in_the_way(text: str) -> str:
     return f": it has {len(lines)} lines; write the token alone" if len(lines) > 1 else ": it contains a space"
 
 
+FINE_GRAINED = "fine-grained token"
+INSTALLATION = "installation token of a GitHub App"
+USER_OF_APP = "user token of a GitHub App"
+
 _KINDS = {
     "ghp_": "classic token",
-    "github_pat_": "fine-grained token",
-    "ghs_": "installation token of a GitHub App",
-    "ghu_": "user token of a GitHub App",
+    "github_pat_": FINE_GRAINED,
+    "ghs_": INSTALLATION,
+    "ghu_": USER_OF_APP,
     "gho_": "OAuth token",
 }
 

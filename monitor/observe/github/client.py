@@ -1,11 +1,12 @@
 """Client for GitHub's REST API. It keeps to the request budget and never returns a partial list.
 
-Requests use one of two lanes. The monitor lane reads; it leaves a reserve of the hourly limit and pauses while GitHub
-is rate limiting. The control lane reads past every cache and writes; it pauses only when the hourly limit is used up or
-GitHub asks it to wait, so a switch works even if monitoring has used up its share.
+Requests use one of two lanes. The monitor lane reads; it pauses while GitHub is rate limiting, and only its essential
+reads use the reserve for switches. The control lane reads past every cache and writes; it pauses only when the hourly
+limit is used up or GitHub asks it to wait, so a switch works even if monitoring has used up its share.
 """
 
 import asyncio
+import hashlib
 import math
 import re
 from collections.abc import Mapping
@@ -24,6 +25,8 @@ from monitor.model.text import day
 from monitor.observe.clock import ServerTime
 from monitor.observe.github.actions_service import ActionsService
 from monitor.observe.github.auth import HEADERS, AppCredentials, Credentials, Rights, credentials, kind_of
+from monitor.observe.github.budget import Meter, Reserved, reserve
+from monitor.observe.github.list_memory import ListMemory
 from monitor.observe.github.responses import (
     API_VERSION,
     Counters,
@@ -47,12 +50,8 @@ log = structlog.get_logger(__name__)
 
 PER_PAGE = 100
 MAX_PAGES = 200
-RESERVE = 200
-"""Requests of the hourly limit that monitoring leaves for switches; at most a tenth of the limit."""
 
-_MONITOR_REQUESTS_AT_ONCE = 4
-_IN_BULK_AT_ONCE = 3
-"""Concurrent requests of bulk reads. One slot stays free for polls, which would time out otherwise."""
+_MONITOR_REQUESTS_AT_ONCE = 10
 
 _CONTROL_REQUESTS_AT_ONCE = 10
 """Concurrent reads for switches; GitHub allows 100 concurrent requests per user or App."""
@@ -90,6 +89,9 @@ class GitHubClient:
         login: used instead of the configured credentials.
     """
 
+    IN_BULK_AT_ONCE = 6
+    """Concurrent requests of bulk reads. Some slots stay free for polls, which would time out otherwise."""
+
     def __init__(self, access: GitHubAccess, http: HttpClient, clock: Clock, login: Credentials | None = None) -> None:
         self.name = access.name
         self.hosted = access.url.hosted
@@ -104,13 +106,15 @@ class GitHubClient:
             Lane.MONITOR: asyncio.Semaphore(_MONITOR_REQUESTS_AT_ONCE),
             Lane.CONTROL: asyncio.Semaphore(_CONTROL_REQUESTS_AT_ONCE),
         }
-        self.in_bulk = asyncio.Semaphore(_IN_BULK_AT_ONCE)
+        self.in_bulk = asyncio.Semaphore(self.IN_BULK_AT_ONCE)
         """Hold this around each request of a bulk read."""
         self._turns = WritePacer(clock, http.timeout)
         self._closed_until = dict.fromkeys(Lane, -math.inf)
         self._back_off = _BACK_OFF
         self._budget: RateBudget | None = None
         self._counters = Counters()
+        self._counted_before = 0
+        self.lists = ListMemory()
         self._etags = ETags(HEADERS["accept"], rotating=access.app is not None)
         self.api_ends_at: float | None = None
         """When GitHub removes the API version that is used here, as far as it has announced that."""
@@ -123,6 +127,15 @@ class GitHubClient:
     def budget(self) -> RateBudget | None:
         """Hourly limit from the newest response; None before the first one, and on a GHES without limits."""
         return self._budget
+
+    @property
+    def reserve(self) -> int:
+        """Requests of the hourly limit that are left for switches."""
+        return 0 if self._budget is None else reserve(self._budget.limit, self._long_pages)
+
+    @property
+    def _long_pages(self) -> int:
+        return sum(self.lists.pages.values())
 
     @property
     def skew(self) -> float | None:
@@ -141,12 +154,23 @@ class GitHubClient:
 
     @overload
     async def get(
-        self, path: str, params: Mapping[str, str | int] | None = None, *, fresh: bool = False
+        self,
+        path: str,
+        params: Mapping[str, str | int] | None = None,
+        *,
+        fresh: bool = False,
+        meter: Meter | None = None,
     ) -> Reply[Any]: ...
 
     @overload
     async def get(
-        self, path: str, params: Mapping[str, str | int] | None = None, *, fresh: bool = False, shape: type[T]
+        self,
+        path: str,
+        params: Mapping[str, str | int] | None = None,
+        *,
+        fresh: bool = False,
+        shape: type[T],
+        meter: Meter | None = None,
     ) -> Reply[T]: ...
 
     async def get(
@@ -156,6 +180,7 @@ class GitHubClient:
         *,
         fresh: bool = False,
         shape: Any = Any,
+        meter: Meter | None = None,
     ) -> Reply[Any]:
         """Read one resource or one page.
 
@@ -164,6 +189,7 @@ class GitHubClient:
             params: query parameters.
             fresh: skip the cache and use the control lane; a write must be based on such a read.
             shape: msgspec type to decode to; other fields are dropped.
+            meter: counts the request, and says whether it is essential.
 
         Raises:
             Unauthorised: 401 (after one retry with a new token), 403, 404.
@@ -173,7 +199,11 @@ class GitHubClient:
         """
         lane = Lane.CONTROL if fresh else Lane.MONITOR
         async with self._slots[lane]:
-            return await self._get(path, params, lane, shape)
+            self._admit(lane, essential=meter is not None and meter.essential)
+            reply = await self._get(path, params, lane, shape)
+        if meter is not None:
+            meter.counted += not reply.from_cache
+        return reply
 
     async def pages(
         self,
@@ -184,6 +214,8 @@ class GitHubClient:
         fresh: bool = False,
         most: int | None = None,
         shape: type[Item],
+        first: Reply[Any] | None = None,
+        meter: Meter | None = None,
     ) -> tuple[Item, ...]:
         """Read a complete list, or raise: a partial list is never returned.
 
@@ -198,6 +230,8 @@ class GitHubClient:
             fresh: as for ``get``.
             most: stop after this many items; GitHub returns no more of some lists, whatever their ``total_count``.
             shape: msgspec type of one item, with an ``id``.
+            first: the first page, if it was just read.
+            meter: as for ``get``.
 
         Raises:
             MonitorError: as ``get``; ``Transient`` with cause UNREADABLE if the list ends early.
@@ -206,7 +240,8 @@ class GitHubClient:
         found: dict[int, Item] = {}
         read, before = 0, None
         for page in range(1, MAX_PAGES + 1):
-            reply: Reply[Any] = await self.get(url, query, fresh=fresh, shape=page_shape(key, shape))
+            reply = first or await self.get(url, query, fresh=fresh, shape=page_shape(key, shape), meter=meter)
+            first = None
             items, total = reply.data.items, reply.data.total_count
             if fresh and page > 1 and total != before:
                 message = f"GET {path}: the list changed while it was read (request {reply.request_id})"
@@ -254,7 +289,11 @@ class GitHubClient:
             token = await self._credentials.token(Rights.WRITE)
             left = turn.begin()
             self._counters = self._counters.plus(mutations=1)
-            response = await self._exchange(method, path, None, token, {}, body=body, timeout=left)
+            self.lists.written(path)
+            try:
+                response = await self._exchange(method, path, None, token, {}, body=body, timeout=left)
+            finally:
+                self.lists.written(path)
             if response.status == 401 and await self._credentials.renew(Rights.WRITE, token) != token:
                 raise Transient(f"{what}: the token had expired and was renewed", retry_after=0.0)
             self._judge(what, response, Lane.CONTROL)
@@ -280,6 +319,19 @@ class GitHubClient:
         """
         return await self._credentials.granted(rights) if isinstance(self._credentials, AppCredentials) else None
 
+    async def selection(self) -> str | None:
+        """Return whether an App is installed on ``all`` or ``selected`` repositories; None for other credentials.
+
+        Raises as ``look``.
+        """
+        return await self._credentials.selection() if isinstance(self._credentials, AppCredentials) else None
+
+    async def identity(self) -> str:
+        """Return a text that changes when the credentials are replaced, and is no secret. Raises as ``look``."""
+        if isinstance(self._credentials, AppCredentials):
+            return repr(self._credentials)
+        return hashlib.sha256((await self._credentials.token(Rights.READ)).encode()).hexdigest()
+
     async def mint(
         self, path: str, shape: type[T], *, body: object | None = None, remote_auth: str = "", fresh: bool = False
     ) -> T:
@@ -297,7 +349,7 @@ class GitHubClient:
         """
         what = f"POST {path}"
         lane = Lane.CONTROL if fresh else Lane.MONITOR
-        self._admit(lane)
+        self._admit(lane, essential=True)
         token = remote_auth or await self._credentials.token(Rights.WRITE)
         headers = {"authorization": f"RemoteAuth {remote_auth}"} if remote_auth else {}
         response = await self._exchange("POST", path, None, token, headers, body=body)
@@ -314,7 +366,6 @@ class GitHubClient:
         await self._http.close()
 
     async def _get(self, path: str, params: Mapping[str, str | int] | None, lane: Lane, shape: Any) -> Reply[Any]:
-        self._admit(lane)
         what = f"GET {path.partition('?')[0]}"
         key = (path, tuple(sorted((name, str(value)) for name, value in (params or {}).items())), shape)
         token = await self._token(lane)
@@ -393,7 +444,13 @@ class GitHubClient:
         reset = number(headers.get("x-ratelimit-reset"))
         if not of_core(response) or limit is None or remaining is None or reset is None:
             return
-        self._budget = RateBudget(int(limit), int(remaining), reset)
+        # The response at hand is not judged yet.
+        free = response.status == 304 or exhausted(response)
+        counted = self._counters.counted - free
+        if self._budget is not None and reset > self._budget.reset_at + 1:
+            self._counted_before = counted - (not free)
+        own = max(0, min(counted - self._counted_before, int(limit - remaining)))
+        self._budget = RateBudget(int(limit), int(remaining), reset, own, reserve(int(limit), self._long_pages))
 
     def _learn_api_end(self, response: HttpResponse) -> None:
         ends_at = api_end(response) if "sunset" in response.headers else None
@@ -418,6 +475,8 @@ class GitHubClient:
                 self._pause(Lane.MONITOR, error.retry_after)
                 if exhausted(response) or (has_wait and lane is Lane.CONTROL):
                     self._pause(Lane.CONTROL, error.retry_after)
+                if exhausted(response) and self._budget is not None:
+                    error.args = (f"{error}; {self._budget.used_by}",)
         raise error
 
     def _next_back_off(self) -> float:
@@ -435,23 +494,24 @@ class GitHubClient:
         until = self._clock.now() + (seconds or _BACK_OFF)
         self._closed_until[lane] = max(self._closed_until[lane], until)
 
-    def _admit(self, lane: Lane) -> None:
+    def _admit(self, lane: Lane, *, essential: bool = False) -> None:
         """Raise ``Transient`` with cause RATE_LIMITED if this lane may send no request now."""
         wait = self._closed_until[lane] - self._clock.now()
+        budget = self._budget
         if wait > 0:
+            who = f"; {budget.used_by}" if budget is not None and budget.remaining <= 0 else ""
             raise Transient(
-                f"{self.name}: request not sent, GitHub is rate limiting for {wait:.0f} s more",
+                f"{self.name}: request not sent, GitHub is rate limiting for {wait:.0f} s more{who}",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )
-        budget = self._budget
-        if lane is Lane.CONTROL or budget is None:
+        if lane is Lane.CONTROL or essential or budget is None:
             return
         wait = budget.reset_at - self._time.now()
-        if wait > 0 and budget.remaining < min(RESERVE, budget.limit // 10):
-            raise Transient(
-                f"{self.name}: request not sent, {budget.remaining} of {budget.limit} requests an hour are reserved"
-                f" for switches; the limit resets in {wait:.0f} s",
+        if wait > 0 and budget.remaining < self.reserve:
+            raise Reserved(
+                f"{self.name}: request not sent, the last {budget.remaining} requests are reserved for switches for"
+                f" {wait:.0f} s more; {budget.used_by}",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )

@@ -1,8 +1,7 @@
 """Estimate the requests per hour that monitoring sends, and how many of them count against the hourly limit.
 
 GitHub answers 304 if nothing has changed since the last request, and does not count that request. While nothing
-changes, each request therefore counts once, in the first hour. Jobs of running workflows change all the time; ``busy``
-estimates those.
+changes, each request therefore counts once, in the first hour. ``active`` estimates what changes add to that.
 """
 
 import math
@@ -13,15 +12,23 @@ from enum import StrEnum
 from monitor.model.fleet import Member, Pool, Timing
 from monitor.model.settings import GitHubAccess, StatusPageAccess
 from monitor.model.urls import Scope
+from monitor.observe.github.access_lists import LONG_EVERY
 from monitor.observe.github.auth import REFRESH_AHEAD, TOKEN_LIFE
-from monitor.observe.github.client import PER_PAGE, RESERVE
-from monitor.observe.github.gates import ONE_LIST_FROM
+from monitor.observe.github.budget import ACCESS_LISTS, HOUR, LONG_ACCESS_LISTS, MONITORING, RUNNERS, SENTINELS_AT_LEAST
+from monitor.observe.github.client import PER_PAGE
+from monitor.observe.github.paging import SHORT
 from monitor.observe.github.probe import VERSION_EVERY
-from monitor.observe.github.queued_jobs import HELD_RUNS_EVERY, HELD_STATUSES, RUNS_PER_LOOK, STATUSES
+from monitor.observe.github.queued_jobs import HELD_RUNS_EVERY, HELD_STATUSES, STATUSES
+from monitor.observe.github.runner_lists import ONE_LIST_FROM, REST, REST_PER_PAGE
 
-HOUR = 3600.0
 LIMIT = 5000
 """Lowest hourly limit of a GitHub token."""
+
+_RUNNER_CHANGES = 3
+"""Changes of a runner list per job: its runner registers, becomes busy and is removed."""
+
+_LIST_CHANGES = 3
+"""Changes of the list of runs in progress per run: it enters, is updated and leaves."""
 
 
 class Kind(StrEnum):
@@ -104,15 +111,78 @@ def hourly(access: GitHubAccess, pools: Iterable[Pool], timing: Timing, sizes: S
     return tuple(costs)
 
 
-def busy(access: GitHubAccess, timing: Timing, runs: int, limit: int = LIMIT) -> int:
-    """Return the most requests per hour that count while this many runs of the sentinel repositories are active.
+@dataclass(frozen=True, slots=True)
+class Runs:
+    """Recent runs of one sentinel repository.
 
-    Every response about an active run is new. The reader adapts to the remaining hourly limit, so other requests and
-    the reserve for switches are never affected.
+    Attributes:
+        per_hour: new runs.
+        changes: polls at which a run's jobs have changed, on average.
+        queued: fraction of the runs that a poll finds queued.
     """
-    looks = math.ceil(HOUR / timing.poll)
-    wanted = looks * (min(runs, RUNS_PER_LOOK) + len(STATUSES) * len(access.sentinel_repositories))
-    return min(wanted, limit - min(RESERVE, limit // 10)) if access.sentinel_repositories else 0
+
+    per_hour: float = 0.0
+    changes: float = 0.0
+    queued: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class Activity:
+    """What changes in an organisation.
+
+    Attributes:
+        runs: of each sentinel repository.
+        runners: listed and busy runners of each group that pools use.
+        job_seconds: how long a job runs, on average.
+        lists: of each access list its entries, and the pushes per hour to the repositories on its first page.
+    """
+
+    runs: tuple[Runs, ...] = ()
+    runners: tuple[tuple[int, int], ...] = ()
+    job_seconds: float = 360.0
+    lists: tuple[tuple[int, float], ...] = ()
+
+
+def active(activity: Activity, timing: Timing, limit: int = LIMIT) -> int:
+    """Estimate the counted requests per hour that an activity causes while all clusters answer.
+
+    Changes are taken to arrive at random, and each reader to keep to its share of the hourly limit.
+    """
+    runners = min(
+        sum(_runner_list(*one, activity, timing) for one in _runner_lists(activity)), RUNNERS.fraction * limit
+    )
+    pace = max(timing.poll, timing.freshness - timing.poll)
+    checks = wholes = 0.0
+    for entries, pushes in activity.lists:
+        pages = _pages(entries)
+        checks += (pages if pages <= SHORT else 1) * _changed(pushes, pace)
+        wholes += (pages - 1) * _changed(pushes, LONG_EVERY) if pages > SHORT else 0.0
+    others = runners + min(checks, ACCESS_LISTS.fraction * limit) + min(wholes, LONG_ACCESS_LISTS.fraction * limit)
+    wanted = sum(
+        runs.per_hour * runs.changes
+        + _changed(_LIST_CHANGES * runs.per_hour, timing.poll)
+        + _changed(2 * runs.queued * runs.per_hour, timing.poll)
+        for runs in activity.runs
+    )
+    return round(others + min(wanted, max(MONITORING * limit - others, SENTINELS_AT_LEAST * limit)))
+
+
+def _runner_lists(activity: Activity) -> tuple[tuple[int, int], ...]:
+    """Return listed and busy runners of each list that is read."""
+    listed, busy = (sum(one[part] for one in activity.runners) for part in (0, 1))
+    return ((listed, busy),) if len(activity.runners) >= max(ONE_LIST_FROM, _pages(listed)) else activity.runners
+
+
+def _runner_list(listed: int, busy: int, activity: Activity, timing: Timing) -> float:
+    """Return the counted requests per hour of one list. Each page has the total, so all of them change together."""
+    pages, changes = _pages(listed), _RUNNER_CHANGES * busy * HOUR / activity.job_seconds
+    unpaced = pages * _changed(changes, timing.poll)
+    return min(unpaced, pages * HOUR / max(REST, REST_PER_PAGE * pages)) if pages > SHORT else unpaced
+
+
+def _changed(changes_per_hour: float, every: float) -> float:
+    """Return how many readings per hour find a change, if one is made every so many seconds."""
+    return HOUR / every * -math.expm1(-changes_per_hour * every / HOUR)
 
 
 def hourly_of_page(access: StatusPageAccess) -> Cost | None:
@@ -129,9 +199,14 @@ def _groups(access: GitHubAccess, members: list[Member], timing: Timing, sizes: 
     groups = _pages(max(sizes.groups, used))
     yield Cost(Kind.GROUPS, groups * polls, groups)
     every = max(1, math.ceil((timing.freshness - timing.poll) / timing.poll))
-    lists = used * _pages(sizes.entries)
-    yield Cost(Kind.ACCESS_LISTS, lists * math.ceil(polls / every), lists)
-    runners = all_runners if used >= ONE_LIST_FROM else used * _pages(math.ceil(sizes.runners / max(1, used)))
+    pages, checks = _pages(sizes.entries), math.ceil(polls / every)
+    wholes = math.ceil(checks / math.ceil(LONG_EVERY / (every * timing.poll))) if pages > SHORT else checks
+    yield Cost(Kind.ACCESS_LISTS, used * (checks + (pages - 1) * wholes), used * pages)
+    runners = (
+        all_runners
+        if used >= max(ONE_LIST_FROM, all_runners)
+        else used * _pages(math.ceil(sizes.runners / max(1, used)))
+    )
     yield Cost(Kind.RUNNERS, runners * polls, runners)
 
 

@@ -9,7 +9,7 @@ import asyncio
 import math
 import re
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 
@@ -22,8 +22,10 @@ from monitor.model.github import (
     GitHubObservation,
     JobFeed,
     JobRouting,
+    Need,
     Needs,
     QueuedJobs,
+    Repository,
     RunnerGroup,
     ScaleSetReading,
     ServiceScaleSet,
@@ -37,10 +39,12 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.model.text import day
 from monitor.model.urls import GitHubUrl, Scope
+from monitor.observe.github.access_lists import PART as ACCESS_LISTS
 from monitor.observe.github.actions_service import ActionsService
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import PART as VARIABLES
-from monitor.observe.github.gates import GroupReader, Part, VariableReader
+from monitor.observe.github.gates import GroupReader, VariableReader
+from monitor.observe.github.part import Part
 from monitor.observe.github.queued_jobs import QueueReader, Waiting, WaitingJob, queue_of, unroutable_of
 from monitor.observe.github.responses import gap_of, signal_of
 from monitor.observe.github.schemas import MetaShape
@@ -235,6 +239,7 @@ def note_on(version: str) -> str:
 
 
 _NAMED = 5
+_POLLS_FOR_LISTS = 8
 _BUSY_POLLS = 4
 """Polls with a busy runner after which a job of a sentinel repository would have been seen."""
 VERSION_EVERY = 3600.0
@@ -244,10 +249,11 @@ VERSION_EVERY = 3600.0
 class RestProbe:
     """Implements ``ports.GitHubProbe`` over REST.
 
-    ``GroupReader`` decides when access lists are read, ``QueueReader`` when waiting jobs are; scale sets are read as
-    often as access lists. Everything else is read at every poll; while nothing changes, nearly all responses are 304
-    and do not count against the limit. Access lists and runners are read only for groups that the connection's pools
-    use.
+    ``AccessListReader``, ``RunnerListReader`` and ``QueueReader`` decide when their lists are read; scale sets are
+    read as often as access lists.
+
+    Everything else is read at every poll; while nothing changes, nearly all responses are 304 and do not count against
+    the limit. Access lists and runners are read only for groups that the connection's pools use.
 
     Args:
         access: the connection.
@@ -303,7 +309,7 @@ class RestProbe:
         self._learn(labels or {})
         at = self._clock.now()
         gaps: list[Gap] = []
-        part = Part(asyncio.get_running_loop().time() + 2 * self._timing.request_timeout, gaps)
+        part = self._part(gaps)
         try:
             async with asyncio.timeout_at(part.deadline):
                 groups = await self._groups.groups(gaps)
@@ -312,7 +318,7 @@ class RestProbe:
         self._names = {group.id: group.name for group in (groups or {}).values()}
         used = self._groups.used(groups)
         runners, queue, lists, _, (service, scale_sets), variables = await asyncio.gather(
-            part.read("runners", lambda: self._groups.runners(used)),
+            self._groups.runners(used, self._by_group(used, needs), part),
             self._queue(part),
             self._groups.access_lists(used, part),
             part.read("version", self._look_up_version),
@@ -320,11 +326,11 @@ class RestProbe:
             self._read_variables(part),
         )
         await part.read("runner_version_ends", lambda: self._version_ends.read(runner_versions or {}))
-        for group in used:
-            if groups is not None and group.visibility is Visibility.SELECTED:
-                groups[group.name] = replace(group, repositories=lists.get(group.id))
+        if groups is not None:
+            groups |= _with_lists(used, lists)
         if self._jobs is not None:
-            busy = None if runners is None else frozenset[int]().union(*(one.busy_ids for one in runners.values()))
+            whole = runners is not None and len(runners) >= len(used)
+            busy = frozenset[int]().union(*(one.busy_ids for one in (runners or {}).values())) if whole else None
             self._jobs.learn([groups[group.name] for group in used] if groups else (), busy, self._canaries)
         return GitHubObservation(
             connection=self._access.name,
@@ -345,11 +351,28 @@ class RestProbe:
             waits=self._queues.started(),
             overtaken=self._queues.overtaken,
             unroutable=self._unroutable,
+            runners_skipped=tuple(sorted(self._groups.runner_lists.skipped)),
+            lists_read_at={one.name: read for one in used if (read := self._groups.lists.read_at(one.id)) is not None},
         )
+
+    async def complete(self) -> GitHubObservation:
+        """Poll once and finish reading long access lists, for commands that look only once."""
+        seen = await self.poll()
+        for _ in range(_POLLS_FOR_LISTS):
+            if not any(gap.part == ACCESS_LISTS and gap.cause is UnknownCause.STALE for gap in seen.gaps):
+                break
+            part = self._part([gap for gap in seen.gaps if gap.part != ACCESS_LISTS])
+            used = self._groups.used(dict(seen.groups or {}))
+            listed = _with_lists(used, await self._groups.access_lists(used, part))
+            seen = replace(seen, groups={**(seen.groups or {}), **listed}, gaps=tuple(part.gaps))
+        return seen
 
     async def close(self) -> None:
         """Close the HTTP connections."""
         await self._client.close()
+
+    def _part(self, gaps: list[Gap]) -> Part:
+        return Part(asyncio.get_running_loop().time() + 2 * self._timing.request_timeout, gaps)
 
     def _learn(self, labels: FurtherLabels) -> None:
         """Update the labels of scale sets; jobs are matched again only after a change."""
@@ -358,6 +381,17 @@ class RestProbe:
             self._labels, self._routing = own, JobRouting.of(self._pools, own)
             if self._jobs is not None:
                 self._jobs.watch(self._routing)
+
+    def _by_group(self, groups: list[RunnerGroup], needs: Needs | None) -> dict[int, Need]:
+        """Return the greatest need of each group's members, by group id."""
+        if needs is None:
+            return {group.id: Need.URGENT for group in groups}
+        found: dict[str, Need] = {}
+        for member in (member for pool in self._pools for member in pool.members) if needs else ():
+            need = max(needs.get(member.cluster, Need.LOW), needs.get(member.name, Need.LOW))
+            group = member.gate.group.casefold()
+            found[group] = max(need, found.get(group, need))
+        return {group.id: found.get(group.name.casefold(), Need.LOW) for group in groups}
 
     def _failed(self, error: MonitorError | TimeoutError, at: float) -> GitHubObservation:
         """Return the observation for a poll that could not read the groups; no further requests are sent.
@@ -418,7 +452,7 @@ class RestProbe:
         Their runners were busy in several polls, and no job of the sentinel repositories has ever asked for them.
         """
         unused = self._routing.names - self._queues.used(self._routing)
-        busy = {owner for name in self._groups.busy_sets for owner in owners_of(name)}
+        busy = {owner for name in self._groups.runner_lists.busy_sets for owner in owners_of(name)}
         self._busy_polls.update(name for name in unused if name.casefold() in busy)
         return frozenset(name for name in unused if self._busy_polls[name] >= _BUSY_POLLS)
 
@@ -456,6 +490,12 @@ class RestProbe:
             return
         self._version = (await self._client.get("/meta", shape=MetaShape)).data.installed_version
         self._version_at = now
+
+
+def _with_lists(groups: list[RunnerGroup], lists: Mapping[int, tuple[Repository, ...]]) -> dict[str, RunnerGroup]:
+    """Return the groups that have an access list by name, each with its list."""
+    selected = (group for group in groups if group.visibility is Visibility.SELECTED)
+    return {group.name: replace(group, repositories=lists.get(group.id)) for group in selected}
 
 
 def _unread(polled: Waiting) -> str:

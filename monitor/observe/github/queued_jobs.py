@@ -21,7 +21,8 @@ from monitor.model.ports import Clock
 from monitor.model.signal import UnknownCause
 from monitor.observe.clock import by_our_clock
 from monitor.observe.concurrency import gather_all
-from monitor.observe.github.client import PER_PAGE, RESERVE, GitHubClient
+from monitor.observe.github.budget import HOUR, MONITORING, SENTINELS_AT_LEAST
+from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.schemas import JobShape, JobsShape, RunsShape
 
 SAVED = 300.0
@@ -35,7 +36,9 @@ _SETTLED = 600.0
 
 
 class ReadBudget:
-    """Requests that may be sent now. They accrue evenly until the limit resets, and unused ones are saved.
+    """Requests that may be sent now. They accrue evenly, and unused ones are saved.
+
+    The rate is what other readers leave of ``MONITORING``, and less if the hourly limit is running out.
 
     Args:
         client: the connection that the limit belongs to.
@@ -64,10 +67,12 @@ class ReadBudget:
         if abs(budget.reset_at - self._reset_at) > 1:
             self._reset_at, self._since = budget.reset_at, (now, others)
         began, before = self._since
-        needed = _MARGIN * left * (others - before) / max(now - began, _SETTLED)
-        beyond = max(0, budget.remaining - min(RESERVE, budget.limit // 10))
+        rate = (others - before) / max(now - began, _SETTLED)
+        needed = _MARGIN * left * rate
+        beyond = max(0, budget.remaining - self._client.reserve)
         share = max(0.0, min(beyond / 2, beyond - needed))
-        self._saved = min(self._saved + passed * share / left, SAVED, share)
+        ceiling = max(MONITORING * budget.limit / HOUR - rate, SENTINELS_AT_LEAST * budget.limit / HOUR)
+        self._saved = min(self._saved + passed * min(share / left, ceiling), SAVED, share)
         return max(0, int(self._saved))
 
     def spend(self, requests: int) -> None:

@@ -27,6 +27,7 @@ class RepositoryShape(msgspec.Struct, frozen=True):
 
     id: int
     full_name: str
+    private: bool = False
 
     def value(self) -> Repository:
         """Return the repository as a model value."""

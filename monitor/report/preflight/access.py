@@ -13,6 +13,7 @@ from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, StoreS
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import DAY, date, duration, listed, quoted
 from monitor.model.urls import gh
+from monitor.observe.github.budget import reserve
 from monitor.observe.github.probe import full_names, note_on
 from monitor.report.preflight.results import Area, ClusterFacts, ConnectionFacts, Facts, Result, Right, Row, Tried
 
@@ -158,9 +159,6 @@ def _listeners(area: Area, facts: ClusterFacts) -> Row:
     return Row(area.name, "listeners", Result.PASS, text)
 
 
-RESERVE = 200
-"""Requests of the hourly limit that are kept for switches; a tenth of the limit if that is less."""
-
 EXPIRES_SOON = 14.0 * DAY
 _RIGHTS = (
     "a GitHub App needs the organisation permission 'Self-hosted runners' (read to watch, write to switch); a classic"
@@ -175,6 +173,7 @@ def connection_rows(facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row]:
     yield _sign_in(area, facts.access, seen)
     yield _token(area, facts, all_facts.at)
     yield from _write(area, facts, all_facts)
+    yield from _partial_lists(area, facts)
     answered = seen is not None and seen.signal.answer is Answer.OK
     yield _limit(area, facts) if answered else area.unknown("hourly limit", "not known: no answer")
     yield from _version(area, facts.access, seen)
@@ -249,6 +248,24 @@ def _write(area: Area, facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row
         yield area.unknown("may write", f"{tried.text}, needed {why}", _RIGHTS)
 
 
+def _partial_lists(area: Area, facts: ConnectionFacts) -> Iterator[Row]:
+    """Warn if the credentials may see only a part of the gates' access lists."""
+    if not facts.partial_lists:
+        return
+    seconds = max(1, *facts.partial_lists.values())
+    text = (
+        f"the credentials may be limited to selected repositories, and then see only a part of "
+        f"{listed(sorted(facts.partial_lists))}. A switch changes the visible entries one by one (about "
+        f"{duration(seconds)} a group) and doesn't move the others. Changing a group's visibility drops them"
+    )
+    hint = (
+        "install the App on all repositories"
+        if facts.access.app
+        else "give the token access to all repositories, or use a GitHub App that is installed on all of them"
+    )
+    yield area.warned("access lists", text, hint)
+
+
 def _limit(area: Area, facts: ConnectionFacts) -> Row:
     budget = facts.observation.budget if facts.observation else None
     counted = facts.hourly[0] if facts.hourly else None
@@ -257,16 +274,16 @@ def _limit(area: Area, facts: ConnectionFacts) -> Row:
         if facts.hourly is None
         else (f"when idle, {facts.hourly[0]} requests an hour count against the limit and {facts.hourly[1]} do not")
     )
-    if facts.busy is not None and facts.busy != counted:
-        needs += f", at most {facts.busy} count while many runs are active"
+    if facts.busy:
+        needs = f"about {facts.busy} requests an hour count at the present activity; {needs}".rstrip("; ")
     if budget is None:
         return area.passed("hourly limit", f"GitHub reports none; {needs}" if needs else "GitHub reports none")
-    reserve = min(RESERVE, budget.limit // 10)
-    text = f"{budget.remaining} of {budget.limit} requests left, {reserve} kept for switches; {needs}".rstrip("; ")
+    kept = max(budget.reserve, reserve(budget.limit, 0))
+    text = f"{budget.remaining} of {budget.limit} requests left, {kept} kept for switches; {needs}".rstrip("; ")
     hint = "give the daemon a GitHub App of its own; watch fewer sentinel_repositories, or poll less often"
-    if budget.remaining < reserve:
+    if budget.remaining < kept:
         return area.failed("hourly limit", text, hint)
-    if counted is not None and counted > budget.limit - reserve:
+    if counted is not None and counted > budget.limit - kept:
         return area.failed("hourly limit", text, hint)
     if counted is not None and counted > budget.limit // 2:
         return area.warned("hourly limit", text, hint)

@@ -43,13 +43,18 @@ def image(visibility: Visibility = SELECTED, *numbers: int) -> GateImage:
 
 @dataclass(frozen=True)
 class Group:
-    """What GitHub keeps of a group, and how the calls change it. The list survives a change of visibility, hidden."""
+    """What GitHub keeps of a group, and how the calls change it. The list survives a change of visibility, hidden.
+
+    Attributes:
+        clears: a PATCH with visibility ``selected`` empties the list instead, as measured on github.com.
+    """
 
     visibility: Visibility
     hidden: frozenset[int]
     public: bool = False
     restricted: bool = False
     workflows: tuple[str, ...] = ()
+    clears: bool = False
 
     @classmethod
     def of(cls, shown: GateImage, hidden: Iterable[int] = ()) -> "Group":
@@ -81,10 +86,11 @@ class Group:
         assert isinstance(workflows, list)
         return Group(
             Visibility(str(body["visibility"])),
-            self.hidden,
+            frozenset() if self.clears and body["visibility"] == "selected" else self.hidden,
             bool(body["allows_public_repositories"]),
             bool(body["restricted_to_workflows"]),
             tuple(workflows),
+            self.clears,
         )
 
     @property
@@ -225,7 +231,7 @@ def test_five_thousand_repositories_are_one_call_each_way() -> None:
 def test_restoring_narrows_before_it_widens() -> None:
     before = replace(image(SELECTED, 1, 2), allows_public_repositories=True)
     calls = restore_calls(image(ALL), before)
-    assert [call.method for call in calls] == ["PATCH", "PUT", "PATCH"]
+    assert [call.method for call in calls] == ["PATCH", "PUT", "PATCH", "PUT"]
     assert calls[0].body is not None
     assert (calls[0].body["visibility"], calls[0].body["allows_public_repositories"]) == ("selected", False)
 
@@ -333,6 +339,22 @@ def test_restoring_gives_the_before_image_back_from_wherever_it_was_killed(
     end = run(half, restore_calls(half.image, before))[-1]
     assert replace(end.image, at=0.0) == before
     assert restore_calls(end.image, before) == ()
+
+
+@given(all_images(), all_images())
+def test_restoring_writes_the_list_after_every_patch(shown: GateImage, before: GateImage) -> None:
+    end = run(replace(Group.of(shown), clears=True), restore_calls(shown, before))[-1]
+    assert replace(end.image, at=0.0) == before
+
+
+@given(all_images(), visibilities, all_accesses)
+def test_widened_group_gets_its_list_and_settings_back_one_call_at_a_time(
+    before: GateImage, widened: Visibility, access: Access
+) -> None:
+    state = replace(Group.of(before), visibility=widened, clears=True)
+    for _ in range(3):
+        state = run(state, restore_calls(state.image, before, access)[:1])[-1]
+    assert replace(state.image, at=0.0) == before
 
 
 PUBLIC_ALLOWED = replace(image(SELECTED), allows_public_repositories=True)

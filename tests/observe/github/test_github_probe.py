@@ -233,17 +233,6 @@ async def test_what_a_failed_poll_says_of_github(
     assert len(scene.github.seen) == 1
 
 
-async def test_a_spent_share_is_no_news_about_github(scene: Bench) -> None:
-    limits = {"x_ratelimit_limit": "5000", "x_ratelimit_remaining": "150", "x_ratelimit_reset": "1790001800"}
-    scene.github.on(f"GET {GROUPS}", reply(groups(), **limits))
-    probe = scene.probe(pool("eu"))
-    await probe.poll()
-    seen = await probe.poll()
-    assert (seen.signal.answer, seen.signal.cause) == (signal.Answer.UNKNOWN, UnknownCause.RATE_LIMITED)
-    assert seen.budget is not None
-    assert seen.budget.remaining == 150
-
-
 async def test_a_hanging_part_leaves_a_gap_and_the_rest_stands(scene: Bench) -> None:
     script(scene, "eu")
     hang = scene.github.app

@@ -12,8 +12,8 @@ from starlette.responses import Response
 from monitor.model.fleet import Timing
 from monitor.model.signal import Answer as Answered
 from monitor.model.signal import UnknownCause
-from monitor.observe.github import cost
-from monitor.observe.github.queued_jobs import HELD_FOR, HELD_RUNS_PER_LOOK, RUNS_PER_LOOK, RUNS_PER_STATUS
+from monitor.observe.github.budget import MONITORING
+from monitor.observe.github.queued_jobs import HELD_FOR, HELD_RUNS_PER_LOOK, RUNS_PER_LOOK, RUNS_PER_STATUS, SAVED
 
 pytestmark = pytest.mark.anyio
 
@@ -231,14 +231,7 @@ async def test_a_busy_repository_leaves_the_hourly_limit_to_everything_else() ->
         assert (seen.signal.answer, seen.gaps) == (Answered.OK, ())
         assert seen.queue is not None
         busy.clock.at += timing.poll
-    most = cost.busy(busy.scene.access, timing, 10, limit)
-    assert 0.7 * most < limit - busy.left <= most == 900
-
-
-def test_what_a_busy_hour_costs_ends_where_the_limit_does() -> None:
-    access = bench(sentinels=("web",)).access
-    assert [cost.busy(access, Timing(), runs) for runs in (3, 30)] == [1200, 4800]
-    assert cost.busy(bench().access, Timing(), 30) == 0
+    assert 0.7 * MONITORING * limit < limit - busy.left <= MONITORING * limit + SAVED
 
 
 async def test_without_room_the_queue_is_the_first_to_be_given_up() -> None:
