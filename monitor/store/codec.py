@@ -69,10 +69,9 @@ _ROUTINE_KINDS = {routine.value: routine.kind for routine in Routine}
 
 def _with_older_kind(value: T) -> T:
     """Return a routine switch as a switchover, which versions without overflows can read. Its code tells them apart."""
-    if not isinstance(value, Intent) or not value.kind.routine:
+    if not isinstance(value, Intent) or _ROUTINE_KINDS.get(value.code) is not value.kind:
         return value
-    code = value.code if _ROUTINE_KINDS.get(value.code) is value.kind else Routine[value.kind.name].value
-    return cast("T", replace(value, kind=SwitchKind.SWITCHOVER, code=code))
+    return cast("T", replace(value, kind=SwitchKind.SWITCHOVER))
 
 
 def _with_newer_kind(value: T) -> T:
