@@ -272,7 +272,8 @@ web:
   # File with the tokens that readers must send, one per line, read again after a change. Use two
   # lines during a rotation. Default: anyone who can reach the address may read.
   #token_file: /etc/arc-monitor/web-token
-  # Paths that need no token: any of /metrics, /healthz and /readyz.
+  # Paths that need no token: any of /metrics, /healthz, /readyz and /api/v1/explain. The last one
+  # explains jobs to developers; without a token_file it is off unless it is listed here.
   #open_paths: [/healthz, /readyz]
   # Who may read the page and the API while there is no token_file: all clients that reach the
   # address, or local ones, on the same machine or through kubectl port-forward. /metrics, /healthz

@@ -12,6 +12,7 @@ from monitor.assess import suspects
 from monitor.components import REAL, STATUS_PAGE, Components, Runtime, Seams
 from monitor.config.load import applicable, awaited, differences
 from monitor.cycle import Cycle
+from monitor.job_lookup import JobLookup
 from monitor.model.board import ConfigReading
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
@@ -71,6 +72,7 @@ class Daemon:
         self._base = Runtime(seams, clock, store, lease)
         self._components = Components.of(settings, self._base)
         self.webhooks = dict(self._components.probes.webhooks)
+        self.jobs = JobLookup(seams, clock)
         self.board = Board(tuple(self.targets))
         self._polled: dict[str, float] = {}
         self._cycle = Cycle(settings.fleet, self.board, store, lease, self._components.reconciler, clock, self._report)
@@ -238,6 +240,7 @@ class Daemon:
         self.publisher.close()
         async with self._cycling:
             await self._components.close()
+            await self.jobs.close()
             if self._recorder is not None:
                 await self._recorder.close()
             await self._store.close()
@@ -258,6 +261,7 @@ class Daemon:
         grafana_url = self.settings.alertmanager.grafana_url
         status = replace(status, deliveries=self._components.notifier.deliveries, grafana_url=grafana_url)
         status = replace(status, config_parts=self.settings.parts)
+        self.jobs.update(status, self._components)
         await self._compare(status)
         if self._pace.due(status):
             await self._publish(status)

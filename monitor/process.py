@@ -122,7 +122,7 @@ async def serve(settings: Settings) -> bool:
     daemon = Daemon(settings, clock, store, open_lease(settings.store, settings.fleet.timing), recorder=recorder)
     turns = PollSchedule(daemon)
     reading = ConfigReloader(daemon, settings)
-    serving = asyncio.create_task(site.serve(daemon.publisher, daemon.webhooks, clock, store))
+    serving = asyncio.create_task(site.serve(daemon.publisher, daemon.webhooks, clock, store, daemon.jobs.answer))
     turns.start(reading)
     stop = _listen(reading)
     log.info("watching", clusters=len(settings.clusters), pools=len(settings.fleet.pools),

@@ -1,12 +1,17 @@
-"""Find the scale sets that may take a job, why others can't, and what stops those that may."""
+"""Describe the scale sets that may take a job: what each of them does now, and what helps if it starts no runners."""
 
-from collections.abc import Iterable, Iterator, Sequence
-from urllib.parse import urlsplit
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import Enum, auto
 
+from monitor.assess.job_routing import Refusal, refusal
+from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
 from monitor.assess.matching import group_of, in_group, same_name
-from monitor.model.fleet import Fleet, Member
-from monitor.model.github import Job, RunnerGroup, Visibility, folded
-from monitor.model.job_place import InstalledScaleSet, JobReading, Option, WorkflowRun
+from monitor.assess.rule import REMOVE_IDLE
+from monitor.assess.stranding import Alternative, Demand, Holding
+from monitor.model.fleet import Fleet, Member, Thresholds
+from monitor.model.github import Job, folded
+from monitor.model.job_place import Fault, InstalledScaleSet, JobReading, MemberRecord, Option
 from monitor.model.kubernetes import (
     NO_POD,
     NO_ROOM,
@@ -16,155 +21,220 @@ from monitor.model.kubernetes import (
     RunnerTrouble,
     ScaleSet,
 )
-from monitor.model.text import is_command, listed, quoted
-from monitor.model.urls import GitHubUrl, Scope
-from monitor.model.verdict import Assessment, Finding, Health
+from monitor.model.text import count, is_command, quoted, span
+from monitor.model.verdict import Assessment, Health
 
 _REASONS = {
     NO_ROOM: "no node has room for its runner",
-    SCALING_UP: "a new node for its runner is being added",
     NO_POD: "the cluster refuses to create its runner, such as for a quota that is used up",
     POD_FAILED: "its runner fails at the start, and is tried again",
     "TooManyPodFailures": "its runners have failed too often at the start",
-    "ContainerCreating": "the container of its runner is being created",
     "ImagePullBackOff": "the image of its runner can't be fetched",
     "ErrImagePull": "the image of its runner can't be fetched",
 }
-_TEMPORARY = frozenset({SCALING_UP, "ContainerCreating"})
+_PROGRESS = {SCALING_UP: "a new node for its runner is being added", "Pulling": "its runner's image is being pulled"}
+_STARTING = frozenset({"", "ContainerCreating"})
+
+RAN_LATELY = 3600.0
+"""A group that ran a similar job this many seconds before a job was queued may have been open to that job too."""
 
 
-def options_for(
-    reading: JobReading, job: Job, scale_sets: Iterable[InstalledScaleSet]
-) -> Iterator[tuple[Option, InstalledScaleSet]]:
-    """Yield the scale sets that share a label with the job, those that may take it first."""
-    found = []
-    for one in scale_sets:
-        own = one.scale_set
-        if job.labels and not folded(job.labels) & folded((own.scale_set_name, *own.labels)):
-            continue
-        refusal = _refusal(reading, job, one)
-        trouble = "" if refusal else _trouble(one)
-        found.append((Option(one.cluster, own.scale_set_name, group_of(own), refusal, trouble), one))
-    yield from sorted(found, key=lambda each: (bool(each[0].refusal), bool(each[0].trouble)))
+class Condition(Enum):
+    """What a scale set does now, from the best to the worst.
 
-
-def _refusal(reading: JobReading, job: Job, one: InstalledScaleSet) -> str:
-    """Return why GitHub never assigns the job to a scale set; empty if it may."""
-    own = one.scale_set
-    if not has_labels(job, own):
-        lacking = [label for label in job.labels if label.casefold() not in folded((own.scale_set_name, *own.labels))]
-        return f"it does not have the label {listed(lacking)}"
-    if not is_registered(reading.run, one.scale_set):
-        return f"it belongs to {own.config_url}"
-    if one.parked:
-        return "arc-monitor has moved it to a runner group that serves no job"
-    if reading.groups is None or _scope(own) is Scope.REPOSITORY:
-        return ""
-    group, run = runner_group(reading, own), reading.run
-    named = f"its runner group {group_of(own)}"
-    if group is None:
-        return f"{named} is not open to this organisation"
-    if not run.private and (not group.allows_public_repositories or group.visibility is Visibility.PRIVATE):
-        return f"{named} is not open to public repositories"
-    if group.visibility is Visibility.SELECTED and not is_listed(group, run):
-        return f"{named} is not open to {run.repository}"
-    if group.restricted_to_workflows and not _selected(group, run):
-        return f"{named} is not open to {run.workflows[0] if run.workflows else 'this workflow'}"
-    return ""
-
-
-def is_registered(run: WorkflowRun, scale_set: ScaleSet) -> bool:
-    """Return whether a scale set is registered where the run's jobs may go."""
-    try:
-        url = GitHubUrl.parse(scale_set.config_url)
-    except ValueError:
-        return False
-    return url.host.removeprefix("www.") == (urlsplit(run.url).hostname or url.host) and url.covers(run.repository)
-
-
-def runner_group(reading: JobReading, scale_set: ScaleSet) -> RunnerGroup | None:
-    """Return the runner group of a scale set; None if the repository's owner does not have it."""
-    return (reading.groups or {}).get(group_of(scale_set).casefold())
-
-
-def has_labels(job: Job, scale_set: ScaleSet) -> bool:
-    """Return whether a scale set has all labels of a job. A job that only names a runner group has none."""
-    return folded(job.labels) <= folded((scale_set.scale_set_name, *scale_set.labels))
-
-
-def _scope(scale_set: ScaleSet) -> Scope | None:
-    try:
-        return GitHubUrl.parse(scale_set.config_url).scope
-    except ValueError:
-        return None
-
-
-def is_listed(group: RunnerGroup, run: WorkflowRun) -> bool:
-    """Return whether a repository is on a group's list; True if the list could not be read."""
-    return group.repositories is None or any(one.id == run.repository_id for one in group.repositories)
-
-
-def _selected(group: RunnerGroup, run: WorkflowRun) -> bool:
-    """Return whether a group allows one of the run's workflow files at its ref."""
-    for entry in group.selected_workflows:
-        path, _, ref = entry.partition("@")
-        if path.casefold() in {f"{run.repository}/{one}".casefold() for one in run.workflows} and ref in run.refs:
-            return True
-    return False
-
-
-def is_full(one: InstalledScaleSet) -> bool:
-    """Return whether a scale set has all the runners that it may have, or waits for the last ones to start.
-
-    Ephemeral runners are replaced all the time, so their number changes by one or two from moment to moment.
+    READY: nothing is wrong, and no runner is missing. IDLE: it has runners, and none of them gets a job.
+    SHORT: some runners do not start, but jobs do. FAILED: no runner starts.
     """
-    limit = one.scale_set.max_runners
-    well = not one.fault and one.listens is not False and (not one.troubles or is_passing(one))
-    return well and limit is not None and 0 < limit <= max(one.running, one.wanted)
+
+    READY = auto()
+    STARTING = auto()
+    PROGRESSING = auto()
+    FULL = auto()
+    IDLE = auto()
+    SHORT = auto()
+    FAILED = auto()
 
 
-def _trouble(one: InstalledScaleSet) -> str:
-    """Return why a scale set can't start a runner now; empty if it can."""
-    if one.scale_set.max_runners == 0:
+@dataclass(frozen=True, slots=True)
+class Prospect:
+    """A scale set that shares a label with a job.
+
+    Attributes:
+        refusal: why it does not get the job; None if it may.
+        cause: its condition as a clause; empty if it is ready. ``trouble`` is the runners' part in that.
+    """
+
+    installed: InstalledScaleSet
+    refusal: Refusal | None
+    condition: Condition
+    cause: str = ""
+    trouble: RunnerTrouble | None = None
+
+    @property
+    def key(self) -> str:
+        """A name that no other scale set has."""
+        return f"{self.installed.cluster}/{self.installed.scale_set.namespace}/{self.installed.scale_set.name}"
+
+    @property
+    def option(self) -> Option:
+        """It as a row of the answer."""
+        scale_set, refused = self.installed.scale_set, self.refusal.text if self.refusal else ""
+        trouble = "" if refused or self.condition is Condition.STARTING else self.cause
+        return Option(self.installed.cluster, scale_set.scale_set_name, group_of(scale_set), refused, trouble)
+
+
+def prospects(
+    reading: JobReading, job: Job, scale_sets: Sequence[InstalledScaleSet], limits: Thresholds, now: float
+) -> list[Prospect]:
+    """Return the scale sets that share a label with the job: first those that may take it, the best of them first."""
+    found = []
+    for installed in scale_sets:
+        scale_set = installed.scale_set
+        if not job.labels or folded(job.labels) & folded((scale_set.scale_set_name, *scale_set.labels)):
+            active = (other.completed_at or other.started_at or 0.0 for other in _ran_in(reading, scale_set))
+            active_at = max((installed.started_at or 0.0, *active))
+            found.append(_prospect(installed, refusal(reading, job, installed), active_at, limits, now))
+    admitted = sorted((one for one in found if one.refusal is None), key=lambda one: one.condition.value)
+    refused = (one for one in found if one.refusal)
+    return [*admitted, *sorted(refused, key=lambda one: not _ran_in(reading, one.installed.scale_set))]
+
+
+def _prospect(
+    installed: InstalledScaleSet, refused: Refusal | None, active_at: float, limits: Thresholds, now: float
+) -> Prospect:
+    """Return the condition of a scale set; ``active_at`` is when a job last started or ended there."""
+
+    def result(condition: Condition, cause: str = "", trouble: RunnerTrouble | None = None) -> Prospect:
+        return Prospect(installed, refused, condition, cause, trouble)
+
+    limit = installed.scale_set.max_runners
+    stuck = next((trouble for trouble in installed.troubles if not _is_temporary(trouble, limits, now)), None)
+    if failure := _failure(installed):
+        return result(Condition.FAILED, failure, stuck if installed.listens is not False else None)
+    if stuck:
+        starts_jobs = now - (installed.started_at or 0.0) < limits.pending_after
+        return result(Condition.SHORT if starts_jobs else Condition.FAILED, _cause(stuck, now), stuck)
+    if installed.running and installed.busy == 0 and now - active_at >= limits.pending_after and not installed.troubles:
+        return result(Condition.IDLE, f"it has {count(installed.running, 'idle runner')}")
+    if _at_limit(installed) and installed.running:
+        busy = "" if installed.busy is None else f", with {installed.busy} busy"
+        return result(Condition.FULL, f"it is at its limit of {count(limit or 0, 'runner')}{busy}")
+    if slow := next((trouble for trouble in installed.troubles if trouble.reason in _PROGRESS), None):
+        return result(Condition.PROGRESSING, _PROGRESS[slow.reason], slow)
+    if (installed.wanted or 0) > installed.running:
+        return result(Condition.STARTING, "a runner is starting")
+    return result(Condition.READY)
+
+
+def _failure(installed: InstalledScaleSet) -> str:
+    """Return why a scale set starts no runner at all; empty if only its pods can show that."""
+    if installed.silent:
+        return "its cluster does not respond"
+    if installed.scale_set.max_runners == 0:
         return "it may not start any runner: its maxRunners is 0"
-    if one.fault:
-        return one.fault.rstrip(".")
-    if one.listens is False:
-        return "its listener, which fetches jobs from GitHub, does not run"
-    if one.troubles and not is_full(one):
-        return _reason(one.troubles[0])
-    return f"all of its {one.scale_set.max_runners} runners are busy" if is_full(one) else ""
+    if installed.fault:
+        return installed.fault.sentence.rstrip(".")
+    return "its listener, which fetches jobs from GitHub, does not run" if installed.listens is False else ""
 
 
-def _reason(trouble: RunnerTrouble) -> str:
-    said = trouble.reason or trouble.phase
-    return _REASONS.get(trouble.reason, f"its runner does not start ({said})")
+def _is_temporary(trouble: RunnerTrouble, limits: Thresholds, now: float) -> bool:
+    """Return whether pods are on their way, and have not taken longer than such a step does."""
+    allowed = OFFERED_FOR if trouble.reason in _PROGRESS else limits.queue_age if trouble.reason in _STARTING else None
+    return trouble.phase == "Pending" and allowed is not None and now - trouble.since < allowed
 
 
-def is_passing(one: InstalledScaleSet) -> bool:
-    """Return whether the scale set's runners are only delayed for reasons that end without action."""
-    return bool(one.troubles) and not one.fault and all(each.reason in _TEMPORARY for each in one.troubles)
+def _cause(trouble: RunnerTrouble, now: float) -> str:
+    if trouble.reason in _REASONS and "PersistentVolumeClaim" not in trouble.message:
+        return _REASONS[trouble.reason]
+    why = ": ".join(filter(None, (trouble.reason or trouble.phase, trouble.message.rstrip("."))))
+    return f"its runner has not started for {span(now - trouble.since)} ({why})"
 
 
-def remedy(one: InstalledScaleSet) -> tuple[str, ...]:
-    """Return what the platform team should check."""
-    scale_set, team = one.scale_set, "The platform team finds the cause with:"
-    if one.remedy:
-        return (team, *one.remedy) if is_command(one.remedy[0]) else one.remedy
-    home = f"{one.kubectl} -n {quoted(scale_set.namespace)}"
-    if scale_set.max_runners == 0:
-        return (f"Ask the platform team to raise maxRunners of {scale_set.scale_set_name} in {one.cluster}.",)
-    if one.listens is False or not one.troubles:
-        return team, f"{one.kubectl} get pods -A -l actions.github.com/scale-set-name={quoted(scale_set.name)}"
-    trouble = one.troubles[0]
+def _at_limit(installed: InstalledScaleSet) -> bool:
+    limit = installed.scale_set.max_runners
+    return limit is not None and 0 < limit <= max(installed.running, installed.wanted or 0)
+
+
+def _ran_in(reading: JobReading, scale_set: ScaleSet) -> list[Job]:
+    return [other for other in reading.similar if other.group.casefold() == group_of(scale_set).casefold()]
+
+
+def candidates(
+    reading: JobReading, job: Job, found: Sequence[Prospect], silent: Sequence[str], now: float
+) -> Iterator[Candidate]:
+    """Yield the scale sets that admit the job, or may have when it was queued, and the ``silent`` clusters."""
+    alternatives = {
+        prospect.key: Alternative(
+            prospect.key,
+            opened_at=prospect.installed.record.opened_at,
+            overtaken=max((other.created_at for other in _ran_in(reading, prospect.installed.scale_set)), default=None),
+            demand=_demand(prospect, now),
+        )
+        for prospect in found
+        if prospect.refusal is None
+    }
+    previous = next((other for other in reading.similar if 0 <= job.created_at - other.created_at < RAN_LATELY), None)
+    for prospect in found:
+        installed, refused, record = prospect.installed, prospect.refusal, prospect.installed.record
+        if refused and not refused.obstacle.is_gate:
+            continue
+        holding = Holding(
+            name=prospect.key,
+            group=group_of(installed.scale_set),
+            serves=refused is None,
+            failed=prospect.condition is Condition.FAILED or record.failed or job.id in record.stranded,
+            closed_at=record.closed_at,
+            started_at=installed.started_at,
+            kept_up=record.kept_up,
+            assigned_at=record.assigned_at,
+            demand=_demand(prospect, now),
+        )
+        # Without the daemon's record, signs that it had work suggest that it was closed after the job was queued.
+        abandoned = holding.failed and (installed.silent or Candidate(holding).has_backlog)
+        had_work = abandoned or previous in _ran_in(reading, installed.scale_set)
+        if refused and record.closed_at is None and alternatives and had_work:
+            holding = replace(holding, closed_at=queued_at(job))
+        yield Candidate(holding, [other for key, other in alternatives.items() if key != prospect.key], record.stranded)
+    for name in silent:
+        yield Candidate(Holding(name, "", False, True, closed_at=queued_at(job)), list(alternatives.values()))
+
+
+def _demand(prospect: Prospect, now: float) -> Demand | None:
+    """Return what a scale set asks for. Its listener wants a runner for each assigned job, and ``minRunners`` more."""
+    installed = prospect.installed
+    if installed.wanted is None:
+        return None
+    busy = installed.running if installed.busy is None else installed.busy
+    waiting = max(0, installed.wanted - installed.running, installed.wanted - installed.scale_set.min_runners - busy)
+    return Demand(now, waiting, busy, _at_limit(installed))
+
+
+def remedy(prospect: Prospect) -> tuple[str, ...]:
+    """Return what the platform team should do about a scale set that does not start the job."""
+    installed, trouble = prospect.installed, prospect.trouble
+    scale_set, team = installed.scale_set, "The platform team finds the cause with:"
+    home = f"{installed.kubectl} -n {quoted(scale_set.namespace)}"
+    if installed.silent:
+        return (f"Tell the platform team that cluster {installed.cluster} is down.",)
+    if installed.fault and (steps := installed.fault.remedy):
+        return (team, *steps) if is_command(steps[0]) else steps
+    if scale_set.max_runners == 0 or prospect.condition is Condition.FULL:
+        return (f"Ask the platform team to raise maxRunners of {installed.title}.",)
+    if prospect.condition is Condition.IDLE:
+        command = REMOVE_IDLE.replace("kubectl --context {context}", "{kubectl}").format(
+            kubectl=installed.kubectl, namespace=quoted(scale_set.namespace), runner_set=quoted(installed.runner_set)
+        )
+        return "Their registrations may be stale. The platform team replaces them; running jobs continue:", command
+    if trouble is None:
+        return team, f"{installed.kubectl} get pods -A -l actions.github.com/scale-set-name={quoted(scale_set.name)}"
     if trouble.reason == NO_POD:
         return team, f"{home} get resourcequota"
-    if trouble.examples and trouble.reason not in {POD_FAILED, "TooManyPodFailures"}:
+    if trouble.examples and trouble.phase == "Pending" and trouble.reason != POD_FAILED:
         return team, f"{home} describe pod {quoted(trouble.examples[0])}"
-    return team, f"{home} get events --sort-by=.lastTimestamp"
+    return team, f"{home} describe ephemeralrunner {quoted(trouble.examples[0]) if trouble.examples else ''}".strip()
 
 
-def installed(
+def installed_in(
     seen: ClusterObservation, kubectl: str, fleet: Fleet | None, assessment: Assessment | None
 ) -> Iterator[InstalledScaleSet]:
     """Yield the scale sets of a cluster.
@@ -175,48 +245,60 @@ def installed(
         fleet: used to find the scale sets' members; None to leave out findings, as without ``assessment``.
         assessment: with the findings about them.
     """
-    for own in seen.scale_sets or ():
-        if own.deleting:
+    members = [member for member in fleet.members if member.cluster == seen.cluster] if fleet else []
+    for scale_set in seen.scale_sets or ():
+        if scale_set.deleting:
             continue
-        sets = [one for one in seen.runner_sets or () if (one.namespace, one.scale_set) == (own.namespace, own.name)]
-        own_members = [one for one in fleet.members if _is(seen.cluster, own, one)] if fleet else []
-        finding = _fault(own_members, assessment) if assessment else None
+        key = scale_set.namespace, scale_set.name
+        sets = [runners for runners in seen.runner_sets or () if (runners.namespace, runners.scale_set) == key]
+        jobs = next((jobs for jobs in seen.runner_jobs or () if (jobs.namespace, jobs.scale_set) == key), None)
+        member = next((one for one in members if same_name(scale_set, one) and in_group(scale_set, one)), None)
+        running = sum(runners.running for runners in sets)
         yield InstalledScaleSet(
             cluster=seen.cluster,
-            scale_set=own,
+            scale_set=scale_set,
             kubectl=kubectl,
-            listens=_listens(seen, own),
-            wanted=sum(one.desired for one in sets),
-            running=sum(one.running for one in sets),
-            troubles=tuple(
-                one for one in seen.runner_troubles or () if (one.namespace, one.scale_set) == (own.namespace, own.name)
-            ),
-            fault=finding.sentence if finding else "",
-            remedy=_first_step(finding.hints) if finding else (),
-            member=own_members[0].name if own_members else "",
+            listens=_listens(seen, scale_set),
+            wanted=None if seen.runner_sets is None else sum(runners.desired for runners in sets),
+            running=running,
+            busy=min(jobs.busy, running) if jobs else None,
+            started_at=jobs.started_at if jobs else None,
+            runner_set=next((runners.name for runners in sets if not runners.deleting), ""),
+            troubles=tuple(one for one in seen.runner_troubles or () if (one.namespace, one.scale_set) == key),
+            fault=fault_of(member, assessment) if member and assessment else None,
+            member=member.name if member else "",
         )
 
 
-def _listens(seen: ClusterObservation, own: ScaleSet) -> bool | None:
+def configured(member: Member, url: str, labels: Sequence[str], kubectl: str) -> InstalledScaleSet:
+    """Return the scale set of a member whose cluster does not respond, registered at ``url``."""
+    name, group = member.scale_set, member.gate.group
+    scale_set = ScaleSet(name, member.namespace, 0.0, None, name, group, group, url, "", "", labels=tuple(labels))
+    return InstalledScaleSet(member.cluster, scale_set, kubectl, wanted=None, member=member.name, silent=True)
+
+
+def with_records(
+    scale_sets: Sequence[InstalledScaleSet], records: Mapping[str, MemberRecord]
+) -> tuple[InstalledScaleSet, ...]:
+    """Return the scale sets with the daemon's records. Its findings rest on more than one look, so they come first."""
+    return tuple(
+        replace(installed, record=record, fault=record.fault or installed.fault)
+        if (record := records.get(installed.member))
+        else installed
+        for installed in scale_sets
+    )
+
+
+def _listens(seen: ClusterObservation, scale_set: ScaleSet) -> bool | None:
     """Return whether a listener of the scale set runs; None if unknown."""
     if seen.listeners is None or seen.listener_pods is None:
         return None
-    names = {
-        one.name for one in seen.listeners if (one.scale_set_namespace, one.scale_set_name) == (own.namespace, own.name)
-    }
+    key = scale_set.namespace, scale_set.name
+    names = {one.name for one in seen.listeners if (one.scale_set_namespace, one.scale_set_name) == key}
     return any(pod.runs for pod in seen.listener_pods if pod.listener in names)
 
 
-def _is(cluster: str, own: ScaleSet, member: Member) -> bool:
-    return member.cluster == cluster and same_name(own, member) and in_group(own, member)
-
-
-def _fault(members: Sequence[Member], assessment: Assessment) -> Finding | None:
+def fault_of(member: Member, assessment: Assessment) -> Fault | None:
     """Return the first finding that says that a member, or its cluster, has failed."""
-    found = (finding for one in members for finding in assessment.member(one.name).findings)
-    return next((one for one in found if one.health is Health.FAILED), None)
-
-
-def _first_step(hints: Sequence[str]) -> tuple[str, ...]:
-    """Return the first hint, with the command that it introduces."""
-    return tuple(hints[: 2 if hints and hints[0].endswith(":") else 1])
+    failed = (finding for finding in assessment.member(member.name).findings if finding.health is Health.FAILED)
+    return next((Fault.of(finding.code, finding.sentence, finding.hints) for finding in failed), None)

@@ -1,495 +1,352 @@
-"""Where a job is, why it does not run, and what helps.
+"""Explain the place that ``locate`` finds for a job: why it does not run, and what helps.
 
-GitHub assigns a job to one scale set that has all of its labels and whose runner group allows the repository. It offers
-the job to this scale set up to three times, five minutes apart, and to no other one (ARC#4602). GitHub reports neither
-the scale set nor the offers, so both are derived from the clusters and from how long the job has waited.
+An answer reassures only if something was seen that leads to a start, and only until a time limit.
 """
 
 import difflib
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from statistics import median
-from urllib.parse import urlsplit
+from typing import Any
 
-from monitor.assess.job_options import (
-    has_labels,
-    is_full,
-    is_listed,
-    is_passing,
-    is_registered,
-    options_for,
-    remedy,
-    runner_group,
-)
+from monitor.assess.job_holds import LONG_QUEUE, explain_hold
+from monitor.assess.job_options import Condition, Prospect, candidates, prospects, remedy
+from monitor.assess.job_routing import Obstacle, is_registered, missing_labels, runner_group
+from monitor.assess.jobs import OFFERED_FOR, Candidate, Location, locate, queued_at
 from monitor.assess.matching import group_of
-from monitor.model.github import Job, Visibility
-from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobPlace, JobReading, Option, Stage, WorkflowRun
+from monitor.assess.stranding import Holding, StrandingState
+from monitor.model.fleet import Thresholds
+from monitor.model.github import Job
+from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobPlace, JobReading, JobState, Stage
 from monitor.model.switch import free_line
 from monitor.model.text import count, listed, quoted, span
 from monitor.model.urls import gh
 
-OFFERED_FOR = 900.0
-"""Seconds after which GitHub stops offering a job to its scale set."""
-
-_HOSTED = re.compile(r"(ubuntu|windows|macos)-(latest|\d)")
+_HOSTED = re.compile(r"(ubuntu|windows|macos)-(latest|slim|\d)")
 """Labels of GitHub's own runners."""
 
 _RESULTS = {"success": "it succeeded", "failure": "it failed", "timed_out": "it ran into its time limit"}
-_ABORTED = frozenset({"cancelled", "skipped"})
+_STAYS = "It stays queued until GitHub cancels it after 24 h."
+
+
+def explain(reading: JobReading, clusters: ClusterReading, limits: Thresholds, now: float) -> JobPlace:
+    """Return where a job is and why, from what GitHub and the clusters report."""
+    job = reading.job
+    if job is None or job.status not in {"queued", "in_progress", "completed"}:
+        place = explain_hold(reading, limits, now)
+    elif job.status == "queued":
+        found = prospects(reading, job, clusters.scale_sets, limits, now)
+        place = _Queued(reading, job, clusters, found, limits, now).explain()
+    else:
+        place = _with_runner(reading, job, clusters, limits, now)
+    unread = (f"cluster {name}: {reason}" for name, reason in clusters.unread.items())
+    return replace(place, unknown=tuple(dict.fromkeys((*place.unknown, *reading.unknown, *unread))))
 
 
 @dataclass(frozen=True, slots=True)
-class Holder:
-    """A scale set that a job may be assigned to.
+class _Queued:
+    """A job that waits for a runner, with the scale sets that share a label with it."""
 
-    Attributes:
-        name: used in the explanation.
-        group: its runner group.
-        serves: whether it should get jobs; ``shut_at`` is when this ended, None if unknown.
-        failed: it starts no runners.
-        lost: GitHub has lost the connection to its runners.
-    """
-
-    name: str
-    group: str
-    serves: bool
-    failed: bool
-    lost: bool = False
-    shut_at: float | None = None
-
-
-def why_stranded(job: Job, holder: Holder, queue_age: float, now: float) -> str:
-    """Return why a job will not run where it is most likely assigned; empty if it may.
-
-    Args:
-        job: an unfinished job.
-        holder: a scale set that may take it, or whose runner has it.
-        queue_age: seconds that a job may wait for a runner.
-        now: current time.
-    """
-    if job.status == "in_progress":
-        if job.group.casefold() == holder.group.casefold() and holder.lost:
-            return f"it ran on a runner of {holder.name}, which is lost; GitHub fails the job after 10 min"
-        return ""
-    # Until its run changed, the job may have waited for an approval.
-    if now - max(job.created_at, job.run_changed_at) < queue_age:
-        return ""
-    if not holder.serves and holder.shut_at is not None and job.created_at < holder.shut_at:
-        if now - holder.shut_at >= queue_age:
-            return f"it has been waiting since before {holder.name} was shut {(now - holder.shut_at) / 60:.0f} min ago"
-        return ""
-    if holder.serves and holder.failed:
-        return (
-            f"it has been waiting for {(now - job.created_at) / 60:.0f} min at {holder.name}, which is open but failed"
-        )
-    return ""
-
-
-def locate(reading: JobReading, clusters: ClusterReading, queue_age: float, now: float) -> JobPlace:
-    """Return where a job is and why.
-
-    Args:
-        reading: what GitHub reports.
-        clusters: what the clusters report.
-        queue_age: seconds that a job may wait for a runner.
-        now: current time.
-    """
-    return _Search(reading, clusters, queue_age, now).place()
-
-
-@dataclass(frozen=True, slots=True)
-class _Search:
     reading: JobReading
+    job: Job
     clusters: ClusterReading
-    queue_age: float
+    found: Sequence[Prospect]
+    limits: Thresholds
     now: float
 
-    @property
-    def run(self) -> WorkflowRun:
-        return self.reading.run
+    def explain(self) -> JobPlace:
+        evidence = list(candidates(self.reading, self.job, self.found, self.clusters.silent, self.now))
+        location = locate(self.job, evidence, self.limits.queue_age, self.now)
+        if self.reading.run.status == "completed":
+            location = Location(JobState.GHOST)
+        place = self._answer(location)
+        waits = [other.started_at - other.created_at for other in self.reading.similar if other.started_at]
+        usual = f"; {count(len(waits), 'similar job')} waited for {span(median(waits))} (median)" if waits else ""
+        facts = (*place.facts, f"it has waited for {span(self.now - self.job.created_at)}{usual}")
+        return replace(place, facts=facts, options=tuple(prospect.option for prospect in self.found))
 
-    @property
-    def host(self) -> str:
-        return urlsplit(self.run.url).netloc
-
-    @property
-    def repository(self) -> str:
-        """Return the repository in the form that ``gh -R`` needs, quoted for the shell."""
-        return quoted(self.run.repository if self.host in {"", "github.com"} else f"{self.host}/{self.run.repository}")
-
-    def place(self) -> JobPlace:
-        job, run = self.reading.job, self.run
-        if run.conclusion == "action_required":
-            return self._fork()
-        match job.status if job else run.status:
-            case "waiting":
-                return self._approval()
-            case "pending":
-                return self._concurrency()
-            case "queued" if job:
-                return self._queued(job)
-            case "in_progress" if job:
-                return self._running(job)
-            case "completed" if job:
-                return self._ended(job)
-        if run.conclusion:
-            return self._place(
-                Stage.ENDED,
-                f"it has ended without any job ({run.conclusion.replace('_', ' ')})",
-                step=(f"See the reason on the run's page, such as a mistake in the workflow file: {run.url}",),
-            )
-        return self._place(
-            Stage.CREATED,
-            "GitHub has just created it and has not queued it yet",
-            following="GitHub queues it within seconds. If it does not, see its status page.",
+    def _answer(self, location: Location) -> JobPlace:
+        admitted = [prospect for prospect in self.found if prospect.refusal is None]
+        holder = self._named(location.holder)
+        if location.state is JobState.GHOST:
+            return self._ghost(admitted, self._named(location.suspect))
+        if not admitted and (holder is None or location.state is JobState.UNROUTABLE):
+            return self._unroutable()
+        if location.state is JobState.STRANDED:
+            # A re-run helps only if the job can then go elsewhere.
+            blocked = holder in admitted and all(other.condition is Condition.FAILED for other in admitted)
+            place = self._waiting(holder) if holder and blocked else self._stranded(location, holder)
+            return replace(place, state=JobState.STRANDED)
+        place = replace(self._waiting(holder or admitted[0]), state=location.state, certain=len(admitted) == 1)
+        if not location.suspect:
+            return place
+        suspect = self._named(location.suspect)
+        there = (
+            f"{suspect.installed.title}, which is closed" if suspect else f"cluster {location.suspect}, which is down"
         )
-
-    def _place(
-        self,
-        stage: Stage,
-        sentence: str,
-        *,
-        facts: Sequence[str] = (),
-        following: str = "",
-        step: Sequence[str] = (),
-        stuck: bool = False,
-        options: Sequence[Option] = (),
-        unknown: Sequence[str] = (),
-    ) -> JobPlace:
-        unread = (f"cluster {name}: {reason}" for name, reason in self.clusters.unread.items())
-        missing = dict.fromkeys((*unknown, *self.reading.unknown, *unread))
-        return JobPlace(stage, sentence, tuple(facts), following, tuple(step), stuck, tuple(options), tuple(missing))
-
-    # Jobs that can't have a runner yet.
-
-    def _fork(self) -> JobPlace:
-        return self._place(
-            Stage.APPROVAL,
-            "it comes from a fork, and a maintainer of the repository has to approve it",
-            following="GitHub queues it after that.",
-            step=(f"Ask a maintainer to read the change, then to approve it on the run's page: {self.run.url}",),
-            stuck=True,
-        )
-
-    def _approval(self) -> JobPlace:
-        waits = self.reading.approvals
-        if not waits:
-            sentence = "it waits for the approval of its deployment, or for another protection rule"
-            return self._place(
-                Stage.APPROVAL,
-                sentence,
-                following="GitHub queues it after that.",
-                step=(f"Open the run and choose 'Review deployments': {self.run.url}",),
-                stuck=True,
-                unknown=("who may approve it",) if not self.reading.unknown else (),
+        place = replace(place, sentence=f"{place.sentence}; it may instead be stranded on {there}", certain=False)
+        if place.stuck or self.now - queued_at(self.job) >= self.limits.pending_after:
+            step = self._rerun("If it does not start in the next minutes, cancel its run and re-run it.")
+            return replace(
+                place, step=place.step if place.stage is Stage.BLOCKED else step, stuck=True, expected_by=None
             )
-        facts = [_approval_fact(one.environment, one.reviewers, one.until, self.now) for one in waits]
-        names = listed([one.environment for one in waits])
-        reviewers = list(dict.fromkeys(who for one in waits for who in one.reviewers))
-        if reviewers:
-            return self._place(
-                Stage.APPROVAL,
-                f"its deployment to {names} has to be approved",
-                facts=facts,
-                following="GitHub queues it after that.",
-                step=(f"Ask {_either(reviewers)} to open the run and choose 'Review deployments': {self.run.url}",),
-                stuck=True,
-            )
-        timers = [one.until for one in waits if one.until is not None]
-        if timers:
-            left = span(max(timers) - self.now)
-            return self._place(
-                Stage.APPROVAL,
-                f"its deployment to {names} waits for the environment's timer, for {left} more",
-                facts=facts,
-                following="GitHub queues it when the timer ends.",
-            )
-        return self._place(
-            Stage.APPROVAL,
-            f"its deployment to {names} waits for a protection rule, such as a check by another service",
-            facts=facts,
-            following="GitHub queues it when the rule lets it pass.",
-            step=(f"See which rule it is on the run's page: {self.run.url}",),
-            stuck=True,
-        )
+        return place.expected(queued_at(self.job) + self.limits.pending_after, self.now)
 
-    def _concurrency(self) -> JobPlace:
-        ahead, group = self.reading.ahead, self.reading.concurrency
-        named = f"concurrency group {group}" if group else "concurrency group"
-        if ahead is None:
-            return self._place(
-                Stage.CONCURRENCY,
-                f"another run or job of its {named} has to end first",
-                following="GitHub queues it when that one ends.",
-                step=(
-                    "Find the one that runs; its workflow is usually the same:",
-                    f"gh run list -R {self.repository} --status in_progress",
-                ),
-                unknown=("which one it waits for",),
-            )
-        if ahead.run_id == self.run.id:
-            return self._place(
-                Stage.CONCURRENCY,
-                f"job {ahead.job} of the same run has to end first, as both are in {named}",
-                following="GitHub queues it when that job ends.",
-            )
-        return self._place(
-            Stage.CONCURRENCY,
-            f"run {ahead.run_id} ({ahead.name}) of its {named} has to end first",
-            facts=(f"it waits for {ahead.url}",),
-            following="GitHub queues it when that run ends.",
-            step=(
-                "Wait, or cancel the other run if it is not needed:",
-                f"gh run cancel {ahead.run_id} -R {self.repository}",
-            ),
-        )
+    def _named(self, key: str) -> Prospect | None:
+        return next((prospect for prospect in self.found if prospect.key == key), None)
 
-    # Jobs that wait for a runner.
+    def _waiting(self, prospect: Prospect) -> JobPlace:
+        """Return the answer for a job that this scale set should run."""
+        installed, since, limits = prospect.installed, queued_at(self.job), self.limits
+        title, cause, stage, young = installed.title, prospect.cause, Stage.QUEUED, self.now - since
+        following, step = "It starts when a runner does.", remedy(prospect)
+        match prospect.condition:
+            case Condition.FAILED:
+                sentence, stage, limit = f"{title} should run it, but can't: {cause}", Stage.BLOCKED, 0.0
+                following = "If it is still queued after the fix, cancel its run and re-run it."
+            case Condition.SHORT:
+                sentence, stage, limit = f"{title} is short of runners: {cause}", Stage.BLOCKED, limits.pending_after
+            case Condition.PROGRESSING:
+                sentence, stage, limit = f"it waits for {title}: {cause}", Stage.BLOCKED, OFFERED_FOR
+            case Condition.FULL:
+                sentence, limit = f"{title} has as many runners as it may have", LONG_QUEUE
+                sentence += ", and all are busy" if installed.busy == installed.scale_set.max_runners else ""
+                following = "It starts when enough other jobs have ended."
+            case Condition.STARTING:
+                sentence, limit = f"it waits for {title}, where a runner is starting", limits.queue_age
+            case Condition.IDLE if young >= limits.pending_after:
+                sentence = f"{title} has {count(installed.running, 'idle runner')}, but GitHub gives them no job"
+                stage, limit = Stage.BLOCKED, 0.0
+            case _:
+                seen = "can't tell whether it has asked" if installed.wanted is None else "it has not asked"
+                sentence, limit = f"it waits for a runner of {title}", limits.pending_after
+                sentence += f"; {seen} for one" if young >= limit else ""
+                following = "A scale set usually asks for a runner within seconds."
+        messages = tuple(trouble.message for trouble in installed.troubles if trouble.message not in sentence)
+        place = JobPlace(stage, sentence, messages, following, unknown=self._unknown_group(), **_at(prospect))
+        place = place.expected(since + limit if limit else 0.0, self.now)
+        return replace(place, step=step if place.stuck or prospect.condition is Condition.FULL else ())
 
-    def _queued(self, job: Job) -> JobPlace:
-        found = list(options_for(self.reading, job, self.clusters.scale_sets))
-        options = [option for option, _ in found]
-        fits = [(option, one) for option, one in found if not option.refusal]
-        waited = self.now - max(job.created_at, job.run_changed_at)
-        if not fits:
-            return self._hosted(job, found) or self._unread(job, options) or self._not_served(job, found)
-        ready = [option for option, _ in fits if not option.trouble]
-        ill = [(option, one) for option, one in fits if option.trouble and not is_full(one)]
-        if ready:
-            failed = [option for option, one in ill if not is_passing(one)]
-            holders = [(Holder(_name(one), one.group, serves=True, failed=True), one.trouble) for one in failed]
-            silent = (Holder(f"cluster {name}", "", serves=True, failed=True) for name in self.clusters.silent)
-            for holder, trouble in (*holders, *((one, "nothing there responds") for one in silent)):
-                if why_stranded(job, holder, self.queue_age, self.now):
-                    sentence = f"GitHub has most likely assigned it to {holder.name}, which can't run it: {trouble}"
-                    return self._stranded(job, sentence, options)
-            if waited >= OFFERED_FOR:
-                sentence = f"GitHub has offered it to a scale set for {span(waited)} without success, and has stopped"
-                return self._stranded(job, sentence, options)
-            return self._coming(job, fits, options)
-        if not ill:
-            option, one = fits[0]
-            return self._place(
+    def _unknown_group(self) -> tuple[str, ...]:
+        late = self.reading.pinned is None and self.now - queued_at(self.job) >= self.limits.pending_after
+        unexplained = late and not any(prospect.condition.value >= Condition.FULL.value for prospect in self.found)
+        return ("whether 'runs-on' names a runner group: the workflow file was not read",) if unexplained else ()
+
+    def _rerun(self, advice: str = "Cancel its run and re-run what did not succeed.") -> tuple[str, str]:
+        more = f" This also stops {count(self.job.running, 'running job')} of the run." if self.job.running else ""
+        return advice + more, free_line(self.reading.run.gh_repository, self.job.run_id)
+
+    def _stranded(self, location: Location, holder: Prospect | None) -> JobPlace:
+        if holder is None:
+            certain, where = False, f"cluster {location.holder}, which does not respond"
+        else:
+            proven = location.verdicts[location.holder].state is StrandingState.YES
+            certain = proven and holder.installed.record.closed_at is not None
+            closed = ["is closed to new jobs"] if holder.refusal else []
+            failed = [f"can't run it: {holder.cause}"] if holder.condition is Condition.FAILED else []
+            where = f"{holder.installed.title}, which {' and '.join((*closed, *failed))}"
+        sentence = f"it is stranded: GitHub has {'' if certain else 'most likely '}assigned it to {where}"
+        at = _at(holder) if holder else {"cluster": location.holder}
+        return JobPlace(Stage.STRANDED, sentence, (), _STAYS, self._rerun(), stuck=True, certain=certain, **at)
+
+    def _ghost(self, admitted: Sequence[Prospect], suspect: Prospect | None) -> JobPlace:
+        run = self.reading.run
+        if run.status == "completed":
+            sentence = "GitHub still lists it as queued, but its run has ended"
+            step = ("Run it again if it is needed:", f"gh run rerun {run.id} -R {run.gh_repository}")
+            return JobPlace(Stage.STRANDED, sentence, step=step, stuck=True, state=JobState.GHOST)
+        broken = next((one for one in admitted if one.condition in {Condition.FAILED, Condition.IDLE}), None)
+        if broken is not None and len(admitted) == 1:
+            return replace(self._waiting(broken), state=JobState.GHOST)
+        sentence = "no scale set asks for a runner for it, so GitHub has most likely stopped offering it"
+        facts = (f"it may have been assigned to {suspect.installed.title}",) if suspect else ()
+        place = JobPlace(Stage.STRANDED, sentence, facts, _STAYS, self._rerun(), stuck=True, certain=False)
+        return replace(place, state=JobState.GHOST, unknown=self._unknown_group())
+
+    # Jobs that none of the scale sets that were read may take.
+
+    def _unroutable(self) -> JobPlace:
+        job, clusters = self.job, self.clusters
+        labelled = [one for one in self.found if one.refusal and one.refusal.obstacle is not Obstacle.LABELS]
+        hosted = [label for label in job.labels if _HOSTED.match(label.casefold())]
+        if hosted and not labelled:
+            return JobPlace(
                 Stage.QUEUED,
-                f"{_name(option)} has as many runners as it may have, and all are busy",
-                facts=self._usual(job),
-                following="It starts when another job ends.",
-                step=(f"Wait, or ask the platform team to raise maxRunners of {_name(option)}.",),
-                options=options,
-            )
-        option, one = next(((o, i) for o, i in ill if not is_passing(i)), ill[0])
-        return self._place(
-            Stage.BLOCKED,
-            f"{_name(option)} should run it, but can't: {option.trouble}",
-            facts=(*(one.message for one in one.troubles if one.message), *self._usual(job)),
-            following="It starts by itself when a runner does."
-            if waited < OFFERED_FOR
-            else "When the cause is removed and it still waits, cancel its run and re-run it.",
-            step=() if is_passing(one) else remedy(one),
-            stuck=not is_passing(one),
-            options=options,
-        )
-
-    def _hosted(self, job: Job, found: Sequence[tuple[Option, InstalledScaleSet]]) -> JobPlace | None:
-        """Return the answer if the job asks for one of GitHub's own runners; else None."""
-        labels = [label for label in job.labels if _HOSTED.match(label.casefold())]
-        if not labels or any(has_labels(job, one.scale_set) for _, one in found):
-            return None
-        return self._place(
-            Stage.QUEUED,
-            f"it asks for one of GitHub's own runners ({listed(labels)}), not for yours",
-            facts=self._usual(job),
-            following="GitHub starts it when it has one.",
-            step=("See whether GitHub has a problem: https://www.githubstatus.com",),
-        )
-
-    def _unread(self, job: Job, options: Sequence[Option]) -> JobPlace | None:
-        """Return the answer if no scale set may take the job, but a cluster was not read; None if all were read."""
-        if self.clusters.silent:
-            name = self.clusters.silent[0]
-            return self._place(
+                f"it asks for one of GitHub's own runners ({listed(hosted)}), not for yours",
+                following="GitHub starts it when it has one.",
+                step=("See whether GitHub has a problem: https://www.githubstatus.com",),
+            ).expected(queued_at(job) + self.limits.queue_age, self.now)
+        if clusters.silent:
+            name = clusters.silent[0]
+            return JobPlace(
                 Stage.BLOCKED,
                 f"cluster {name} does not respond, and no other cluster may run it",
-                facts=self._usual(job),
-                following="It starts when the cluster is back. If it still waits then, cancel its run and re-run it.",
+                following="It may start when the cluster is back. If it does not, cancel its run and re-run it.",
                 step=(f"Tell the platform team that cluster {name} is down.",),
                 stuck=True,
-                options=options,
+                cluster=name,
+                certain=False,
             )
-        if self.clusters.clusters and not self.clusters.unread:
-            return None
-        return self._place(
+        if clusters.unread or not clusters.clusters:
+            return self._unread()
+        place = self._vanished() or (self._refused(labelled[0]) if labelled else self._unlabelled())
+        return replace(place, following=_STAYS, stuck=True, state=JobState.UNROUTABLE)
+
+    def _unread(self) -> JobPlace:
+        what = (
+            f"cluster {listed(list(self.clusters.unread))} could not be" if self.clusters.unread else "no cluster was"
+        )
+        place = JobPlace(
             Stage.QUEUED,
-            "GitHub has not found a runner for it yet",
-            facts=self._usual(job),
-            step=("To see why, name the clusters with runners, which you can read: --context NAME for each",),
-            options=options,
+            f"it is queued, and the cause is unknown because {what} read",
+            step=("Ask the daemon with --url ADDRESS, or name the clusters that you may read with --context NAME.",),
             unknown=("which runners could take it",),
+            certain=False,
         )
+        usual = self.limits.pending_after if self.reading.similar else 0.0
+        return place.expected(queued_at(self.job) + usual if usual else 0.0, self.now)
 
-    def _coming(
-        self, job: Job, fits: Sequence[tuple[Option, InstalledScaleSet]], options: Sequence[Option]
-    ) -> JobPlace:
-        starting = [option for option, one in fits if not option.trouble and one.wanted > one.running]
-        where = _either([_name(option) for option, _ in fits if not option.trouble])
-        sentence = f"a runner for it is starting in {where}" if starting else f"it waits for a runner of {where}"
-        return self._place(
-            Stage.QUEUED,
-            sentence,
-            facts=self._usual(job),
-            following="It starts as soon as the runner is ready. GitHub looks for one for 15 min.",
-            options=options,
-        )
+    def _vanished(self) -> JobPlace | None:
+        """Return the answer if the scale set that ran similar jobs is not among those that were read."""
+        groups = {group_of(prospect.installed.scale_set).casefold() for prospect in self.found}
+        last = next(iter(self.reading.similar), None)
+        if last is not None and last.group.casefold() not in groups:
+            ran = f"a similar job ran in runner group {last.group} {span(self.now - (last.started_at or 0.0))} ago"
+            sentence = f"{ran}; its scale set has been deleted, or is in a cluster that was not read"
+        elif not self.clusters.scale_sets:
+            sentence = f"{listed(list(self.clusters.clusters))} has no scale set at all; they may have been deleted"
+        else:
+            return None
+        step = "Ask the platform team. A controller deletes the scale sets of another ARC version; see its log."
+        return JobPlace(Stage.NOT_SERVED, sentence, step=(step,), cause="its scale set is missing", certain=False)
 
-    def _stranded(self, job: Job, sentence: str, options: Sequence[Option]) -> JobPlace:
-        more = f" This also stops {count(job.running, 'running job')} of the run." if job.running else ""
-        return self._place(
-            Stage.STRANDED,
-            sentence,
-            facts=self._usual(job),
-            following="It stays queued until GitHub cancels it after 24 h.",
-            step=(f"Cancel its run and re-run what did not succeed.{more}", free_line(self.repository, self.run.id)),
-            stuck=True,
-            options=options,
-        )
-
-    def _not_served(self, job: Job, found: Sequence[tuple[Option, InstalledScaleSet]]) -> JobPlace:
-        options = [option for option, _ in found]
-        asked = listed(list(job.labels))
-        able = [(option, one) for option, one in found if has_labels(job, one.scale_set)]
-        if able:
-            option, one = able[0]
-            return self._place(
-                Stage.NOT_SERVED,
-                f"{_name(option)} has the labels that it asks for, but {option.refusal}",
-                following="It stays queued until GitHub cancels it after 24 h.",
-                step=self._opening(one),
-                stuck=True,
-                options=options,
-            )
-        known = sorted(
-            {one.scale_set.scale_set_name for one in self.clusters.scale_sets if is_registered(self.run, one.scale_set)}
-        )
-        near = difflib.get_close_matches(job.labels[0], known, 1) if job.labels and known else []
-        choice = f"{near[0]!r}" if near else f"one of {', '.join(known[:5])}" if known else "a scale set that exists"
-        return self._place(
+    def _unlabelled(self) -> JobPlace:
+        job, run = self.job, self.reading.run
+        usable = [one.scale_set for one in self.clusters.scale_sets if is_registered(run, one.scale_set)]
+        names = sorted({scale_set.scale_set_name for scale_set in usable})
+        closest = min((missing_labels(job, scale_set) for scale_set in usable), key=len, default=[])
+        near = difflib.get_close_matches(job.labels[0], names, 1) if job.labels else []
+        if closest and len(closest) < len(job.labels):
+            advice = f"remove the label {listed(closest)}"
+        else:
+            advice = f"use {near[0]!r}" if near else f"use one of {', '.join(names[:5]) or 'your scale sets'}"
+        files = run.files_of(job)
+        return JobPlace(
             Stage.NOT_SERVED,
-            f"no scale set has the labels that it asks for: {asked}",
-            following="It stays queued until GitHub cancels it after 24 h.",
-            step=(f"Correct 'runs-on' in {self.run.workflows[0] if self.run.workflows else 'its workflow'}: {choice}",),
-            stuck=True,
-            options=options,
+            f"no scale set has the labels that it asks for: {listed(list(job.labels))}",
+            step=(f"Correct 'runs-on' in {files[0].path if len(files) == 1 else 'its workflow'}: {advice}.",),
             unknown=("whether a runner outside of these clusters has them",),
+            cause="no scale set has all the labels in its 'runs-on'",
         )
 
-    def _opening(self, one: InstalledScaleSet) -> tuple[str, ...]:
-        """Return how an owner of the organisation gives the repository access to the scale set's runner group."""
-        pool = one.member.rpartition("@")[0]
-        if pool:  # a switch may have shut its groups
+    def _refused(self, prospect: Prospect) -> JobPlace:
+        title, refused = prospect.installed.title, prospect.refusal
+        assert refused is not None  # noqa: S101 - the caller selects refused scale sets
+        sentence = f"{title} has the labels that it asks for, but {refused.text}"
+        at = _at(prospect) | {"cause": "the scale set with its labels does not admit it", "finding": ""}
+        return JobPlace(Stage.NOT_SERVED, sentence, step=self._access(prospect.installed, refused.obstacle), **at)
+
+    def _access(self, installed: InstalledScaleSet, obstacle: Obstacle) -> tuple[str, ...]:
+        """Return how the job gets access to a scale set."""
+        run, pool = self.reading.run, installed.member.rpartition("@")[0]
+        owner, group = run.repository.partition("/")[0], runner_group(self.reading, installed.scale_set)
+        if any(one.refusal and one.refusal.obstacle is Obstacle.PINNED for one in self.found):
+            return ("Remove 'group' from its 'runs-on', so that any cluster can run it.",)
+        if obstacle is Obstacle.OWNER:
+            return (f"Ask the platform team for a scale set that serves {run.repository}.",)
+        if pool:  # a switch may have closed its groups
             return f"The platform team decides where {pool} is open:", f"arc-monitor explain {quoted(pool)}"
-        group = runner_group(self.reading, one.scale_set)
-        owner = self.run.repository.partition("/")[0]
         if group is None or group.inherited:
-            return (f"Ask an owner of the enterprise to open runner group {group_of(one.scale_set)} to {owner}.",)
-        if group.visibility is Visibility.SELECTED and not is_listed(group, self.run):
-            path = f"orgs/{owner}/actions/runner-groups/{group.id}/repositories/{self.run.repository_id}"
-            return (
-                f"If it should run there, an owner of {owner} lets it in:",
-                f"{gh(self.host)} api -X PUT {path}",
-            )
-        origin = f"https://{self.host}/organizations/{owner}/settings/actions/runner-groups/{group.id}"
-        return (f"If it should run there, an owner of {owner} changes the runner group: {origin}",)
+            return (f"Ask an owner of the enterprise whether {group_of(installed.scale_set)} should admit it.",)
+        if obstacle is Obstacle.REPOSITORY:
+            path = f"orgs/{owner}/actions/runner-groups/{group.id}/repositories/{run.repository_id}"
+            return f"If it should run there, an owner of {owner} lets it in:", f"{gh(run.host)} api -X PUT {path}"
+        page = f"https://{run.host}/organizations/{owner}/settings/actions/runner-groups/{group.id}"
+        return (f"If it should run there, an owner of {owner} changes the runner group: {page}",)
 
-    def _usual(self, job: Job) -> tuple[str, ...]:
-        """Return how long the job has waited, and how long similar jobs usually wait."""
-        waits = self.reading.waits
-        lasted = f"it has waited for {span(self.now - job.created_at)}"
-        if not waits:
-            return (lasted,)
-        last = "the last job" if len(waits) == 1 else f"the last {len(waits)} jobs"
-        return (f"{lasted}; {last} like it waited for {span(median(waits))}",)
 
-    # Jobs with a runner.
+def _at(prospect: Prospect) -> dict[str, Any]:
+    """Return the fields of an answer that name a scale set and its condition."""
+    installed = prospect.installed
+    return {
+        "cluster": installed.cluster,
+        "scale_set": installed.scale_set.scale_set_name,
+        "member": installed.member,
+        "cause": prospect.cause,
+        "finding": installed.fault.code if installed.fault else "",
+    }
 
-    def _running(self, job: Job) -> JobPlace:
-        trace, begun = self.clusters.trace, job.started_at or job.created_at
-        since = f"it has run for {span(self.now - begun)}"
-        if trace is not None and trace.exists and not trace.end:
-            return self._place(
-                Stage.RUNNING,
-                f"it runs in cluster {trace.cluster}" + (f", on node {trace.node}" if trace.node else ""),
-                facts=(since, *self._runner(job)),
-                following="It ends by itself.",
-            )
-        homes = [
-            one
-            for one in self.clusters.scale_sets
-            if job.runner.startswith(f"{one.scale_set.name}-")
-            and (not job.group or group_of(one.scale_set).casefold() == job.group.casefold())
-        ]
-        if (trace is None and not homes) or (trace is None and self.clusters.unread):
-            return self._place(
-                Stage.RUNNING,
-                f"it runs on {job.runner or 'a runner'}",
-                facts=(since, *self._runner(job)),
-                following="It ends by itself.",
-                unknown=("where this runner is: none of the clusters that were read has it",),
-            )
-        where = trace.cluster if trace else homes[0].cluster
-        end = f" ({trace.end})" if trace and trace.end else ""
-        return self._place(
+
+def _with_runner(reading: JobReading, job: Job, clusters: ClusterReading, limits: Thresholds, now: float) -> JobPlace:
+    """Return the answer for a job that runs or has ended."""
+    trace, repository = clusters.trace, reading.run.gh_repository
+    again = f"gh run rerun --job {job.id} -R {repository}"
+    facts: tuple[str, ...] = (
+        f"runner {job.runner}, in runner group {job.group}; cluster, node and image are not known",
+    )
+    if trace is not None:
+        where = f"runner {job.runner} in cluster {trace.cluster}, node {trace.node or 'not known'}"
+        facts = (where, f"image {trace.image or 'not known'}", *(f"Kubernetes recorded: {one}" for one in trace.events))
+    if job.status == "completed":
+        return _ended(job, facts if job.runner else (), trace.end if trace else "", again, repository, now)
+    facts = (f"it has run for {span(now - (job.started_at or job.created_at))}", *facts)
+    cluster, end = _runner_end(reading, job, clusters)
+    holder = Candidate(Holding(cluster, job.group, serves=True, failed=False, lost=bool(end)))
+    if locate(job, [holder], limits.queue_age, now).state is JobState.LOST:
+        return JobPlace(
             Stage.LOST,
-            f"its runner in cluster {where} is gone{end}, and GitHub has not noticed yet",
-            facts=(since, *self._runner(job)),
-            following="GitHub fails it about 10 min after it has lost the runner.",
-            step=("Then re-run it:", self._again(job)),
+            f"its runner{f' in cluster {cluster}' if cluster else ''} is gone ({end})",
+            facts,
+            "GitHub fails it about 10 min after it has lost the runner.",
+            ("Then re-run it:", again),
             stuck=True,
+            state=JobState.LOST,
+            cluster=cluster,
+            cause=end,
         )
-
-    def _ended(self, job: Job) -> JobPlace:
-        result = _RESULTS.get(job.conclusion, f"it was {job.conclusion.replace('_', ' ')}")
-        ended = f" {span(self.now - job.completed_at)} ago" if job.completed_at else ""
-        trace = self.clusters.trace
-        if not job.runner:
-            long = job.completed_at is not None and job.completed_at - job.created_at >= 23 * 3600
-            why = "; GitHub cancels jobs that find no runner in 24 h" if long else ""
-            return self._place(
-                Stage.ENDED,
-                f"{result}{ended} without having had a runner{why}",
-                step=("Run it again:", self._again(job)) if job.conclusion != "skipped" else (),
-            )
-        lost = f", as its runner ended: {trace.end}" if trace and trace.end and job.conclusion == "failure" else ""
-        step: tuple[str, ...] = ()
-        if job.conclusion not in {"success", *_ABORTED}:
-            log = f"gh run view --job {job.id} -R {self.repository} --log-failed"
-            step = ("Run it again:", self._again(job)) if lost else ("Read the log of the step that failed:", log)
-        return self._place(Stage.ENDED, f"{result}{ended}{lost}", facts=self._runner(job), step=step)
-
-    def _again(self, job: Job) -> str:
-        return f"gh run rerun --job {job.id} -R {self.repository}"
-
-    def _runner(self, job: Job) -> tuple[str, ...]:
-        """Return where the job's runner is or was, as far as the clusters still know."""
-        trace = self.clusters.trace
-        if trace is None:
-            return (f"runner {job.runner}, in runner group {job.group}; cluster, node and image are not known",)
-        return (
-            f"runner {job.runner} in cluster {trace.cluster}, node {trace.node or 'not known'}",
-            f"image {trace.image or 'not known'}",
-            *(f"Kubernetes recorded: {event}" for event in trace.events),
-        )
+    running = JobPlace(Stage.RUNNING, f"it runs on {job.runner or 'a runner'}", facts, state=JobState.RUNNING)
+    if trace is not None:
+        node = f", on node {trace.node}" if trace.node else ""
+        running = replace(running, sentence=f"it runs in cluster {cluster}{node}", cluster=cluster)
+    else:
+        running = replace(running, unknown=("where this runner is: none of the clusters that were read has it",))
+    if reading.runner_online is False:
+        doubt = "but GitHub shows its runner as offline"
+    elif trace is None and reading.runner_online is None and (cluster or clusters.silent):
+        doubt = f"but its runner may be lost: cluster {cluster or clusters.silent[0]} can't be read"
+    else:
+        return replace(running, following="It ends by itself.")
+    step = ("If GitHub fails it in the next 10 min, re-run it:", again)
+    return replace(running, sentence=f"{running.sentence}, {doubt}", step=step, stuck=True, certain=False)
 
 
-def _name(option: Option) -> str:
-    return f"{option.name} in cluster {option.cluster}"
+def _runner_end(reading: JobReading, job: Job, clusters: ClusterReading) -> tuple[str, str]:
+    """Return the cluster of a running job's runner, and why that runner is gone; each is empty if unknown."""
+    if (trace := clusters.trace) is not None:
+        return trace.cluster, trace.end or ("" if trace.exists else "it was deleted")
+    homes = [
+        installed
+        for installed in clusters.scale_sets
+        if (installed.silent or job.runner.startswith(f"{installed.scale_set.name}-"))
+        and group_of(installed.scale_set).casefold() == job.group.casefold()
+    ]
+    cluster = next((home.cluster for home in homes if home.silent), homes[0].cluster if homes else "")
+    if reading.runner_online is False or any(home.record.lost or job.id in home.record.stranded for home in homes):
+        return cluster, "GitHub has lost the connection to it"
+    return cluster, "it was deleted" if homes and not clusters.unread and not reading.runner_online else ""
 
 
-def _either(names: Sequence[str]) -> str:
-    return " or ".join([", ".join(names[:-1]), names[-1]] if len(names) > 1 else names)
-
-
-def _approval_fact(environment: str, reviewers: Sequence[str], until: float | None, now: float) -> str:
-    who = f"may be approved by {_either(reviewers)}" if reviewers else "has no reviewers"
-    timer = f"; its timer ends in {span(until - now)}" if until is not None and until > now else ""
-    return f"environment {environment} {who}{timer}"
+def _ended(job: Job, facts: tuple[str, ...], end: str, again: str, repository: str, now: float) -> JobPlace:
+    sentence = _RESULTS.get(job.conclusion, f"it was {job.conclusion.replace('_', ' ')}")
+    sentence += f" {span(now - job.completed_at)} ago" if job.completed_at else ""
+    step: tuple[str, ...] = ()
+    if not job.runner:
+        expired = job.completed_at is not None and job.completed_at - job.created_at >= 23 * 3600
+        sentence += " without having had a runner" + "; GitHub cancels jobs that find no runner in 24 h" * expired
+        step = ("Run it again:", again) if job.conclusion != "skipped" else ()
+    elif end and job.conclusion == "failure":
+        sentence, step = f"{sentence}, as its runner ended: {end}", ("Run it again:", again)
+    elif job.conclusion not in {"success", "cancelled", "skipped"}:
+        step = ("Read the log of the step that failed:", f"gh run view --job {job.id} -R {repository} --log-failed")
+    return JobPlace(Stage.ENDED, sentence, facts, step=step, state=JobState.FINISHED)

@@ -1,50 +1,60 @@
 """``arc-monitor explain ADDRESS``: find out why a job waits, where it runs, or how it ended. Nothing is written.
 
 The job is read from GitHub and its runners from the clusters, so no daemon is needed. Without a configuration, the
-token is that of ``gh``, and the clusters are those of kubeconfig contexts.
+token is the user's own, and the clusters are those of kubeconfig contexts. With ``--url``, a daemon answers instead.
 """
 
 import asyncio
 import os
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import NoReturn
 from urllib.parse import urlsplit
 
+import msgspec
 import typer
 
-from monitor.assess.job_options import has_labels, installed
-from monitor.assess.job_place import locate
+from monitor.assess.job_options import installed_in, with_records
+from monitor.assess.job_place import explain
+from monitor.assess.job_routing import missing_labels
 from monitor.assess.matching import group_of
 from monitor.cli.check import look_for
 from monitor.cli.discovery import AT_ONCE, SOURCE, judge, twins_of
-from monitor.cli.options import Exit, Output, UsageError, find_config, load_settings, print_data, print_lines
-from monitor.cli.status_source import newest_here
+from monitor.cli.options import (
+    Exit,
+    Output,
+    UsageError,
+    find_config,
+    load_settings,
+    print_data,
+    print_lines,
+    refuse_options,
+)
+from monitor.cli.status_source import Remote, ask_about_job, newest_here
 from monitor.components import Seams
 from monitor.config import parse
 from monitor.config.draft import FoundCluster, draft, short_names
+from monitor.job_lookup import connections_for, reading_access, silent_members
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
-from monitor.model.fleet import GateStrategy, Thresholds, Timing
-from monitor.model.github import Job, JobRouting
-from monitor.model.job_place import ClusterReading, JobPlace, JobReading, RunnerTrace, Stage
+from monitor.model.fleet import Thresholds, Timing
+from monitor.model.github import Job, folded
+from monitor.model.job_place import ClusterReading, JobPlace, JobReading, MemberRecord, RunnerTrace
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.ports import Clock
 from monitor.model.settings import ClusterAccess, GitHubAccess, LogSettings, Settings, TlsFiles
 from monitor.model.signal import Answer
 from monitor.model.text import quoted
-from monitor.model.urls import GitHubUrl, JobAddress, Scope
-from monitor.model.verdict import GateState
+from monitor.model.urls import GitHubUrl, JobAddress
 from monitor.observe.github.auth import GhToken
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.job_reader import JobReader
+from monitor.observe.github.user_token import LOOPBACK, user_token
 from monitor.observe.kubernetes.list_reader import NOT_INSTALLED
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.report.discovery import Discovery
-
-TOKENS = ("GH_TOKEN", "GITHUB_TOKEN")
-"""Variables with a token for github.com and ghe.com, for machines without GitHub's command line tool ``gh``."""
-
-LOOPBACK = ("127.0.0.1", "localhost", "::1")
+from monitor.report.explain.job_answer import answer_text
+from monitor.report.explain.job_records import member_records
 
 _MOST_REPOSITORIES = 10
 """Most repositories that are searched for the number of a job."""
@@ -58,14 +68,14 @@ class Sources:
         settings: the configuration; None without one.
         contexts: of the kubeconfig, if there is no configuration.
         token_file: file with a GitHub token; empty to use that of the configuration or of ``gh``.
-        parked: configured members whose scale set the daemon has moved to another runner group.
+        records: what the configuration's daemon knows, by member; empty if it has published no status.
     """
 
     settings: Settings | None = None
     contexts: tuple[str, ...] = ()
     kubeconfig: str = ""
     token_file: str = ""
-    parked: frozenset[str] = frozenset()
+    records: Mapping[str, MemberRecord] = field(default_factory=dict)
 
     @property
     def clusters(self) -> dict[str, ClusterAccess]:
@@ -93,8 +103,8 @@ async def find(address: JobAddress, sources: Sources, clock: Clock, seams: Seams
     }
     try:
         reading, place = await _look(reader, address, probes, sources, clock)
-        if place.stage is Stage.LOST:
-            # It may have ended, and its runner with it, after GitHub was read.
+        if place.stuck and reading.job and await reader.has_moved_on(reading.job):
+            # It started or ended between the reads of GitHub and of the clusters.
             reading, place = await _look(reader, address, probes, sources, clock)
         return reading, place
     finally:
@@ -108,11 +118,11 @@ async def _look(
     reading = await reader.read(address)
     clusters = await _clusters(probes, sources, reading, clock)
     job, sets = reading.job, [one.scale_set for one in clusters.scale_sets]
-    names = {group_of(one) for one in sets if has_labels(job, one)} if job and job.status == "queued" else ()
+    names = {group_of(one) for one in sets if not missing_labels(job, one)} if job and job.status == "queued" else ()
     if names:
         reading = await reader.groups(reading, names)
     thresholds = sources.settings.fleet.thresholds if sources.settings else Thresholds()
-    return reading, locate(reading, clusters, thresholds.queue_age, clock.now())
+    return reading, explain(reading, clusters, thresholds, clock.now())
 
 
 async def _clusters(
@@ -129,22 +139,27 @@ async def _clusters(
     trace = next((one.trace for one in found.values() if one.trace), None)
     seen = {name: seen for name, one in found.items() if (seen := one.observation) and seen.scale_sets is not None}
     seen = {name: one for name, one in seen.items() if name not in twins_of(seen)}
-    if not seen:
-        readable = tuple(name for name in found if name not in unread)
-        return ClusterReading(readable, unread=unread, silent=_silent(job, found, sources), trace=trace)
     judged = Discovery({}, seen, {}, settings=_settings(seen, sources))
-    if job.status == "queued":
+    if job.status == "queued" and seen:
         judged = await judge(judged, {name: probes[name] for name in seen}, clock, lambda _: None)
     commands = {name: _kubectl(access) for name, access in sources.clusters.items()}
     fleet = judged.settings.fleet if judged.settings else None
-    sets = (installed(one, commands[name], fleet, judged.assessment) for name, one in judged.clusters.items())
-    known = sources.settings is not None  # otherwise the members are only drafted
-    every = tuple(
-        replace(one, member=one.member if known else "", parked=one.member in sources.parked)
-        for each in sets
-        for one in each
-    )
-    return ClusterReading(tuple(seen), every, unread, _silent(job, found, sources), trace)
+    scale_sets = [
+        installed
+        for name, newest in judged.clusters.items()
+        for installed in installed_in(
+            replace(newest, runner_jobs=seen[name].runner_jobs), commands[name], fleet, judged.assessment
+        )
+    ]
+    silent = tuple(name for name, one in found.items() if one.silent)
+    if sources.settings is None:  # the members are only drafted
+        scale_sets = [replace(installed, member="") for installed in scale_sets]
+    else:
+        for name in silent:
+            scale_sets += silent_members(job, name, sources.settings, judged.assessment, commands[name])
+        silent = ()
+    readable = tuple(name for name in found if name not in unread and (name in seen or not seen))
+    return ClusterReading(readable, with_records(scale_sets, sources.records), unread, silent, trace)
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,6 +169,7 @@ class _Read:
     trace: RunnerTrace | None = None
     observation: ClusterObservation | None = None
     reason: str = ""
+    silent: bool = False
 
 
 async def _read(probe: KubernetesProbe, job: Job, slots: asyncio.Semaphore) -> _Read:
@@ -162,30 +178,22 @@ async def _read(probe: KubernetesProbe, job: Job, slots: asyncio.Semaphore) -> _
         try:
             trace = await probe.trace(job.runner) if job.runner else None
         except MonitorError as error:
-            return _Read(reason="" if str(error).endswith(NOT_INSTALLED) else str(error))
+            reason = "" if str(error).endswith(NOT_INSTALLED) else str(error)
+            silent = bool(reason) and (await probe.poll()).signal.answer is Answer.UNREACHABLE
+            return _Read(reason=reason, silent=silent)
         if job.status == "completed":
             return _Read(trace)
-        seen = await probe.poll()
+        # Busy runners are counted only for the scale sets that are named, which a job's labels need not do.
+        seen = await probe.poll(proving=frozenset(job.labels))
+        names = folded(one.scale_set_name for one in seen.scale_sets or () if not missing_labels(job, one))
+        if not names <= folded(job.labels):
+            seen = await probe.poll(proving=names)
     if seen.scale_sets is not None:
         return _Read(trace, seen)
     reason = next((gap.reason for gap in seen.gaps if gap.part == "scale_sets"), seen.signal.detail)
-    return _Read(trace, seen, "" if reason.endswith(NOT_INSTALLED) else reason)
-
-
-def _silent(job: Job, found: Mapping[str, _Read], sources: Sources) -> tuple[str, ...]:
-    """Return the clusters that do not respond and may have a scale set for the job."""
-    return tuple(name for name, one in found.items() if one.observation and _may_have(job, one.observation, sources))
-
-
-def _may_have(job: Job, seen: ClusterObservation, sources: Sources) -> bool:
-    """Return whether a cluster does not respond and may, by the configuration, have a runner for the job."""
-    if seen.signal.answer is not Answer.UNREACHABLE:
-        return False
-    if sources.settings is None:
-        return True
-    fleet = sources.settings.fleet
-    fit = JobRouting.of(fleet.pools.values(), {}).candidates(job.labels)
-    return any(one.cluster == seen.cluster and one.scale_set in {*fit.fit, *fit.unread} for one in fleet.members)
+    return _Read(
+        trace, seen, "" if reason.endswith(NOT_INSTALLED) else reason, seen.signal.answer is Answer.UNREACHABLE
+    )
 
 
 def _settings(read: Mapping[str, ClusterObservation], sources: Sources) -> Settings | None:
@@ -223,32 +231,20 @@ async def _login(
         return *await _search(address, connections, clock, seams), None
     owner = address.repository.partition("/")[0]
     host = urlsplit(address.origin).netloc.removeprefix("www.")
-    there = [one for one in connections if not host or urlsplit(one.url.url).netloc.removeprefix("www.") == host]
-    own = [one for one in there if one.url.covers(address.repository)]
+    own = connections_for(address, connections)
     if own and not sources.token_file:
-        best = min(own, key=lambda one: one.url.scope is Scope.ENTERPRISE)
-        # An App's token is requested with the permissions for what is configured.
-        asked = replace(best, sentinel_repositories=(address.repository,), variables=False)
-        return address, replace(asked, url=_owner_of(best, address.repository)), None
+        return address, reading_access(own[0], address.repository), None
     named = host or os.environ.get("GH_HOST") or "github.com"
     scheme = "http" if urlsplit(address.origin).hostname in LOOPBACK else "https"  # tokens are not sent in the clear
     url = GitHubUrl.parse(f"{scheme}://{named}/{owner}")
     if sources.token_file:
         return address, GitHubAccess(owner, url, token_file=sources.token_file), None
-    login = await GhToken.of(url)
-    variable = next((name for name in TOKENS if url.hosted and os.environ.get(name)), "")
-    if login is None and not variable:
-        raise Permanent(
-            f"no token for {url.host}: run gh auth login --hostname {url.host}, or name a --github-token-file"
-        )
-    return address, GitHubAccess(owner, url, token_env=variable), login
-
-
-def _owner_of(access: GitHubAccess, repository: str) -> GitHubUrl:
-    """Return the address of a repository's owner at the GitHub of a connection; a repository's own stays as it is."""
-    parts = urlsplit(access.url.url)
-    owner = GitHubUrl.parse(f"{parts.scheme}://{parts.netloc}/{repository.partition('/')[0]}")
-    return access.url if access.url.scope is Scope.REPOSITORY else owner
+    login = await user_token(url)
+    if login is None:
+        where = "set GH_TOKEN" if url.hosted else f"set GH_HOST={named} and GH_ENTERPRISE_TOKEN"
+        how = f"run gh auth login --hostname {url.host}, {where}, or name a --github-token-file"
+        raise Permanent(f"no token for {url.host}: {how}. With --url, a daemon answers without one")
+    return address, GitHubAccess(owner, url), login
 
 
 async def _search(
@@ -268,7 +264,7 @@ async def _search(
                     await client.get(f"/repos/{repository}/actions/{kind}/{address.number}")
                 except Unauthorised:
                     continue
-                return replace(address, repository=repository), replace(access, url=_owner_of(access, repository))
+                return replace(address, repository=repository), reading_access(access, repository)
         finally:
             await client.close()
     where = f"none of {', '.join(name for _, name in asked)} has it" if asked else "its repository is not known"
@@ -286,14 +282,14 @@ def _client(access: GitHubAccess, clock: Clock, seams: Seams, login: GhToken | N
 def explain_job(
     subject: str,
     config: Path | None,
-    url: str,
+    remote: Remote,
     contexts: Sequence[str],
     every: bool,
     kubeconfig: Path | None,
     token_file: Path | None,
     output: Output,
 ) -> None:
-    """Print where a job is, and exit with status 6 if it does not go on by itself.
+    """Print where a job is, and exit with status 6 unless it is expected to go on soon.
 
     Return if the subject is no job: a number may also be the name of a pool, cluster, region or connection.
     """
@@ -303,12 +299,14 @@ def explain_job(
     from monitor.report.explain.text import job_data, job_text
 
     address = JobAddress.parse(subject)
-    if address is None:
-        raise UsageError("contexts, kubeconfig and GitHub token are only for the address of a job")
-    if url and not address.repository:
+    if address is None or (remote.url and not address.repository):
         return
-    if url:
-        raise UsageError("a job is read from GitHub and the clusters, so it can't be combined with --url")
+    if remote.url:
+        refuse_options(
+            "the daemon at --url reads the job",
+            context=contexts, all_contexts=every, kubeconfig=kubeconfig, github_token_file=token_file,
+        )  # fmt: skip
+        _ask_daemon(subject, remote, output)
     if config and (contexts or every):
         raise UsageError("kubeconfig contexts replace the configuration, so they can't be combined with --config")
     settings = None if contexts or every else _configured(config)
@@ -317,7 +315,7 @@ def explain_job(
     configure(LogSettings(level="error"))
     clock = SystemClock()
     token = str(token_file.expanduser().absolute()) if token_file else ""
-    sources = Sources(settings, token_file=token, parked=_parked(find_config(config)) if settings else frozenset())
+    sources = Sources(settings, token_file=token, records=_records(find_config(config), clock) if settings else {})
     if settings is None:
         try:
             wanted = look_for(contexts, kubeconfig, None, every=every)
@@ -339,16 +337,22 @@ def _names(settings: Settings) -> frozenset[str]:
     return frozenset((*settings.fleet.pools, *settings.clusters, *regions, *settings.connections))
 
 
-def _parked(config: Path) -> frozenset[str]:
-    """Return the members whose scale set is in its parking group, by the daemon's newest status."""
+def _ask_daemon(address: str, remote: Remote, output: Output) -> NoReturn:
+    answer = asyncio.run(ask_about_job(remote, address))
+    if output is Output.TABLE:
+        print_lines(answer_text(answer))
+    else:
+        print_data(msgspec.to_builtins(answer), output)
+    raise typer.Exit(Exit.UNHEALTHY if answer.stuck else Exit.OK)
+
+
+def _records(config: Path, clock: Clock) -> dict[str, MemberRecord]:
+    """Return what the daemon knows about the members; nothing if its status is not on this machine."""
     try:
         document = newest_here(config)
     except MonitorError:
-        return frozenset()
-    members = (member for pool in document.pools for member in pool.members) if document else ()
-    return frozenset(
-        one.name for one in members if one.strategy == GateStrategy.SCALE_SET_GROUP and one.actual == GateState.SHUT
-    )
+        return {}
+    return member_records(document, clock.now()) if document else {}
 
 
 def _configured(config: Path | None) -> Settings | None:

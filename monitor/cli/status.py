@@ -133,10 +133,11 @@ def explain(
 ) -> None:
     """Explain why a job waits, or a verdict: evidence, next steps, readiness and drift.
 
-    A job needs no daemon, and no configuration: its runners are then searched in kubeconfig contexts.
+    A job needs no daemon, and no configuration: its runners are then searched in kubeconfig contexts. With
+    --url, a daemon answers, and you need no access to GitHub or the clusters.
 
-    For cron: exit status 6 if it is not healthy, or a job does not go on by itself; 9 if a drift check failed, 5 if the
-    data are over a minute old.
+    For cron: exit status 6 if it is not healthy, or a job is not expected to go on soon; 9 if a drift check failed, 5
+    if the data are over a minute old.
     """
     from monitor.model.urls import JobAddress
 
@@ -161,16 +162,17 @@ def explain(
         refuse_options("a runbook is part of this program", url=url, **for_job)
         _print_runbook(subject, guide, output)
         return
+    from monitor.cli.status_source import Remote, newest
+
+    remote = Remote(url, token_file, ca_file)
     if JobAddress.parse(subject):
         from monitor.cli.job import explain_job
 
-        if not (contexts or every):
+        if not (contexts or every or url):
             refuse_beside_config(config, kubeconfig=kubeconfig)
-        explain_job(subject, config, url, contexts or (), every, kubeconfig, github_token_file, output)
+        explain_job(subject, config, remote, contexts or (), every, kubeconfig, github_token_file, output)
     refuse_options(f"{subject} is not the address of a job", **for_job)
-    from monitor.cli.status_source import Remote, newest
-
-    _explain_verdict(newest(config, Remote(url, token_file, ca_file)), subject, output)
+    _explain_verdict(newest(config, remote), subject, output)
 
 
 def _explain_verdict(document: "StatusDocument", subject: str, output: Output) -> None:

@@ -20,6 +20,11 @@ from monitor.report.document.schema import StatusDocument, decode, written_by
 if TYPE_CHECKING:
     from monitor.model.ports import Store
     from monitor.model.settings import Settings
+    from monitor.observe.http import HttpResponse
+    from monitor.report.explain.job_answer import JobAnswer
+
+JOB_TIMEOUT = 60.0
+"""Seconds to wait for the answer about a job, for which the daemon asks GitHub."""
 
 _TOKEN = {False: "name a file with the token by --token-file", True: "the one in --token-file is not accepted"}
 
@@ -137,25 +142,51 @@ async def _ask(store: "Store") -> tuple[float, bytes] | None:
 
 
 async def _over_http(remote: Remote) -> StatusDocument:
+    answer = await _get(remote, "/api/v1/status", 10.0)
+    if answer.status == 503:
+        raise Transient(f"{remote.url} has no status yet: {_reason(answer.body)}")
+    if answer.status != 200:
+        raise Transient(f"{remote.url} answered {answer.status}; is this arc-monitor?")
+    return _decoded(answer.body, remote.url)
+
+
+async def ask_about_job(remote: Remote, address: str) -> "JobAnswer":
+    """Return a daemon's answer about a job.
+
+    Raises:
+        MonitorError: it has none; the message says why.
+    """
+    from monitor.report.explain.job_answer import PATH, JobAnswer
+
+    answer = await _get(remote, PATH, JOB_TIMEOUT, {"job": address})
+    if answer.status == 404 and answer.body.strip() == b"Not Found":
+        raise Permanent(f"{remote.url} does not explain jobs; it needs a newer arc-monitor")
+    if answer.status != 200:
+        error = Permanent if answer.status in {400, 404} else Transient
+        raise error(f"{remote.url} answered {answer.status}: {_reason(answer.body)}")
+    try:
+        return msgspec.json.decode(answer.body, type=JobAnswer)
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        raise Permanent(f"{remote.url} gave no answer that this version can read; is this arc-monitor?") from None
+
+
+async def _get(remote: Remote, path: str, seconds: float, params: dict[str, str] | None = None) -> "HttpResponse":
+    """Return a daemon's response; raise if it refuses access."""
     from monitor.observe.http import HttpClient
 
     url, headers = remote.url, remote.headers()
     if not url.startswith(("http://", "https://")):
         raise Permanent(f"--url {url!r} is not a valid address such as http://host:9630")
-    http = HttpClient(url.rstrip("/"), timeout=10.0, ca_file=str(remote.ca_file or ""))
+    http = HttpClient(url.rstrip("/"), timeout=seconds, ca_file=str(remote.ca_file or ""))
     try:
-        answer = await http.request("GET", "/api/v1/status", headers=headers)
+        answer = await http.request("GET", path, headers=headers, params=params)
     finally:
         await http.close()
     if answer.status == 401:
         raise Unauthorised(f"{url} needs a token; " + _TOKEN[bool(headers)])
-    if answer.status == 503:
-        raise Transient(f"{url} has no status yet: {_reason(answer.body)}")
     if answer.status in {403, 421}:
         raise Unauthorised(f"{url} refused the request with {answer.status}: {_reason(answer.body)}")
-    if answer.status != 200:
-        raise Transient(f"{url} answered {answer.status}; is this arc-monitor?")
-    return _decoded(answer.body, url)
+    return answer
 
 
 def _reason(body: bytes) -> str:

@@ -530,9 +530,10 @@ class WebSection(Section):
         " lines during a rotation. Default: anyone who can reach the address may read.",
         examples=["/etc/arc-monitor/web-token"],
     )
-    open_paths: tuple[Literal["/metrics", "/healthz", "/readyz"], ...] = Field(
+    open_paths: tuple[Literal["/metrics", "/healthz", "/readyz", "/api/v1/explain"], ...] = Field(
         default=_WEB.open_paths,  # type: ignore[arg-type]  # the model's default is made of these
-        description="Paths that need no token: any of /metrics, /healthz and /readyz.",
+        description="Paths that need no token: any of /metrics, /healthz, /readyz and /api/v1/explain. The"
+        " last one explains jobs to developers; without a token_file it is off unless it is listed here.",
     )
     open_to: Literal["all", "local"] = Field(
         default="all",

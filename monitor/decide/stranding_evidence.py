@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from monitor.assess.jobs import Candidate, locate
 from monitor.assess.stranding import (
     Alternative,
     Demand,
@@ -11,7 +12,6 @@ from monitor.assess.stranding import (
     QueuePosition,
     Stranding,
     StrandingState,
-    stranding,
     time_scale,
 )
 from monitor.decide.demand import OVERTAKEN_BY, DemandRecord
@@ -157,6 +157,7 @@ class StrandingEvidence:
         }
         queued_at = {job.id: _queued_at(job, run) for run, job in jobs}
         peers = [queued_at[job.id] for _, job in jobs if job.status == "queued"]
+        candidates = []
         for member in members:
             holder = self.holding(member, overtaken.get(member.name))
             others = [
@@ -164,10 +165,12 @@ class StrandingEvidence:
                 for other in dict.fromkeys([*members, *self.fleet.pools[member.pool].places])
                 if other != member and self._has_jobs(other)
             ]
-            for run, job in jobs:
-                position = QueuePosition(queued_at[job.id], peers, job.id in known)
-                found = stranding(job, holder, others, self.fleet.thresholds.queue_age, self.now, position, self.scale)
-                if found.state is not StrandingState.NO:
+            candidates.append(Candidate(holder, others, known))
+        for run, job in jobs:
+            position = QueuePosition(queued_at[job.id], peers)
+            location = locate(job, candidates, self.fleet.thresholds.queue_age, self.now, position, self.scale)
+            for member in members:
+                if (found := location.verdicts[member.name]).state is not StrandingState.NO:
                     yield Judged(job, run, member, found)
 
     def _intents(self, member: Member) -> list[Intent]:

@@ -1,18 +1,39 @@
 """What GitHub and the clusters show of one job, and where it is."""
 
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from urllib.parse import urlsplit
 
 from monitor.model.github import Job, RunnerGroup
 from monitor.model.kubernetes import RunnerTrouble, ScaleSet
+from monitor.model.text import quoted
+
+
+class JobState(StrEnum):
+    """Where a job is. The values are part of the API.
+
+    HELD: it can't have a runner yet. QUEUED: no scale set is known to have it. UNROUTABLE: no scale set may take it.
+    ASSIGNED: a scale set has asked for a runner, or is at its limit. STRANDED: it is assigned to a scale set that will
+    not run it. LOST: its runner is gone. GHOST: GitHub lists it as queued, but no longer offers it to any scale set.
+    """
+
+    HELD = "held"
+    QUEUED = "queued"
+    UNROUTABLE = "unroutable"
+    ASSIGNED = "assigned"
+    RUNNING = "running"
+    STRANDED = "stranded"
+    LOST = "lost"
+    GHOST = "ghost"
+    FINISHED = "finished"
 
 
 class Stage(StrEnum):
-    """How far a job has come.
+    """What a job needs next. The values are part of the API.
 
-    NOT_SERVED: no scale set may take it. QUEUED: one may, and nothing is wrong. BLOCKED: those that may can't start a
-    runner. STRANDED: it is assigned to a scale set that will not run it. LOST: its runner is gone.
+    NOT_SERVED: a scale set that may take it. QUEUED: a runner; no fault is known. BLOCKED: a fix of the scale set that
+    should run it. STRANDED, LOST: a re-run.
     """
 
     APPROVAL = "approval"
@@ -28,14 +49,31 @@ class Stage(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class WorkflowFile:
+    """One version of a workflow file.
+
+    Attributes:
+        repository: full name of the repository that has it.
+        path: such as ``.github/workflows/ci.yml``.
+        refs: names that a runner group may use for this version: branch, tag or commit. Empty if unknown.
+        commit: empty if unknown.
+    """
+
+    repository: str
+    path: str
+    refs: frozenset[str] = frozenset()
+    commit: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class WorkflowRun:
     """The run of a job.
 
     Attributes:
         repository: full name; ``private`` and ``repository_id`` belong to it.
         status: as for a job; ``conclusion`` is empty until it has ended.
-        workflows: paths of its workflow file and of those that it calls, such as ``.github/workflows/ci.yml``.
-        refs: names that a runner group may have for the version of its workflow file: branch, tag or commit.
+        workflow: its own workflow file, None if unknown; ``called`` are the reusable workflows that it calls.
+        changed_at: when it last changed.
     """
 
     id: int
@@ -45,8 +83,24 @@ class WorkflowRun:
     url: str
     status: str
     conclusion: str = ""
-    workflows: tuple[str, ...] = ()
-    refs: frozenset[str] = frozenset()
+    workflow: WorkflowFile | None = None
+    called: tuple[WorkflowFile, ...] = ()
+    changed_at: float = 0.0
+
+    @property
+    def host(self) -> str:
+        """Host and port of its GitHub."""
+        return urlsplit(self.url).netloc
+
+    @property
+    def gh_repository(self) -> str:
+        """Its repository in the form that ``gh -R`` needs, quoted for the shell."""
+        return quoted(self.repository if self.host in {"", "github.com"} else f"{self.host}/{self.repository}")
+
+    def files_of(self, job: Job) -> tuple[WorkflowFile, ...]:
+        """Return the files that may define a job. GitHub names the job of a called workflow ``CALLER / NAME``."""
+        own = (self.workflow,) if self.workflow else ()
+        return (*self.called, *own) if " / " in job.name else own
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,8 +141,10 @@ class JobReading:
         approvals: what it waits for in status ``waiting``.
         concurrency: name of the concurrency group that it waits for in status ``pending``; empty if unknown.
         ahead: run that is in this group now; None if unknown.
-        groups: runner groups by case-folded name; None if they could not be read.
-        waits: seconds that recent jobs with the same labels waited for a runner.
+        groups: the runner groups that the repository's owner has or inherits; None if they could not be read.
+        similar: recent jobs of the repository with the same labels that got a runner, newest first.
+        pinned: the runner group in its ``runs-on``; empty if it names none, None if unknown.
+        runner_online: whether GitHub is connected to its runner; None if unknown.
         unknown: what could not be read, each as a line of text.
     """
 
@@ -98,9 +154,48 @@ class JobReading:
     approvals: tuple[Approval, ...] = ()
     concurrency: str = ""
     ahead: RunAhead | None = None
-    groups: Mapping[str, RunnerGroup] | None = None
-    waits: tuple[float, ...] = ()
+    groups: tuple[RunnerGroup, ...] | None = None
+    similar: tuple[Job, ...] = ()
+    pinned: str | None = None
+    runner_online: bool | None = None
     unknown: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Fault:
+    """The finding that stops a scale set: its code, its sentence, and its first hint with that hint's command."""
+
+    code: str
+    sentence: str
+    remedy: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, code: str, sentence: str, hints: Sequence[str]) -> "Fault":
+        """Return the fault of a finding. Hints that would lead back to this answer are skipped."""
+        steps = [hint for hint in hints if not hint.startswith("arc-monitor explain http")]
+        return cls(code, sentence, tuple(steps[: 2 if steps and steps[0].endswith(":") else 1]))
+
+
+@dataclass(frozen=True, slots=True)
+class MemberRecord:
+    """What the daemon knows about a member, and one look at its cluster can't show.
+
+    Attributes:
+        parked: the daemon has moved its scale set to a runner group that serves no job. ARC does not notice.
+        closed_at: when a switch last closed its gate, and ``opened_at`` opened it; None if none did in the last day.
+        stranded: ids of the jobs that the daemon has found stranded on it.
+        failed, lost, kept_up, assigned_at: as in ``assess.stranding.Holding``; only known inside the daemon.
+    """
+
+    fault: Fault | None = None
+    parked: bool = False
+    closed_at: float | None = None
+    opened_at: float | None = None
+    stranded: frozenset[int] = frozenset()
+    failed: bool = False
+    lost: bool = False
+    kept_up: float | None = None
+    assigned_at: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,24 +205,34 @@ class InstalledScaleSet:
     Attributes:
         kubectl: the command ``kubectl`` with the options for this cluster.
         listens: whether its listener runs; None if unknown.
-        wanted: runners that its listener asks for; ``running`` of them run.
-        troubles: why the others do not.
-        fault: sentence of a finding that stops it; ``remedy`` is what to do.
+        wanted: runners that its listener asks for, None if unknown; ``running`` of them run.
+        busy: running runners that have a job; None if unknown.
+        started_at: earliest possible start of its newest running job; None if unknown.
+        runner_set: name of its EphemeralRunnerSet; empty if it has none.
+        troubles: why runners do not run.
         member: name of its configured member, ``pool@cluster``; empty if it has none.
-        parked: the daemon has moved it to a runner group that serves no job. ARC does not notice.
+        silent: its cluster does not respond, so ``scale_set`` has only what the configuration says.
     """
 
     cluster: str
     scale_set: ScaleSet
     kubectl: str
     listens: bool | None = None
-    wanted: int = 0
+    wanted: int | None = 0
     running: int = 0
+    busy: int | None = None
+    started_at: float | None = None
+    runner_set: str = ""
     troubles: tuple[RunnerTrouble, ...] = ()
-    fault: str = ""
-    remedy: tuple[str, ...] = ()
+    fault: Fault | None = None
     member: str = ""
-    parked: bool = False
+    record: MemberRecord = MemberRecord()
+    silent: bool = False
+
+    @property
+    def title(self) -> str:
+        """Its name and cluster, for sentences."""
+        return f"{self.scale_set.scale_set_name} in cluster {self.cluster}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,7 +242,7 @@ class RunnerTrace:
     Attributes:
         exists: whether the EphemeralRunner exists.
         node, image: empty if not known.
-        end: how its pod or EphemeralRunner ended, such as ``OOMKilled``; empty if it runs or nothing is recorded.
+        end: why it does not run any more, such as ``OOMKilled``; empty if it runs or nothing is recorded.
         events: warnings that Kubernetes recorded about the pod in the last hour, oldest first.
     """
 
@@ -158,7 +263,7 @@ class ClusterReading:
     Attributes:
         clusters: names of those that were read.
         unread: reason by name of each that could not be read.
-        silent: names of those that do not respond at all and may have a scale set for the job.
+        silent: names of those that do not respond at all and whose scale sets are unknown.
         trace: the job's runner; None if no cluster has a trace of it.
     """
 
@@ -194,9 +299,13 @@ class JobPlace:
         facts: details, one line each.
         following: what happens next without anybody's help.
         step: the one thing to do: a command, or a sentence, which may introduce a command; () if there is nothing.
-        stuck: whether it will not go on by itself.
+        stuck: whether no observation gives a reason to expect that it goes on by itself soon.
         options: the scale sets that could take it, and why others can't.
         unknown: what could not be found out.
+        cluster, scale_set: where the job is, or should run; empty if unknown. ``member`` is that place's member.
+        cause: why that scale set does not run it, without any detail of the job; ``finding`` is the finding's code.
+        certain: False if the place is the most likely one, and not a proven one.
+        expected_by: when to stop waiting and ask again; None if ``stuck``, or if it is not waiting.
     """
 
     stage: Stage
@@ -207,3 +316,15 @@ class JobPlace:
     stuck: bool = False
     options: tuple[Option, ...] = ()
     unknown: tuple[str, ...] = ()
+    state: JobState = JobState.QUEUED
+    cluster: str = ""
+    scale_set: str = ""
+    member: str = ""
+    cause: str = ""
+    finding: str = ""
+    certain: bool = True
+    expected_by: float | None = None
+
+    def expected(self, by: float, now: float) -> "JobPlace":
+        """Return the answer with a time limit: waiting is advised until ``by``, and the job is stuck after that."""
+        return replace(self, stuck=now >= by, expected_by=by if now < by else None)

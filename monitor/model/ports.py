@@ -13,6 +13,7 @@ from monitor.model.github import (
     Repository,
     StatusObservation,
 )
+from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.request import Request
 from monitor.model.runner_versions import RunnerVersions
@@ -60,6 +61,9 @@ class ClusterProbe(Protocol):
 
     async def runs(self) -> RunsAtWork:
         """Return the workflow runs that have a job on a runner of the cluster; raise a MonitorError if incomplete."""
+
+    async def trace(self, runner: str) -> RunnerTrace | None:
+        """Return what the cluster has of a runner, None if nothing; raise a MonitorError if it can't be read."""
 
     async def close(self) -> None:
         """Close the connections."""

@@ -24,7 +24,10 @@ from monitor.model.switch import HistoryEntry, Intent, PoolState, onset_of
 from monitor.report.actions import PATH as ACT
 from monitor.report.document.schema import HistoryDoc, StatusDocument
 from monitor.report.document.switches import history_doc
+from monitor.report.explain.job_answer import PATH as EXPLAIN
+from monitor.report.explain.job_answer import JobAnswer
 from monitor.report.incident import incident_page, outage
+from monitor.web import jobs
 from monitor.web.actions import Actions
 from monitor.web.auth import AccessControl, AccessRules
 from monitor.web.publisher import WAITING, Published, Publisher, Subscription, as_html
@@ -121,6 +124,7 @@ def app(
     lasts: float = STREAM_LASTS,
     actions: Actions | None = None,
     store: Store | None = None,
+    lookup: jobs.Lookup | None = None,
 ) -> Starlette:
     """Return the application for the status page and the API.
 
@@ -133,14 +137,17 @@ def app(
         lasts: seconds after which an event stream ends.
         actions: lets operators confirm actions; None for a page that only shows. ``access`` must allow them too.
         store: has the incidents; without it they have no pages.
+        lookup: explains jobs. It is used only behind a token, or if ``access`` lists its path as open.
     """
-    pages = _Pages(publisher, clock, heartbeat, lasts, store, acts=actions is not None)
+    lookup = lookup if access.tokens is not None or EXPLAIN in access.open_paths else None
+    pages = _Pages(publisher, clock, heartbeat, lasts, store, acts=actions is not None, explains=lookup is not None)
     static = files("monitor.web") / "static"
     routes: list[BaseRoute] = [
         Route("/", pages.page),
         Route("/incidents/{incident}", pages.incident),
         Route("/api/v1/status", pages.status),
         Route("/api/v1/history", pages.history),
+        Route(EXPLAIN, jobs.Jobs(lookup).explain),
         Route("/api/v1/openapi.json", pages.openapi),
         Route("/events", pages.events),
         Mount("/static", StaticFiles(directory=str(static))),
@@ -235,6 +242,7 @@ class _Pages:
         store: Store | None = None,
         *,
         acts: bool = False,
+        explains: bool = False,
     ) -> None:
         self.publisher = publisher
         self.clock = clock
@@ -246,6 +254,8 @@ class _Pages:
         self.html = (files("monitor.web") / "static" / "index.html").read_bytes()
         if self.acts:
             self.html = self.html.replace(READ_ONLY, ACTING)
+        if explains:
+            self.html = self.html.replace(b"</head>", jobs.SCRIPT + b"</head>")
 
     async def page(self, _: Request) -> Response:
         """Return the status page: a summary, which the page's scripts replace with data from the API."""
@@ -368,8 +378,8 @@ _JSON = "application/json"
 
 def openapi() -> dict[str, Any]:
     """Return the description as an OpenAPI 3.1 document."""
-    (status, history), components = msgspec.json.schema_components(
-        (StatusDocument, list[HistoryDoc]), ref_template=_REFERENCES
+    (status, history, job), components = msgspec.json.schema_components(
+        (StatusDocument, list[HistoryDoc], JobAnswer), ref_template=_REFERENCES
     )
     return {
         "openapi": "3.1.0",
@@ -385,6 +395,7 @@ def openapi() -> dict[str, Any]:
         "paths": {
             "/api/v1/status": {"get": _status(status)},
             "/api/v1/history": {"get": _history(history)},
+            EXPLAIN: {"get": _explain(job)},
             "/api/v1/openapi.json": {"get": _description()},
         },
         "components": {
@@ -437,6 +448,24 @@ def _history(schema: dict[str, Any]) -> dict[str, Any]:
             "400": _text("limit is not a whole number"),
             "401": _text("a token is required, and the request has none or a wrong one"),
             "503": _text("the first cycle has not finished, or the token file can't be read"),
+        },
+    }
+
+
+def _explain(schema: dict[str, Any]) -> dict[str, Any]:
+    address = {"name": "job", "in": "query", "required": True, "schema": {"type": "string"}}
+    return {
+        "operationId": "explain",
+        "summary": "Where a job is, why, and what to do",
+        "parameters": [address | {"description": "web address of a job or run, or OWNER/REPOSITORY#NUMBER"}],
+        "responses": {
+            "200": {"description": "the answer", "content": {_JSON: {"schema": schema}}},
+            "400": _text("job is not the address of a job"),
+            "401": _text("a token is required, and the request has none or a wrong one"),
+            "403": _text("job lookups are off"),
+            "404": _text("there is no such job, or the daemon may not read it"),
+            "429": _text("there were too many lookups"),
+            "503": _text("the daemon has no recent data, or GitHub does not answer"),
         },
     }
 

@@ -14,6 +14,7 @@ from monitor.web import webhook
 from monitor.web.actions import Actions
 from monitor.web.app import app, metrics_app
 from monitor.web.auth import AccessRules, tokens
+from monitor.web.jobs import Lookup
 from monitor.web.publisher import Publisher
 from monitor.web.server import Certificate, Limits, Server, listen, server
 
@@ -60,7 +61,14 @@ class Site:
         port = self._places["web.listen"].getsockname()[1]
         return f"http{'s' if self._tls else ''}://{Address(self._web.host, port)}/"
 
-    async def serve(self, publisher: Publisher, sinks: Mapping[str, webhook.Sink], clock: Clock, store: Store) -> None:
+    async def serve(
+        self,
+        publisher: Publisher,
+        sinks: Mapping[str, webhook.Sink],
+        clock: Clock,
+        store: Store,
+        lookup: Lookup | None = None,
+    ) -> None:
         """Serve until ``end`` is called.
 
         Args:
@@ -68,12 +76,19 @@ class Site:
             sinks: receivers of webhooks by connection name.
             clock: to detect stale results.
             store: has the incidents, and takes the actions that operators confirm.
+            lookup: explains jobs.
         """
         web, good = self._web, self._access.tokens
         tls = self._tls.context if self._tls else None
         actions = Actions(Links(good, "", clock), store, publisher, clock) if web.actions and good else None
         pages = app(
-            publisher, clock, access=self._access, with_metrics=web.metrics is None, actions=actions, store=store
+            publisher,
+            clock,
+            access=self._access,
+            with_metrics=web.metrics is None,
+            actions=actions,
+            store=store,
+            lookup=lookup,
         )
         served = {"web.listen": server(pages, self._limits, tls)}
         if "web.metrics_listen" in self._places:

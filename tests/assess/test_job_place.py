@@ -6,15 +6,19 @@ from dataclasses import replace
 import pytest
 from assess.values import START as NOW
 
-from monitor.assess.job_place import Holder, locate, why_stranded
+from monitor.assess.job_place import explain
+from monitor.model.fleet import Thresholds
 from monitor.model.github import Job, Repository, RunnerGroup, Visibility
 from monitor.model.job_place import (
     Approval,
     ClusterReading,
+    Fault,
     InstalledScaleSet,
     JobReading,
+    MemberRecord,
     RunAhead,
     RunnerTrace,
+    WorkflowFile,
     WorkflowRun,
 )
 from monitor.model.kubernetes import RunnerTrouble, ScaleSet
@@ -22,9 +26,11 @@ from monitor.model.text import is_command
 
 URL = "https://github.com/acme"
 CI = ".github/workflows/ci.yml"
-RUN = WorkflowRun(
-    7, "acme/web", 501, True, f"{URL}/web/actions/runs/7", "queued", "", (CI,), frozenset({"refs/heads/main"})
-)
+MAIN = frozenset({"refs/heads/main"})
+FILE = WorkflowFile("acme/web", CI, MAIN)
+RUN = WorkflowRun(7, "acme/web", 501, True, f"{URL}/web/actions/runs/7", "queued", "", FILE, changed_at=NOW - 60)
+CALLER = replace(RUN, called=(WorkflowFile("acme/shared", CI, frozenset({"v2"})),))
+ENTERPRISE = "https://github.com/enterprises/corp"
 JOB = Job(9, 7, "acme/web", "build", "queued", ("linux",), NOW - 60, NOW - 60, url=f"{URL}/web/actions/runs/7/job/9")
 RAN = replace(JOB, runner="linux-abcde-runner-x1", group="east-runners", started_at=NOW - 50)
 WEB = Repository(501, "acme/web")
@@ -39,17 +45,33 @@ def scale_set(cluster="east", **changes):
     return replace(made, **changes)
 
 
-def trouble(reason, **more):
-    return (RunnerTrouble("arc", "linux", "Pending", reason, "", 1, ("linux-x1",), NOW, **more),)
+def trouble(reason, age=0, message=""):
+    return (RunnerTrouble("arc", "linux", "Pending", reason, message, 1, ("linux-x1",), NOW - age),)
 
 
-NEW_POD = trouble("ContainerCreating")
+def west(**changes):
+    return scale_set("west", registered_group="west-runners", **changes)
+
+
+def similar(age, group="east-runners"):
+    """A job with the same labels that was queued ``age`` seconds ago and has run."""
+    return replace(RAN, id=int(age), group=group, created_at=NOW - age, started_at=NOW - age + 20)
+
+
+def restricted(*entries):
+    return replace(EAST, restricted_to_workflows=True, selected_workflows=entries)
+
+
+CLOSED = replace(EAST, repositories=())
+NO_ROOM = {"wanted": 1, "troubles": trouble("Unschedulable", 500)}
+FULL = {"max_runners": 2, "wanted": 2, "running": 2, "busy": 2}
 
 
 def place(job=JOB, run=RUN, sets=None, *, group=EAST, clusters=None, **reading):
-    groups = None if group is None else {group.name: group}
-    seen = ClusterReading(("east",), (scale_set(),) if sets is None else tuple(sets), **(clusters or {}))
-    return locate(JobReading(run, job, **{"groups": groups} | reading), seen, 300.0, NOW)
+    groups = None if group is None else (group,)
+    scale_sets = (scale_set(),) if sets is None else tuple(sets)
+    seen = ClusterReading(**{"clusters": ("east",), "scale_sets": scale_sets} | (clusters or {}))
+    return explain(JobReading(run, job, **{"groups": groups} | reading), seen, Thresholds(), NOW)
 
 
 def held(status, **changes):
@@ -103,17 +125,17 @@ CASES = {
         {"job": None, "run": replace(RUN, status="completed", conclusion="startup_failure")},
         ("ended", False, "it has ended without any job (startup failure)", "on the run's page"),
     ),
-    "a new job": ({"job": held("requested")}, ("created", False, "has just created it", "")),
+    "a new job": ({"job": held("requested")}, ("created", False, "has not queued it yet", "")),
     "nothing": ({}, ("queued", False, "waits for a runner of linux in cluster east", "")),
-    "a runner that starts": ({"sets": [scale_set(wanted=1)]}, ("queued", False, "a runner for it is starting", "")),
+    "a runner that starts": ({"sets": [scale_set(wanted=1)]}, ("queued", False, "where a runner is starting", "")),
     "offers that have ended": (
         {"job": old(1000)},
-        ("stranded", True, "has stopped", "gh run rerun 7 -R acme/web --failed"),
+        ("stranded", True, "stopped offering it", "gh run rerun 7 -R acme/web --failed"),
     ),
     "a late approval": ({"job": old(1000, run_changed_at=NOW - 60)}, ("queued", False, "waits for a runner", "")),
     "a label": (
         {"job": held("queued", labels=("linux", "gpu"))},
-        ("not-served", True, "no scale set has the labels", "runs-on"),
+        ("not-served", True, "no scale set has the labels", "remove the label gpu"),
     ),
     "GitHub's own runners": (
         {"job": held("queued", labels=("ubuntu-latest",)), "sets": [], "clusters": {"unread": {"west": "403"}}},
@@ -125,7 +147,7 @@ CASES = {
         ("not-served", True, "belongs to https://github.com/other", ""),
     ),
     "a parked scale set": (
-        {"sets": [scale_set(parked=True, member="linux@east")]},
+        {"sets": [scale_set(record=MemberRecord(parked=True), member="linux@east")]},
         ("not-served", True, "arc-monitor has moved it", "arc-monitor explain linux"),
     ),
     "another repository": (
@@ -160,7 +182,7 @@ CASES = {
         ("queued", False, "waits for a runner", ""),
     ),
     "an enterprise's group": (
-        {"group": replace(EAST, name="other")},
+        {"sets": [scale_set(config_url=ENTERPRISE)]},
         ("not-served", True, "east-runners is not open to this organisation", "owner of the enterprise"),
     ),
     "unknown groups": ({"group": None}, ("queued", False, "waits for a runner", "")),
@@ -185,11 +207,11 @@ CASES = {
     ),
     "an unknown reason": (
         {"sets": [scale_set(troubles=trouble("CreateContainerConfigError"))]},
-        ("blocked", True, "its runner does not start (CreateContainerConfigError)", "describe pod"),
+        ("blocked", True, "has not started for 0 s (CreateContainerConfigError)", "describe pod"),
     ),
     "a listener": ({"sets": [scale_set(listens=False)]}, ("blocked", True, "its listener", "get pods -A")),
     "a fault": (
-        {"sets": [scale_set(fault="The controller is down.", remedy=("kubectl x",))]},
+        {"sets": [scale_set(fault=Fault("ControllerDown", "The controller is down.", ("kubectl x",)))]},
         ("blocked", True, "but can't: The controller is down", "kubectl x"),
     ),
     "a well cluster, at first": (
@@ -197,12 +219,168 @@ CASES = {
         ("queued", False, "waits for a runner of linux in cluster west", ""),
     ),
     "a new node beside a well one": (
-        {"job": old(400), "sets": [scale_set(troubles=trouble("ScalingUp")), scale_set("west")]},
-        ("queued", False, "waits for a runner of linux in cluster west", ""),
+        {"job": old(400), "sets": [scale_set(wanted=1, troubles=trouble("ScalingUp")), scale_set("west")]},
+        ("blocked", False, "linux in cluster east: a new node", ""),
     ),
     "a sick cluster beside a well one": (
         {"job": old(400, running=2), "sets": [scale_set(listens=False), scale_set("west")]},
         ("stranded", True, "most likely assigned it to linux in cluster east", "gh run cancel 7 -R acme/web; "),
+    ),
+    # Reassurance needs evidence, and ends.
+    "no runner requested for minutes": ({"job": old(200)}, ("queued", True, "it has not asked for one", "get pods")),
+    "a container that is created for too long": (
+        {"job": old(20), "sets": [scale_set(wanted=1, troubles=trouble("ContainerCreating", 600))]},
+        ("blocked", True, "has not started for 10 min (ContainerCreating)", "describe pod"),
+    ),
+    "a node that does not come": (
+        {"sets": [scale_set(wanted=1, troubles=trouble("ScalingUp", 1000))]},
+        ("blocked", True, "has not started for 16 min", "describe pod"),
+    ),
+    "wanted runners are not busy runners": (
+        {"sets": [scale_set(max_runners=2, wanted=2, troubles=trouble("ContainerCreating", 20))]},
+        ("queued", False, "where a runner is starting", ""),
+    ),
+    "idle runners at the limit": (
+        {"job": old(400), "sets": [scale_set(**FULL | {"busy": 0}, min_runners=2, runner_set="linux-abcde")]},
+        ("blocked", True, "has 2 idle runners", "patch ephemeralrunnerset linux-abcde"),
+    ),
+    "a runner between two jobs": (
+        {"job": old(400), "sets": [scale_set(**FULL | {"busy": 0})], "similar": (similar(30),)},
+        ("queued", False, "as many runners as it may have", "raise maxRunners"),
+    ),
+    "a full pool for hours": (
+        {"job": old(7200), "sets": [scale_set(**FULL)]},
+        ("queued", True, "all are busy", "raise"),
+    ),
+    "one stuck pod while jobs start": (
+        {"sets": [scale_set(**NO_ROOM, started_at=NOW - 10)]},
+        ("blocked", False, "is short of runners", ""),
+    ),
+    "a volume claim": (
+        {
+            "sets": [
+                scale_set(troubles=trouble("Unschedulable", 60, "pod has unbound immediate PersistentVolumeClaims"))
+            ]
+        },
+        ("blocked", True, "unbound immediate PersistentVolumeClaims", "describe pod"),
+    ),
+    "no cluster that can be read": (
+        {"sets": [], "clusters": {"clusters": ()}},
+        ("queued", True, "the cause is unknown because no cluster was read", "--url"),
+    ),
+    "no cluster, but similar jobs start": (
+        {"sets": [], "clusters": {"clusters": ()}, "similar": (similar(300),)},
+        ("queued", False, "no cluster was read", "--url"),
+    ),
+    "GitHub's own runners for long": (
+        {"job": old(900, labels=("ubuntu-latest",))},
+        ("queued", True, "GitHub's own runners", "githubstatus.com"),
+    ),
+    "a new job that stays new": ({"job": old(900, status="requested")}, ("created", True, "not queued it", "GitHub")),
+    "a run that has ended": (
+        {"run": replace(RUN, status="completed", conclusion="cancelled")},
+        ("stranded", True, "its run has ended", "gh run rerun 7"),
+    ),
+    # Jobs that a failover left behind.
+    "a closed cluster that still wants runners": (
+        {"job": old(540), "group": CLOSED, "sets": [scale_set(**NO_ROOM), west()]},
+        ("stranded", True, "linux in cluster east, which is closed to new jobs and can't run it", "gh run cancel 7"),
+    ),
+    "a closed cluster, while the standby starts a runner for a newer job": (
+        {
+            "job": old(540),
+            "group": CLOSED,
+            "sets": [scale_set(**NO_ROOM), west(wanted=1, troubles=trouble("ContainerCreating"))],
+            "similar": (similar(100, "west-runners"),),
+        },
+        ("stranded", True, "linux in cluster east", "gh run cancel 7"),
+    ),
+    "a closed cluster that ran the job before it": (
+        {"job": old(1500), "group": CLOSED, "sets": [scale_set(), west()], "similar": (similar(1600),)},
+        ("stranded", True, "most likely assigned it to linux in cluster east", "gh run cancel 7"),
+    ),
+    "a closed cluster on which the daemon found it": (
+        {
+            "job": old(540),
+            "group": CLOSED,
+            "sets": [
+                scale_set(**NO_ROOM, record=MemberRecord(closed_at=NOW - 400, stranded=frozenset({9}))),
+                west(**FULL),
+            ],
+        },
+        ("stranded", True, "GitHub has assigned it to linux in cluster east", "gh run cancel 7"),
+    ),
+    "a closed cluster or a full standby": (
+        {"job": old(540), "group": CLOSED, "sets": [scale_set(**NO_ROOM), west(**FULL)]},
+        ("queued", True, "may instead be stranded on linux in cluster east", "gh run cancel 7"),
+    ),
+    "a full standby, queued long after the failover": (
+        {
+            "job": old(540),
+            "group": CLOSED,
+            "sets": [scale_set(**NO_ROOM, record=MemberRecord(closed_at=NOW - 3000)), west(**FULL)],
+        },
+        ("queued", False, "linux in cluster west has as many runners", "raise maxRunners"),
+    ),
+    "an open cluster that has it and has failed": (
+        {"sets": [scale_set(**NO_ROOM), west()]},
+        ("blocked", True, "linux in cluster east should run it, but can't", "describe pod"),
+    ),
+    # Routing.
+    "a called workflow that the group admits": (
+        {"job": held("queued", name="tests / build"), "run": CALLER, "group": restricted(f"acme/shared/{CI}@v2")},
+        ("queued", False, "waits for a runner", ""),
+    ),
+    "a called workflow at another ref": (
+        {"job": held("queued", name="tests / build"), "run": CALLER, "group": restricted(f"acme/shared/{CI}@v1")},
+        ("not-served", True, f"is not open to acme/shared/{CI}", "changes the runner group"),
+    ),
+    "the caller's own job": (
+        {"run": CALLER, "group": restricted(f"acme/shared/{CI}@v2")},
+        ("not-served", True, f"is not open to {CI}", "changes the runner group"),
+    ),
+    "a workflow whose ref is unknown": (
+        {"run": replace(RUN, workflow=replace(FILE, refs=frozenset())), "group": restricted(f"acme/web/{CI}@v1")},
+        ("queued", False, "waits for a runner", ""),
+    ),
+    "groups of the same name": (
+        {"sets": [scale_set(config_url=ENTERPRISE)], "groups": (CLOSED, replace(EAST, inherited=True))},
+        ("queued", False, "waits for a runner", ""),
+    ),
+    "an inherited group of the same name": (
+        {"groups": (replace(CLOSED, inherited=True), EAST)},
+        ("queued", False, "waits for a runner", ""),
+    ),
+    "a renamed group": ({"group": replace(EAST, name="other")}, ("queued", False, "waits for a runner", "")),
+    "its group in runs-on": ({"pinned": "org/East-Runners"}, ("queued", False, "waits for a runner", "")),
+    "the enterprise's group in runs-on": (
+        {"pinned": "ent/east-runners"},
+        ("not-served", True, "not in runner group ent/east-runners", "Remove 'group'"),
+    ),
+    "a closed group in runs-on": (
+        {"pinned": "east-runners", "group": CLOSED, "sets": [scale_set(), west()]},
+        ("not-served", True, "east-runners is not open to acme/web", "Remove 'group'"),
+    ),
+    "a scale set that was deleted": (
+        {"sets": [], "similar": (similar(900),)},
+        ("not-served", True, "its scale set has been deleted", "platform team"),
+    ),
+    "a closed standby, while the active cluster was not read": (
+        {"group": CLOSED, "similar": (similar(900, "west-runners"),)},
+        ("not-served", True, "is in a cluster that was not read", "platform team"),
+    ),
+    # Jobs with a runner.
+    "an offline runner in a cluster that is down": (
+        {"job": replace(RAN, status="in_progress"), "sets": [scale_set(silent=True)], "runner_online": False},
+        ("lost", True, "its runner in cluster east is gone", "gh run rerun --job 9"),
+    ),
+    "a runner in a cluster that is down": (
+        {"job": replace(RAN, status="in_progress"), "sets": [], "clusters": {"silent": ("east",)}},
+        ("running", True, "its runner may be lost", "gh run rerun --job 9"),
+    ),
+    "an offline runner whose pod runs": (
+        {"job": replace(RAN, status="in_progress"), "clusters": trace(), "runner_online": False},
+        ("running", True, "GitHub shows its runner as offline", "gh run rerun --job 9"),
     ),
     "its work": (
         {"job": replace(RAN, status="in_progress"), "clusters": trace()},
@@ -243,6 +421,7 @@ def test_a_job_waits_for(given, answer):
     assert said in found.sentence
     assert step in " ".join(found.step)
     assert found.step or not found.stuck
+    assert (found.expected_by is not None) is (not stuck and found.state not in {"running", "finished"})
     assert sum(map(is_command, found.step)) <= 1
     for command in filter(is_command, found.step):
         assert shlex.split(command)
@@ -250,30 +429,30 @@ def test_a_job_waits_for(given, answer):
 
 
 def test_a_refusal_beside_a_scale_set_that_fits_is_listed_after_it():
-    west = scale_set("west", registered_group="west-runners")
-    found = place(sets=[west, scale_set()])
+    found = place(sets=[west(), scale_set()], groups=(EAST, replace(CLOSED, name="west-runners")))
     assert [(one.cluster, bool(one.refusal)) for one in found.options] == [("east", False), ("west", True)]
 
 
 def test_usual_waits_and_what_is_unknown_are_told():
-    found = place(waits=(20.0, 30.0, 900.0), unknown=("this",), clusters={"unread": {"west": "403"}})
-    assert found.facts == ("it has waited for 60 s; the last 3 jobs like it waited for 30 s",)
+    found = place(similar=(similar(100), similar(200)), unknown=("this",), clusters={"unread": {"west": "403"}})
+    assert found.facts == ("it has waited for 60 s; 2 similar jobs waited for 20 s (median)",)
     assert found.unknown == ("this", "cluster west: 403")
 
 
-@pytest.mark.parametrize(
-    ("job", "holder", "stranded"),
-    [
-        (old(400), {"failed": True}, True),
-        (old(200), {"failed": True}, False),
-        (old(400), {}, False),
-        (old(4000), {"serves": False, "shut_at": NOW - 1000}, True),
-        (old(4000), {"serves": False, "shut_at": NOW - 100}, False),
-        (old(400), {"serves": False, "shut_at": NOW - 1000}, False),
-        (replace(RAN, status="in_progress"), {"lost": True}, True),
-        (replace(RAN, status="in_progress"), {"failed": True}, False),
-    ],
-)
-def test_a_job_is_stranded_where_it_will_not_run(job, holder, stranded):
-    there = Holder(**{"name": "linux@east", "group": "East-runners", "serves": True, "failed": False} | holder)
-    assert bool(why_stranded(job, there, 300.0, NOW)) is stranded
+STATES = {
+    "a reviewer": "held",
+    "nothing": "queued",
+    "a label": "unroutable",
+    "a runner that starts": "assigned",
+    "its work": "running",
+    "a closed cluster that still wants runners": "stranded",
+    "a lost runner": "lost",
+    "offers that have ended": "ghost",
+    "a run that has ended": "ghost",
+    "its failure": "finished",
+}
+
+
+@pytest.mark.parametrize(("case", "state"), STATES.items())
+def test_answer_has_the_state_of_the_job_model(case, state):
+    assert place(**CASES[case][0]).state == state

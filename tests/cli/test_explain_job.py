@@ -89,7 +89,7 @@ FAULTS = [
         "describe pod",
     ),
     ("runner_quota", {"cluster": EU, "runners": 0}, 60, "blocked", "refuses to create", "get resourcequota"),
-    ("runners_failing", {"cluster": EU}, 60, "blocked", "runner fails at the start", "get events"),
+    ("runners_failing", {"cluster": EU}, 60, "blocked", "runner fails at the start", "describe ephemeralrunner"),
     ("max_runners_zero", {"cluster": EU, "scale_set": "linux"}, 60, "blocked", "maxRunners is 0", "raise maxRunners"),
     ("controller_down", {"cluster": EU}, 60, "blocked", "controller", "kubectl --context eu"),
     ("bad_credentials", {"cluster": EU}, 200, "blocked", "linux in cluster eu should run it", ""),
@@ -287,8 +287,9 @@ async def test_a_cluster_that_does_not_respond_may_have_the_job(tmp_path):
     job = here.queue()
     here.wait(400)
     place = await here.ask(job)
-    assert (place.stage, place.stuck) == ("stranded", True)
-    assert "cluster eu, which can't run it: nothing there responds" in place.sentence
+    assert (place.stage, place.stuck, place.certain) == ("blocked", True, False)
+    assert "in cluster us has" in place.sentence, "it was queued after eu was lost, and is in us"
+    assert "may instead be stranded on cluster eu, which is down" in place.sentence
 
 
 async def test_a_cluster_under_two_names_is_listed_once(tmp_path):
@@ -301,7 +302,7 @@ async def test_a_cluster_that_may_not_be_read_proves_nothing(tmp_path):
     here = Here(tmp_path)
     here.world.faults.start("api_unauthorised", cluster=EU)
     place = await here.ask(here.queue())
-    assert (place.stage, place.stuck) == ("queued", False)
+    assert (place.stage, place.stuck) == ("queued", False), "it is new, and similar jobs start"
     assert "which runners could take it" in place.unknown
 
 
@@ -352,5 +353,5 @@ def test_the_command_with_a_configuration_and_without_one(served, tmp_path):
         assert "$ arc-monitor explain linux" in said.out, "the daemon may have shut the group"
         said = site.run("explain", "31415", "--url", "http://127.0.0.1:1")
         assert said.code == Exit.ERROR, "a number is a name too, which the daemon may know"
-        for wrong in (("linux", "--context", HOME), (address, "--url", "http://127.0.0.1:1")):
+        for wrong in (("linux", "--context", HOME), (address, "--url", "http://127.0.0.1:1", "--all-contexts")):
             assert site.run("explain", *wrong).code == Exit.USAGE

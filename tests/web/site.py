@@ -15,6 +15,7 @@ from monitor.report.document.build import packed
 from monitor.report.metrics import render
 from monitor.web.app import app
 from monitor.web.auth import AccessRules
+from monitor.web.jobs import Lookup
 from monitor.web.publisher import Publisher
 
 
@@ -43,12 +44,14 @@ class Site:
 
 
 @contextmanager
-def serving(access: AccessRules | None = None, clock: Clock | None = None) -> Iterator[Site]:
+def serving(
+    access: AccessRules | None = None, clock: Clock | None = None, lookup: Lookup | None = None
+) -> Iterator[Site]:
     publisher, clock = Publisher(), clock or LastShown()
     listener = socket.create_server(("127.0.0.1", 0))
     server = uvicorn.Server(
         uvicorn.Config(
-            app(publisher, clock, access=access or AccessRules()),
+            app(publisher, clock, access=access or AccessRules(), lookup=lookup),
             log_config=None,
             lifespan="off",
             timeout_graceful_shutdown=1,

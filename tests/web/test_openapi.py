@@ -51,7 +51,7 @@ def test_its_schemas_are_valid_and_every_reference_leads_somewhere() -> None:
 
 
 @pytest.mark.anyio
-@pytest.mark.parametrize("path", DESCRIPTION["paths"])
+@pytest.mark.parametrize("path", [path for path in DESCRIPTION["paths"] if path != "/api/v1/explain"])
 @pytest.mark.parametrize("scene", SCENES.values(), ids=SCENES)
 async def test_every_answer_is_as_described(scene: Status, path: str) -> None:
     answer = await get(scene, path)

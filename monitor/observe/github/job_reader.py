@@ -1,35 +1,37 @@
 """Read one job from GitHub: its run, what it waits for, and which runner groups let it in.
 
-Only what the job's status calls for is read, in five to ten requests. What the token may not read is named as unknown.
+Only what the job's status calls for is read, in 2 to 20 requests. What the token may not read is named as unknown.
 """
 
-import asyncio
 from collections.abc import Iterable
 from dataclasses import replace
-from datetime import datetime
+from datetime import UTC, datetime
 from urllib.parse import quote
 
 import msgspec
 
 from monitor.model.errors import MonitorError, Unauthorised
-from monitor.model.fleet import Timing
 from monitor.model.github import Job, Visibility, folded
-from monitor.model.job_place import Approval, JobReading, RunAhead, WorkflowRun
+from monitor.model.job_place import Approval, JobReading, RunAhead, WorkflowFile, WorkflowRun
 from monitor.model.ports import Clock
-from monitor.model.signal import Gap
 from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.observe.clock import by_our_clock
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.gates import GroupReader, Part
 from monitor.observe.github.run_search import JobEntry, RunEntry, jobs_of
+from monitor.observe.github.runs_on import read_pinned_group
+from monitor.observe.github.schemas import GroupShape, RepositoryShape, RunnerShape
+from monitor.observe.github.workflows import FOLDER
 from monitor.observe.log import clean
 
 ALIKE = 3
-"""Newest successful runs whose jobs show how long such jobs usually wait."""
+"""Runs per search whose jobs show where similar jobs ran, and how long they were queued."""
 
-_GROUPS_WITHIN = 10.0
-"""Seconds for reading runner groups."""
+SEARCH_AFTER = 60.0
+"""Seconds in the queue from which the jobs that were queued before and after a job are read too."""
+
+MOST_JOBS = 500
+"""Most jobs of a run that are listed. A job that is named in the address is found anyway."""
 
 
 class _Repository(msgspec.Struct, frozen=True):
@@ -39,26 +41,30 @@ class _Repository(msgspec.Struct, frozen=True):
 
 
 class _Called(msgspec.Struct, frozen=True):
-    """A reusable workflow: ``owner/repo/.github/workflows/file.yml@ref``."""
+    """A reusable workflow; ``path`` is ``owner/repo/.github/workflows/file.yml@ref``."""
 
     path: str
+    ref: str | None = None
+    sha: str = ""
+
+    def value(self) -> WorkflowFile:
+        """Return the file at its own repository and ref."""
+        name, _, written = self.path.partition("@")
+        repository, _, path = name.partition(f"/{FOLDER}/")
+        return WorkflowFile(repository, f"{FOLDER}/{path}", _refs(written, self.ref or "", self.sha), self.sha)
 
 
 class _Run(RunEntry, frozen=True, kw_only=True):
     html_url: str
     repository: _Repository
     path: str = ""
+    event: str = ""
     head_branch: str | None = None
     head_sha: str = ""
     referenced_workflows: list[_Called] | None = None
 
-    def value(self) -> WorkflowRun:
+    def value(self, skew: float | None) -> WorkflowRun:
         """Return the run as a model value."""
-        # A required workflow has its version behind its path.
-        called = [one.path.partition("@")[0] for one in self.referenced_workflows or ()]
-        own = f"{self.repository.full_name}/"
-        branch = self.head_branch or ""
-        refs = {branch, f"refs/heads/{branch}", f"refs/tags/{branch}"} if branch else set()
         return WorkflowRun(
             id=self.id,
             repository=self.repository.full_name,
@@ -67,9 +73,30 @@ class _Run(RunEntry, frozen=True, kw_only=True):
             url=self.html_url,
             status=self.status,
             conclusion=self.conclusion or "",
-            workflows=tuple(path.removeprefix(own) for path in (self.path.partition("@")[0], *called) if path),
-            refs=frozenset({*refs, self.head_sha} - {""}),
+            workflow=self._workflow(),
+            called=tuple(one.value() for one in self.referenced_workflows or ()),
+            changed_at=by_our_clock(self.updated_at or self.created_at, skew),
         )
+
+    def _workflow(self) -> WorkflowFile | None:
+        if f"/{FOLDER}/" in self.path:  # a required workflow, which another repository has
+            return _Called(self.path).value()
+        if not self.path:
+            return None
+        # This event runs the file of the base branch, which the run does not name.
+        known = self.event != "pull_request_target"
+        refs = _refs(self.head_branch or "", self.head_sha) if known else frozenset[str]()
+        return WorkflowFile(self.repository.full_name, self.path.partition("@")[0], refs, self.head_sha * known)
+
+
+def _refs(*names: str) -> frozenset[str]:
+    """Return all spellings of these refs: a runner group may name a branch as ``main`` or ``refs/heads/main``."""
+    short = {name.removeprefix("refs/heads/").removeprefix("refs/tags/") for name in names if name}
+    return frozenset(f"{prefix}{name}" for name in short for prefix in ("", "refs/heads/", "refs/tags/"))
+
+
+class _Runners(msgspec.Struct, frozen=True):
+    runners: list[RunnerShape]
 
 
 class _RunOfJob(msgspec.Struct, frozen=True):
@@ -164,11 +191,12 @@ class JobReader:
         base = f"/repos/{address.repository}/actions"
         run_id, job_id = await self._ids(base, address)
         run = (await self._client.get(f"{base}/runs/{run_id}", shape=_Run)).data
-        found = await self._client.pages(f"{base}/runs/{run_id}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry)
+        path = f"{base}/runs/{run_id}/jobs"
+        found = await self._client.pages(path, "jobs", {"filter": "latest"}, most=MOST_JOBS, shape=JobEntry)
         if job_id and job_id not in {job.id for job in found}:
             # The job of an earlier attempt is not among the newest ones.
             found = (*found, (await self._client.get(f"{base}/jobs/{job_id}", shape=JobEntry)).data)
-        value = run.value()
+        value = run.value(self._client.skew)
         jobs = jobs_of(value.repository, run, found, self._client.skew)
         job = next((one for one in jobs if one.id == job_id), None) or min(jobs, key=_progress, default=None)
         others = tuple(one for one in jobs if one is not job and one.status != "completed")
@@ -180,8 +208,19 @@ class JobReader:
             case "pending":
                 return await self._concurrency(base, reading)
             case "queued" if job:
-                return await self._waits(base, reading, job)
+                pinned = await read_pinned_group(self._client, value.files_of(job), job.name)
+                return await self._similar(base, replace(reading, pinned=pinned), job)
+            case "in_progress" if job and job.runner:
+                return replace(reading, runner_online=await self._online(job.runner))
         return reading
+
+    async def has_moved_on(self, job: Job) -> bool:
+        """Return whether a job's status has changed since it was read; False if that can't be read."""
+        try:
+            reply = await self._client.get(f"/repos/{job.repository}/actions/jobs/{job.id}", shape=JobEntry)
+        except MonitorError:
+            return False
+        return reply.data.status != job.status
 
     async def groups(self, reading: JobReading, names: Iterable[str]) -> JobReading:
         """Return the reading with the owner's runner groups, and who may use those with these names.
@@ -190,18 +229,32 @@ class JobReader:
         """
         if self._url.scope is Scope.REPOSITORY:
             return reading
-        gaps: list[Gap] = []
-        reader = GroupReader(self._client, self._url, frozenset(names), self._clock, Timing())
-        part = Part(asyncio.get_running_loop().time() + _GROUPS_WITHIN, gaps)
-        found = await part.read("groups", lambda: reader.groups(gaps), "which runner groups are open to it")
-        used = reader.used(found)
-        lists = await reader.access_lists(used, part)
-        groups = {name.casefold(): one for name, one in (found or {}).items()}
-        for one in used:
-            if one.visibility is Visibility.SELECTED:
-                groups[one.name.casefold()] = replace(one, repositories=lists.get(one.id))
-        unknown = (*reading.unknown, *(gap.reason for gap in gaps))
-        return replace(reading, groups=None if found is None else groups, unknown=unknown)
+        path, wanted = f"{self._url.path}/actions/runner-groups", folded(names)
+        try:
+            shapes = await self._client.pages(path, "runner_groups", shape=GroupShape)
+            groups = [shape.value() for shape in shapes]
+        except (MonitorError, ValueError) as error:
+            return _lacking(reading, "which runner groups are open to it", error)
+        for number, group in enumerate(groups):
+            if group.visibility is not Visibility.SELECTED or group.name.casefold() not in wanted:
+                continue
+            try:
+                listed = await self._client.pages(
+                    f"{path}/{group.id}/repositories", "repositories", shape=RepositoryShape
+                )
+            except MonitorError as error:
+                reading = _lacking(reading, f"the repositories of runner group {group.name}", error)
+            else:
+                groups[number] = replace(group, repositories=tuple(shape.value() for shape in listed))
+        return replace(reading, groups=tuple(groups))
+
+    async def _online(self, runner: str) -> bool | None:
+        """Return whether a runner is online; None if the owner's list lacks it, as it lacks an enterprise's runners."""
+        try:
+            reply = await self._client.get(f"{self._url.path}/actions/runners", {"name": runner}, shape=_Runners)
+        except MonitorError:
+            return None
+        return next((one.status == "online" for one in reply.data.runners if one.name == runner), None)
 
     async def _ids(self, base: str, address: JobAddress) -> tuple[int, int]:
         """Return the ids of the run and of the job, which is 0 if the address names none."""
@@ -244,21 +297,26 @@ class JobReader:
         first = next((one for one in ahead if one.status == "in_progress"), None)
         return replace(reading, concurrency=clean(name), ahead=first.value() if first else None)
 
-    async def _waits(self, base: str, reading: JobReading, job: Job) -> JobReading:
-        """Add how long jobs with the same labels waited in the newest successful runs."""
-        query: dict[str, str | int] = {"status": "success", "exclude_pull_requests": "true", "per_page": ALIKE}
+    async def _similar(self, base: str, reading: JobReading, job: Job) -> JobReading:
+        """Add jobs with the same labels that got a runner: the newest ones, and those queued just before this one."""
+        searches = [{"status": "success"}]
+        if self._clock.now() - job.created_at >= SEARCH_AFTER:
+            before = f"<={datetime.fromtimestamp(job.created_at, UTC):%Y-%m-%dT%H:%M:%SZ}"
+            searches += [{"status": "in_progress"}, {"status": "success", "created": before}]
+        common: dict[str, str | int] = {"exclude_pull_requests": "true", "per_page": ALIKE}
         try:
-            runs = (await self._client.get(f"{base}/runs", query, shape=_Runs)).data.workflow_runs
+            lists = await gather_all(self._client.get(f"{base}/runs", common | one, shape=_Runs) for one in searches)
+            runs = {run.id: run for reply in lists for run in reply.data.workflow_runs}.values()
             pages = await gather_all(self._client.get(f"{base}/runs/{run.id}/jobs", shape=_Jobs) for run in runs)
         except MonitorError as error:
-            return _lacking(reading, "how long such jobs usually wait", error)
-        waits = (
-            (one.started_at - one.created_at).total_seconds()
-            for page in pages
-            for one in page.data.jobs
-            if one.begun and one.started_at and one.created_at and folded(one.labels) == folded(job.labels)
-        )
-        return replace(reading, waits=tuple(max(0.0, wait) for wait in waits))
+            return _lacking(reading, "where similar jobs ran", error)
+        similar = [
+            other
+            for run, page in zip(runs, pages, strict=True)
+            for other in jobs_of(job.repository, run, page.data.jobs, self._client.skew)
+            if other.started_at is not None and other.id != job.id and folded(other.labels) == folded(job.labels)
+        ]
+        return replace(reading, similar=tuple(sorted(similar, key=lambda other: -other.created_at)))
 
 
 def _progress(job: Job) -> tuple[int, float]:
@@ -267,5 +325,5 @@ def _progress(job: Job) -> tuple[int, float]:
     return (3 if rank == 4 and job.conclusion == "failure" else rank), job.created_at
 
 
-def _lacking(reading: JobReading, what: str, error: MonitorError) -> JobReading:
+def _lacking(reading: JobReading, what: str, error: Exception) -> JobReading:
     return replace(reading, unknown=(*reading.unknown, f"{what}: {error}"))

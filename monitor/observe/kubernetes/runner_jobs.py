@@ -175,6 +175,8 @@ def _of_pod(source: _Pod, _: float) -> _Found:
         last = one.state.terminated if one.state else None
         if one.name == _RUNNER and last is not None and last.exit_code:
             end = end or f"{clean(last.reason or 'Error', 80)}, exit code {last.exit_code}"
+    if not end and status.phase == "Running" and decode._node_lost(status):  # noqa: SLF001
+        end = "its node does not respond"
     return _Found(clean(source.metadata.namespace), clean(spec.node_name or ""), clean(image), end)
 
 
@@ -219,6 +221,8 @@ async def trace(reader: Reader, cluster: str, namespaces: tuple[str, ...], name:
     if not found:
         return None
     warnings = (one.warning for one in sorted(_items(events), key=lambda one: one.at) if one.warning)
+    # ARC keeps the EphemeralRunner of a job for minutes after its pod was evicted or deleted.
+    podless = "its pod was deleted" if runners.items and pods.items == () else ""
     return RunnerTrace(
         cluster,
         found[0].namespace,
@@ -226,7 +230,7 @@ async def trace(reader: Reader, cluster: str, namespaces: tuple[str, ...], name:
         exists=bool(runners.items),
         node=next((one.node for one in found if one.node), ""),
         image=next((one.image for one in found if one.image), ""),
-        end=next((one.end for one in (*_items(pods), *runners.items) if one.end), ""),
+        end=next((one.end for one in (*_items(pods), *runners.items) if one.end), podless),
         events=tuple(dict.fromkeys(warnings))[-MOST_EVENTS:],
     )
 

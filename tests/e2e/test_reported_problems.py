@@ -1,0 +1,118 @@
+"""Problems that users of ARC have reported: ``explain``, ``check`` and the daemon name the true cause."""
+
+import re
+from dataclasses import replace
+
+import pytest
+from e2e.installation import MINUTE, Installation
+from sim import published
+
+from monitor.sim import shapes
+
+pytestmark = pytest.mark.anyio
+
+
+@pytest.fixture
+def site(tmp_path, monkeypatch):
+    return Installation(tmp_path, monkeypatch)
+
+
+async def test_idle_runners_at_the_limit_are_not_called_busy(site):
+    arc = site.single("0.9.3", min_runners=5, max_runners=5)
+    site.jobs("linux", every=120)
+    site.wait(5 * MINUTE)
+    await site.daemon(200)
+    site.world.faults.start("runners_idle", cluster="north")
+    await site.watch(2 * MINUTE)
+    arc.runners_deaf = False
+    job = site.job("linux")
+    alerts = await site.watch(8 * MINUTE)
+    pages = [finding for finding in alerts.values() if finding.severity == "page"]
+    assert any("patch ephemeralrunnerset" in hint for finding in pages for hint in finding.hints), site.rig.told()
+    place = await site.explain(job)
+    assert place.stuck
+    assert "5 idle runners" in place.sentence
+    assert "patch ephemeralrunnerset linux-" in place.step[-1]
+
+
+async def test_job_of_an_admitted_reusable_workflow_is_not_refused(site, monkeypatch):
+    admitted = ("acme/web/.github/workflows/ci.yml@refs/heads/main",)
+    site.group("ci", "web", restricted_to_workflows=True, selected_workflows=admitted)
+    site.install(site.world.add_cluster("north"), "linux", "ci", max_runners=1)
+    site.wait(MINUTE)
+    site.job("linux", lasts=10 * MINUTE)
+    site.wait(30)
+    job = site.job("linux", name="tests / build")
+    called = {"path": "acme/web/.github/workflows/ci.yml@main", "ref": "refs/heads/main", "sha": "a" * 40}
+    caller = {"path": ".github/workflows/pull.yml", "head_branch": "fix-typo", "referenced_workflows": [called]}
+    plain = shapes.run
+    monkeypatch.setattr(shapes, "run", lambda api, run: plain(api, run) | caller)
+    site.wait(MINUTE)
+    place = await site.explain(job)
+    assert (place.state, place.stuck) == ("assigned", False), site.text
+    called["ref"], called["path"] = "refs/heads/next", "acme/web/.github/workflows/ci.yml@next"
+    assert (await site.explain(job)).state == "unroutable"
+
+
+async def test_enterprise_scale_set_is_not_judged_by_the_organisations_default_group(site):
+    enterprise = site.github.add_enterprise("corp", "acme")
+    site.github.change_group(replace(enterprise.groups.named("Default"), allows_public_repositories=True), enterprise)
+    web = site.github.repository("web")
+    site.github.repositories[web.id] = replace(web, private=False)
+    site.install(site.world.add_cluster("north"), "linux", account=enterprise, scale_set_labels=("x64",))
+    site.jobs("x64")
+    site.wait(5 * MINUTE)
+    site.world.faults.start("runners_pending", cluster="north")
+    site.wait(MINUTE)
+    job = site.job("x64")
+    site.wait(4 * MINUTE)
+    assert (await site.explain(job)).stage == "blocked"
+    assert "Insufficient cpu" in site.text
+
+
+async def test_job_that_names_a_closed_group_is_told_to_drop_it(site, monkeypatch):
+    # The extract of GitHub's API description has no operations for files.
+    monkeypatch.setattr(published, "MAY_LACK", re.compile(r"/repos/acme/web/contents/.+"))
+    site.group("north", "api")
+    site.group("south", "web")
+    for name in ("north", "south"):
+        site.install(site.world.add_cluster(name), "linux", name)
+    site.wait(MINUTE)
+    job = site.job("linux", pinned="north")
+    site.wait(4 * MINUTE)
+    place = await site.explain(job)
+    assert place.stuck
+    assert any("names a runner group" in line for line in place.unknown), "the workflow file can't be read"
+    site.github.workflows["acme/web"] = {"ci.yml": "jobs: {build: {runs-on: {group: north, labels: [linux]}}}"}
+    place = await site.explain(job)
+    assert place.state == "unroutable", site.text
+    assert place.step == ("Remove 'group' from its 'runs-on', so that any cluster can run it.",)
+
+
+async def test_deleted_scale_set_is_not_blamed_on_the_workflow(site):
+    arc = site.single("0.13.1")
+    site.jobs("linux", every=120)
+    site.wait(10 * MINUTE)
+    arc.objects = replace(arc.objects, version="0.14.2")
+    arc.start_controller()
+    arc.uninstall("linux")
+    job = site.job("linux")
+    site.wait(15 * MINUTE)
+    place = await site.explain(job)
+    assert "its scale set has been deleted" in place.sentence
+    assert "runs-on" not in site.text
+
+
+@pytest.mark.parametrize(
+    ("fault", "cause"), [("runner_pods_deleted", "its pod was deleted"), ("node_lost", "its node does not respond")]
+)
+async def test_job_whose_pod_is_gone_is_lost(site, fault, cause):
+    site.single()
+    site.wait(MINUTE)
+    job = site.job("linux", lasts=30 * MINUTE)
+    site.wait(MINUTE)
+    assert (await site.explain(job)).state == "running"
+    site.world.faults.start(fault, cluster="north")
+    site.wait(2 * MINUTE)
+    place = await site.explain(job)
+    assert (place.state, place.stuck, place.cluster, place.cause) == ("lost", True, "north", cause), site.text
