@@ -7,10 +7,11 @@ from monitor.config.units import format_duration, parse_duration
 from monitor.demo.scenario.pages import Page
 from monitor.demo.scenario.schema import DecidedPart, FoundPart, Scenario, SwitchPart
 from monitor.demo.scenario.users import Users, open_clusters
+from monitor.model.switch import SwitchKind
 from monitor.report.document.schema import DecisionDoc, FindingDoc, StatusDocument, SwitchDoc
 from monitor.sim.world import World
 
-ROUTINE = frozenset({"overflow", "overflow-end"})
+ROUTINE = frozenset(kind.value for kind in SwitchKind if kind.routine)
 """Kinds of switches that harm nobody, so that a scenario need not list them."""
 
 

@@ -152,7 +152,7 @@ class ExpectPart(_Part, frozen=True, kw_only=True):
     """What must be seen.
 
     Attributes:
-        switches: exactly these and no others. Overflows and their ends count only if their kind is listed.
+        switches: exactly these and no others. Overflow and load shedding count only if their kind is listed.
         opened: latest time at which each cluster begins to accept users' jobs, according to GitHub.
         helped_within: latest time at which a standby is opened or a page is sent.
         reruns: at least so many runs are re-run after their jobs were cancelled.
