@@ -196,21 +196,6 @@ class DispatchedRun:
 
 
 @dataclass(frozen=True, slots=True)
-class Unfinished:
-    """Unfinished jobs, as far as they can be found.
-
-    Attributes:
-        asked: the sources that were read, and ``unknown`` what can't be known; each as a line of text.
-        unread: requested or listed runs whose jobs could not be read.
-    """
-
-    jobs: tuple["Job", ...]
-    asked: tuple[str, ...] = ()
-    unknown: tuple[str, ...] = ()
-    unread: frozenset[Run] = frozenset()
-
-
-@dataclass(frozen=True, slots=True)
 class Job:
     """A job of a workflow run.
 
