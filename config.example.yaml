@@ -151,6 +151,13 @@ defaults:
   #drill_every: 0s
   # ... within these hours, in UTC. Empty: at any time.
   #drill_window: ''
+  # The pool's objective: jobs start within this time, rounded down to 10s, 20s, 30s, 40s, 1m, 90s,
+  # 2m, 3m, 5m, 10m, 20m or 1h. 0: thresholds.queue_age ...
+  #objective_within: 0s
+  # ... for this percentage of the jobs.
+  #objective_percent: 95
+  # Cost of one runner per hour, in your currency, for 'arc-monitor report --since'. 0: none.
+  #runner_hour_price: 0
 
 # Intervals, timeouts, and the allowed age of observations.
 timing:

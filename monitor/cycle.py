@@ -38,6 +38,7 @@ from monitor.report.history import (
     with_ended,
     with_present,
 )
+from monitor.report.records.keeper import Keeper
 from monitor.store.situation import read_situation
 
 log = structlog.get_logger(__name__)
@@ -103,6 +104,7 @@ class Cycle:
         self._earlier: EarlierStatus | None = None
         self._last_day: LastDay = {}
         self._takeovers = Takeovers()
+        self._keeper = Keeper(store)
         self.config = ConfigReading(self._started_at)
         """Result of the last reading of the configuration, which is part of each status."""
 
@@ -167,9 +169,15 @@ class Cycle:
         reporting_since = self._clock.now()
         status = await self._status(snapshot, assessment, decisions)
         await self._note_changes(status)
+        status = replace(status, records=await self._keeper.update(status))
         await self._report(status)
         self._waited_since(reporting_since)
         return status
+
+    async def flush(self) -> None:
+        """Write what the records have not stored yet, before the process stops."""
+        if self._leads:
+            await self._keeper.flush()
 
     @property
     def _leads(self) -> bool:

@@ -5,6 +5,7 @@ descriptions. ``yaml_positions`` passes values as text, so that a name such as `
 """
 
 import re
+from decimal import Decimal
 from pathlib import Path
 from typing import Annotated, Any, Literal, TypeVar
 
@@ -193,6 +194,7 @@ _DURATION_SCHEMA = {"anyOf": [{"type": "string", "pattern": PATTERN}, {"type": "
 
 Duration = Annotated[float, BeforeValidator(_duration), WithJsonSchema(_DURATION_SCHEMA)]
 PositiveDuration = Annotated[Duration, AfterValidator(_positive)]
+Number = Annotated[Decimal, WithJsonSchema({"type": "number", "minimum": 0})]
 Size = Annotated[int, BeforeValidator(_size), WithJsonSchema(_SIZE_SCHEMA)]
 Hours = Annotated[str, AfterValidator(_hours)]
 Name = Annotated[str, AfterValidator(_name)]
@@ -416,6 +418,22 @@ class PolicySection(Section):
         default=_POLICY.drill_window,
         description="... within these hours, in UTC. Empty: at any time.",
         examples=["Tue 10:00-12:00"],
+    )
+    objective_within: Duration = Field(
+        default=_POLICY.objective_within,
+        description="The pool's objective: jobs start within this time, rounded down to 10s, 20s, 30s, 40s, 1m, 90s,"
+        " 2m, 3m, 5m, 10m, 20m or 1h. 0: thresholds.queue_age ...",
+        examples=["1m"],
+    )
+    objective_percent: Number = Field(
+        default=_POLICY.objective_percent, gt=0, le=100, description="... for this percentage of the jobs."
+    )
+    runner_hour_price: Number = Field(
+        default=_POLICY.runner_hour_price,
+        ge=0,
+        le=1_000_000,
+        description="Cost of one runner per hour, in your currency, for 'arc-monitor report --since'. 0: none.",
+        examples=[Decimal("0.12")],
     )
 
 

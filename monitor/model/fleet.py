@@ -6,6 +6,7 @@ All durations are seconds. Windows are hours of the week in UTC: ``02:00-05:00``
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from decimal import Decimal
 from enum import StrEnum
 from sys import intern
 
@@ -261,6 +262,8 @@ class Policy:
         failback_after: seconds for which the former member must have been healthy.
         failback_window: hours in UTC (see ``model.window``), empty for any time; ``drill_window`` likewise.
         drill_every: seconds between two scheduled drills; 0 for none.
+        objective_within: seconds within which ``objective_percent`` of the jobs should start; 0 for ``queue_age``.
+        runner_hour_price: for estimates of the cost; 0 for none.
     """
 
     mode: Mode = Mode.OBSERVE
@@ -281,6 +284,9 @@ class Policy:
     drill_window: str = ""
     overflow: Overflow = Overflow.ON_FAILURE
     rescue: RescueMode = RescueMode.MANUAL
+    objective_within: float = 0.0
+    objective_percent: Decimal = Decimal(95)
+    runner_hour_price: Decimal = Decimal(0)
 
     @property
     def rescues(self) -> bool:

@@ -205,7 +205,17 @@ class Lease(Protocol):
         """Release it."""
 
 
-class Store(Protocol):
+class Archived(Protocol):
+    """Keeps the parts of the long-term history, as bytes under short keys. It raises like ``Store``."""
+
+    async def archived(self, key: str) -> bytes | None:
+        """Return one part; None if there is none."""
+
+    async def archive(self, key: str, data: bytes) -> None:
+        """Replace one part. Only the leader calls this."""
+
+
+class Store(Archived, Protocol):
     """Stores the desired state, switches, requests and history. Every write is durable on return, or raises.
 
     Raises:

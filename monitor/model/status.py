@@ -6,6 +6,7 @@ from enum import StrEnum
 
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet
+from monitor.model.records import Records
 from monitor.model.request import Request
 from monitor.model.switch import HistoryEntry, Intent, Outcome, Pause, PoolState, Proposal, SwitchKind
 from monitor.model.verdict import Assessment, Decision, Subject
@@ -186,6 +187,7 @@ class Status:
         takeovers: by pool what happens if the region that serves it fails now; without pools whose region has failed
             or that are switching, and without those that are not known yet.
         config_parts: digests of the configuration's parts, with which other replicas compare theirs.
+        records: incidents, the checklist, and the recent past of each pool.
     """
 
     at: float
@@ -214,6 +216,7 @@ class Status:
     grafana_url: str = ""
     takeovers: Mapping[str, Takeover] = field(default_factory=dict)
     config_parts: Mapping[str, str] = field(default_factory=dict)
+    records: Records = field(default_factory=Records)
 
     @property
     def unconfigured(self) -> Mapping[str, str]:

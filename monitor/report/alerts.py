@@ -31,6 +31,25 @@ MENDED = frozenset(rule.code for rule in RULES if rule.mended)
 """Findings that people can repair in place, before the switch that would otherwise follow."""
 
 
+CHORES = frozenset(rule.code for rule in RULES if rule.severity is Severity.INFO) | {
+    "GateOutOfPlace",
+    "ListenerRestarts",
+    "NameTaken",
+    "RunnerVersionEnding",
+    "RunnersIdle",
+    "RunnersUnbounded",
+    "StandbyNotReady",
+    "StandbyUntested",
+    "StoreSlow",
+    "VersionMismatch",
+}
+
+
+def is_chore(code: str) -> bool:
+    """Return whether a finding is upkeep for the checklist, which never opens, joins or prolongs an incident."""
+    return code in CHORES
+
+
 def runbook_path(code: str) -> str:
     """Return the path of a finding's runbook, relative to the repository.
 

@@ -1,6 +1,7 @@
 """The whole content of a store, as it is copied from one store to another."""
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 from monitor.model.request import Request
 from monitor.model.status import Notice
@@ -21,6 +22,7 @@ class Contents:
 
     Attributes:
         published: the newest status document and when it was written; None if there is none.
+        archive: the parts of the long-term history by key.
     """
 
     pools: tuple[PoolState, ...] = ()
@@ -31,3 +33,4 @@ class Contents:
     proposals: tuple[Proposal, ...] = ()
     notices: tuple[Notice, ...] = ()
     published: tuple[float, bytes] | None = None
+    archive: Mapping[str, bytes] = field(default_factory=dict)

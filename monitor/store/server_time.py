@@ -11,7 +11,7 @@ from typing import Any, Final, cast
 from monitor.model.ports import Store
 from monitor.model.request import Request, RequestState, with_times_moved
 
-_AS_WRITTEN: Final = frozenset({"publish", "published", "close"})
+_AS_WRITTEN: Final = frozenset({"publish", "published", "archive", "archived", "close"})
 """Methods without stored moments. Commands on the daemon's machine compare the age of its status with their clock."""
 
 

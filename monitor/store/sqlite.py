@@ -32,6 +32,7 @@ from monitor.store.invariants import (
     check_progress,
     is_open,
 )
+from monitor.store.sqlite_archive import read_part, read_parts, write_part
 from monitor.store.sqlite_file import (
     WAITS,
     check_present,
@@ -294,6 +295,14 @@ class SqliteStore:
         """Return the newest status document and when it was written."""
         return await self._read(read_published)
 
+    async def archived(self, key: str) -> bytes | None:
+        """Return one part of the long-term history; None if there is none."""
+        return await self._read(lambda sql: read_part(sql, key))
+
+    async def archive(self, key: str, data: bytes) -> None:
+        """Replace one part of the long-term history."""
+        await self._write(lambda sql: write_part(sql, key, data))
+
     async def contents(self) -> Contents:
         """Return the whole content of the file, consistent at one moment."""
 
@@ -310,6 +319,7 @@ class SqliteStore:
                     proposals=_all(Proposal, sql.execute("SELECT body FROM proposal ORDER BY id")),
                     notices=_all(Notice, sql.execute("SELECT body FROM notice ORDER BY seq")),
                     published=None if published is None else (float(published[0]), bytes(published[1])),
+                    archive=read_parts(sql),
                 )
 
         return await self._read(read)
@@ -339,6 +349,8 @@ class SqliteStore:
             sql.executemany("INSERT INTO notice (body) VALUES (?)", [(encode(one),) for one in contents.notices])
             if contents.published is not None:
                 _put(sql, "INSERT INTO published (one, at, document) VALUES (1, ?, ?)", *contents.published)
+            for key, data in contents.archive.items():
+                write_part(sql, key, data)
 
         await self._write(write)
 

@@ -27,7 +27,7 @@ from monitor.report.document.switches import history_doc
 from monitor.report.explain.job_answer import PATH as EXPLAIN
 from monitor.report.explain.job_answer import JobAnswer
 from monitor.report.incident import incident_page, outage
-from monitor.web import jobs
+from monitor.web import jobs, records
 from monitor.web.actions import Actions
 from monitor.web.auth import AccessControl, AccessRules
 from monitor.web.publisher import WAITING, Published, Publisher, Subscription, as_html
@@ -148,6 +148,7 @@ def app(
         Route("/api/v1/status", pages.status),
         Route("/api/v1/history", pages.history),
         Route(EXPLAIN, jobs.Jobs(lookup).explain),
+        *records.RecordsApi(publisher, clock, store).routes(),
         Route("/api/v1/openapi.json", pages.openapi),
         Route("/events", pages.events),
         Mount("/static", StaticFiles(directory=str(static))),
@@ -378,8 +379,8 @@ _JSON = "application/json"
 
 def openapi() -> dict[str, Any]:
     """Return the description as an OpenAPI 3.1 document."""
-    (status, history, job), components = msgspec.json.schema_components(
-        (StatusDocument, list[HistoryDoc], JobAnswer), ref_template=_REFERENCES
+    (status, history, job, *of_records), components = msgspec.json.schema_components(
+        (StatusDocument, list[HistoryDoc], JobAnswer, *records.TYPES), ref_template=_REFERENCES
     )
     return {
         "openapi": "3.1.0",
@@ -396,6 +397,7 @@ def openapi() -> dict[str, Any]:
             "/api/v1/status": {"get": _status(status)},
             "/api/v1/history": {"get": _history(history)},
             EXPLAIN: {"get": _explain(job)},
+            **records.paths(*of_records),
             "/api/v1/openapi.json": {"get": _description()},
         },
         "components": {

@@ -6,7 +6,8 @@ from html import escape
 from typing import Protocol
 
 from monitor.model.board import ObserverObservation
-from monitor.model.fleet import Timing
+from monitor.model.fleet import Fleet, Timing
+from monitor.model.records import Records
 from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import date, name_list, span
@@ -16,6 +17,8 @@ from monitor.report.actions import Offer, offers
 from monitor.report.document.headline import headline, jobs_of
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.notify.alert import TAKE_ACTION
+from monitor.report.records.approvals import approvals
+from monitor.report.records.schema import ApprovalDoc
 
 _MOST_POOLS = 50
 _ATTENTION = {
@@ -130,6 +133,8 @@ class Published:
         summary: the most important facts, for readers without scripts.
         packed: the status document, compressed (see ``report.document.packed``).
         offers: what an operator can do now.
+        records: the incidents, and the samples that are not in the store yet.
+        approvals: the switches that wait for approval.
     """
 
     version: int
@@ -140,7 +145,10 @@ class Published:
     packed: bytes
     metrics: Exposition
     summary: Summary
-    offers: tuple[Offer, ...] = ()
+    offers: tuple[Offer, ...]
+    fleet: Fleet
+    records: Records
+    approvals: tuple[ApprovalDoc, ...]
 
 
 @dataclass(eq=False, slots=True)
@@ -199,6 +207,9 @@ class Publisher:
             metrics,
             told or summary(status),
             offers(status),
+            status.fleet,
+            status.records,
+            tuple(approvals(status)),
         )
         self._wake()
 

@@ -43,6 +43,7 @@ from monitor.report.document.switches import (
     switch_doc,
     verdict_doc,
 )
+from monitor.report.records.overview import overview
 
 REST: Final = 4.0
 """Seconds without rendering for each second of CPU that the last one took: it uses at most a fifth of the time."""
@@ -171,6 +172,7 @@ def _frame(status: Status) -> StatusDocument:
         scheduled=[scheduled_doc(request) for request in status.scheduled],
         stopped=status.stopped,
         grafana_url=status.grafana_url,
+        overview=overview(status),
     )
 
 

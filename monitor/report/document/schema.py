@@ -13,6 +13,8 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
+from monitor.report.records.schema import OverviewDoc
+
 
 class EvidenceDoc(Struct, frozen=True):
     """An observed fact, its time, and the source (``path``) that reported it."""
@@ -719,7 +721,8 @@ class StatusDocument(Struct, frozen=True):
     """The result of one cycle.
 
     ``stopped`` is why the daemon changes nothing at all (the kill switch); empty if it may act. ``grafana_url`` is the
-    Grafana with arc-monitor's dashboards; empty if none is configured.
+    Grafana with arc-monitor's dashboards; empty if none is configured. ``overview`` is null in documents of older
+    daemons.
     """
 
     schema: int
@@ -742,6 +745,7 @@ class StatusDocument(Struct, frozen=True):
     scheduled: list[ScheduledDoc] = []
     stopped: str = ""
     grafana_url: str = ""
+    overview: OverviewDoc | None = None
 
 
 _GZIP: Final = b"\x1f\x8b"

@@ -4,7 +4,8 @@ Its ConfigMaps are named ``<name>-...``:
 
 - ``pool-<pool>``, ``switch-<id>``, ``history``, and the ``journal``, through which these are changed (``journal.py``);
 - ``requests``, ``pauses``, ``proposals``, ``notices``: one list each, changed by compare-and-swap;
-- ``status``: the newest status document.
+- ``status``: the newest status document;
+- ``archive-<key>``: the long-term history (``archive.py``).
 
 Each must fit into a ConfigMap. Switches and lists are compressed. Kept are the newest 2,000 history entries up to 256
 KiB compressed, the newest 100 ended switches and those of the last day, and the newest 200 answered requests up to 30
@@ -34,6 +35,7 @@ from monitor.store.invariants import (
     check_progress,
     is_open,
 )
+from monitor.store.kubernetes.archive import read_part, read_parts, write_part
 from monitor.store.kubernetes.configmaps import (
     LIMIT,
     Content,
@@ -326,6 +328,16 @@ class KubernetesStore:
         self._must_be_open()
         return await self._status.read()
 
+    async def archived(self, key: str) -> bytes | None:
+        """Return one part of the long-term history; None if there is none."""
+        self._must_be_open()
+        return await read_part(self._objects, key)
+
+    async def archive(self, key: str, data: bytes) -> None:
+        """Replace one part of the long-term history."""
+        self._must_be_open()
+        await write_part(self._objects, key, data)
+
     async def contents(self) -> Contents:
         """Return the whole content of the store."""
         if _FILLING in await self._objects.versions():
@@ -344,6 +356,7 @@ class KubernetesStore:
             proposals=await self._list(_PROPOSALS, Proposal),
             notices=await self._list(_NOTICES, Notice),
             published=published,
+            archive=await read_parts(self._objects),
         )
 
     async def fill(self, contents: Contents) -> None:
@@ -375,6 +388,8 @@ class KubernetesStore:
         if contents.published is not None:
             at, document = contents.published
             await self._status.write(document, at)
+        for key, data in contents.archive.items():
+            await write_part(self._objects, key, data)
         await self._reader.remove(_FILLING)
 
     async def close(self) -> None:

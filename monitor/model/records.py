@@ -1,0 +1,281 @@
+"""What is recorded over time: samples of each pool's jobs, incidents, and the checklist.
+
+Field names and enum values are stored. ``Sample`` is stored by position, so fields are only added at its end.
+"""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+from itertools import accumulate, zip_longest
+from typing import Final
+
+from msgspec import Struct
+
+from monitor.model.flow import WAITS
+from monitor.model.verdict import Severity
+
+SLOT: Final = 300
+"""Seconds of the shortest sample."""
+
+KEPT_DAYS: Final = 35
+OBJECTIVE_DAYS: Final = 7
+"""Days in UTC, including today, over which the status shows what was achieved of an objective."""
+
+
+class Usage(Struct, frozen=True, array_like=True, gc=False):
+    """Seconds for which runners of one region were up, and the part of them without a job."""
+
+    region: str
+    runner_seconds: int
+    idle_seconds: int
+
+
+class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
+    """The jobs of one pool in a period. None means that no source reported the value.
+
+    Attributes:
+        seconds: for how long the pool was watched.
+        waits: started jobs by the bound of ``WAITS`` within which they started.
+        on_time: those of them that met the objective as it was configured then.
+        estimated: those of them whose queue time was inferred from the queue, not reported by GitHub.
+        queued: the most jobs that were queued at once, a lower bound; ``oldest`` is the longest wait among them.
+        running: the most jobs that ran at once.
+        limit: the highest sum of ``maxRunners`` of the open members.
+    """
+
+    seconds: int = 0
+    waits: tuple[int, ...] = ()
+    on_time: int = 0
+    estimated: int = 0
+    queued: int | None = None
+    oldest: int = 0
+    running: int | None = None
+    limit: int | None = None
+    usage: tuple[Usage, ...] = ()
+    succeeded: int | None = None
+    failed: int | None = None
+    overflow_seconds: int = 0
+
+    def __add__(self, more: "Sample") -> "Sample":
+        return Sample(
+            self.seconds + more.seconds,
+            add_waits(self.waits, more.waits),
+            self.on_time + more.on_time,
+            self.estimated + more.estimated,
+            _highest(self.queued, more.queued),
+            max(self.oldest, more.oldest),
+            _highest(self.running, more.running),
+            _highest(self.limit, more.limit),
+            add_usage((*self.usage, *more.usage)) if self.usage and more.usage else self.usage or more.usage,
+            add_known(self.succeeded, more.succeeded),
+            add_known(self.failed, more.failed),
+            self.overflow_seconds + more.overflow_seconds,
+        )
+
+    @property
+    def jobs(self) -> int:
+        """Number of started jobs whose queue time is known."""
+        return sum(self.waits)
+
+    def started_within(self, share: float) -> int | None:
+        """Return the seconds within which this share of the jobs started; None without jobs."""
+        if not (jobs := self.jobs):
+            return None
+        bound = next(
+            bound for bound, begun in zip(WAITS, accumulate(self.waits), strict=False) if begun >= share * jobs
+        )
+        # The last bound is a day, which would hide everything else in a chart.
+        return max(self.oldest, WAITS[-2]) if bound == WAITS[-1] else bound
+
+
+NO_SAMPLE: Final = Sample()
+
+
+def add_waits(first: tuple[int, ...], second: tuple[int, ...]) -> tuple[int, ...]:
+    """Return the sum of two histograms."""
+    if not first or not second:
+        return first or second
+    return tuple(map(sum, zip_longest(first, second, fillvalue=0)))
+
+
+def add_usage(parts: Iterable[Usage]) -> tuple[Usage, ...]:
+    """Return the sum for each region."""
+    regions: dict[str, Usage] = {}
+    for part in parts:
+        known = regions.get(part.region)
+        regions[part.region] = (
+            Usage(part.region, known.runner_seconds + part.runner_seconds, known.idle_seconds + part.idle_seconds)
+            if known
+            else part
+        )
+    return tuple(regions.values())
+
+
+def add_known(first: int | None, second: int | None) -> int | None:
+    """Return the sum of the known values; None if neither is known."""
+    return first if second is None else second + (first or 0)
+
+
+def _highest(first: int | None, second: int | None) -> int | None:
+    return first if second is None else max(second, first or 0)
+
+
+@dataclass(frozen=True, slots=True)
+class Trend:
+    """The recent past of one pool.
+
+    Attributes:
+        hour: the queue times in the newest hour with jobs, which began ``hour_at``.
+        hourly: by the start of each hour of the last day, the 95th percentile of its queue time.
+        daily: by the start of each day of the objective, its jobs and those of them that started in time.
+    """
+
+    hour_at: int = 0
+    hour: Sample = NO_SAMPLE
+    hourly: Mapping[int, int] = field(default_factory=dict)
+    daily: Mapping[int, tuple[int, int]] = field(default_factory=dict)
+
+
+NO_TREND: Final = Trend()
+
+
+@dataclass(frozen=True, slots=True)
+class Mark:
+    """A switch, as charts show it. It outlives the switch's own record."""
+
+    id: str
+    kind: str
+    at: float
+    pools: tuple[str, ...]
+    source: tuple[str, ...]
+    target: tuple[str, ...]
+
+
+class IncidentState(StrEnum):
+    """State of an incident. Only ``RESOLVED`` ends it. The values are part of the API."""
+
+    ONGOING = "ongoing"
+    UNKNOWN = "unknown"
+    RECOVERING = "recovering"
+    RESOLVED = "resolved"
+
+
+@dataclass(frozen=True, slots=True)
+class Impact:
+    """What an incident did to jobs. All numbers are lower bounds, and times are seconds.
+
+    Attributes:
+        delayed: jobs that were held up.
+        job_seconds: the time that jobs spent queued, added up.
+        lost: jobs that failed in the affected scale sets; None if failures are not counted.
+        queued: jobs that are queued now, including the ``stranded`` ones.
+    """
+
+    delayed: int = 0
+    longest_wait: float = 0.0
+    job_seconds: float = 0.0
+    lost: int | None = None
+    queued: int = 0
+    stranded: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class Cause:
+    """The finding that explains an incident; all fields are empty while there is none.
+
+    Attributes:
+        wide: it is about a whole cluster or GitHub, so that it also explains the problems of other pools there.
+    """
+
+    code: str = ""
+    title: str = ""
+    sentence: str = ""
+    wide: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class JobIncident:
+    """A time in which jobs were held up or failed.
+
+    Attributes:
+        started_at: when the first delayed job was queued, or the first job failed.
+        affected_at: when jobs were last seen to be affected; that is its end once it is resolved.
+        updated_at: when its state was last judged.
+        pools: all pools that it has affected; ``open_pools`` are those that have not recovered for long enough.
+        clusters: where the jobs were held up; empty if the cause is at GitHub.
+        next_step: one sentence, with a command in backticks; empty once it is resolved.
+        switches: ids of the switches of its pools that began during it.
+    """
+
+    id: str
+    state: IncidentState
+    started_at: float
+    affected_at: float
+    updated_at: float
+    pools: tuple[str, ...]
+    open_pools: tuple[str, ...]
+    clusters: tuple[str, ...]
+    cause: Cause = Cause()
+    impact: Impact = Impact()
+    severity: Severity = Severity.TICKET
+    next_step: str = ""
+    switches: tuple[str, ...] = ()
+
+    @property
+    def resolved(self) -> bool:
+        """Whether it has ended."""
+        return self.state is IncidentState.RESOLVED
+
+
+@dataclass(frozen=True, slots=True)
+class Chore:
+    """One line of the checklist: everything of one kind that needs doing while no job waits for it.
+
+    Attributes:
+        subjects: names of the pools, clusters or members (``pool@cluster``) that have it.
+        detail: what was seen for the first subject; ``next_step`` is for that one too.
+    """
+
+    code: str
+    title: str
+    severity: Severity
+    subjects: tuple[str, ...]
+    detail: str
+    next_step: str
+    since: float
+
+
+@dataclass(frozen=True, slots=True)
+class PoolLoad:
+    """The jobs of a pool now, over all its members and with each job counted once. None means unknown.
+
+    Attributes:
+        service: the state of its active members, a value of ``service.Service``.
+        queued: a lower bound; ``oldest`` is the longest wait among them.
+        limit: the sum of ``maxRunners`` of the open members; None if one has no limit.
+    """
+
+    service: str
+    queued: int | None = None
+    oldest: float | None = None
+    running: int | None = None
+    limit: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Records:
+    """The records as of one cycle.
+
+    Attributes:
+        incidents: open ones and those of the last ``KEPT_DAYS``, oldest first.
+        slot_at: the start of the slot that is not stored yet; ``slot`` has its samples by pool.
+        totals: by pool, the finished slots since this process started.
+    """
+
+    incidents: tuple[JobIncident, ...] = ()
+    checklist: tuple[Chore, ...] = ()
+    loads: Mapping[str, PoolLoad] = field(default_factory=dict)
+    trends: Mapping[str, Trend] = field(default_factory=dict)
+    slot_at: int = 0
+    slot: Mapping[str, Sample] = field(default_factory=dict)
+    totals: Mapping[str, Sample] = field(default_factory=dict)

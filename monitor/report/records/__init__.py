@@ -1,0 +1,1 @@
+"""Records over time: samples of each pool's jobs, incidents and the checklist, and the documents made from them."""

@@ -1,0 +1,160 @@
+"""Keep samples and incidents in a store, in a fixed number of compressed parts.
+
+``hour-N`` has the slots of one hour and ``day-N`` the hours of one day, each for all pools. The names repeat after a
+day and after ``KEPT_DAYS``, so that new parts replace old ones and nothing has to be deleted.
+"""
+
+import asyncio
+import zlib
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final, TypeVar
+
+import msgspec
+import structlog
+from msgspec import Raw, Struct
+
+from monitor.model.ports import Archived
+from monitor.model.records import KEPT_DAYS, NO_SAMPLE, SLOT, JobIncident, Mark, Sample
+from monitor.model.text import DAY, HOUR
+
+T = TypeVar("T")
+
+log = structlog.get_logger(__name__)
+
+INCIDENTS: Final = "incidents"
+
+LARGEST: Final = 900_000
+"""Bytes of one part, which must fit into a ConfigMap. Larger ones get longer steps."""
+
+Rows = dict[int, Sample]
+"""Samples of one pool by the start of their step."""
+
+
+@dataclass(frozen=True, slots=True)
+class Ring:
+    """Parts that each cover ``span`` seconds in steps of ``step``; ``size`` of them are kept."""
+
+    name: str
+    span: int
+    step: int
+    size: int
+
+    def key(self, at: int) -> str:
+        """Return the name of the part that covers a time."""
+        return f"{self.name}-{at // self.span % self.size}"
+
+    def starts(self, since: float, until: float) -> range:
+        """Return the starts of the parts that cover a period, as far as they are kept."""
+        last = int(until) // self.span
+        return range(max(int(since) // self.span, last - self.size + 1) * self.span, last * self.span + 1, self.span)
+
+
+HOURS: Final = Ring("hour", HOUR, SLOT, 25)
+DAYS: Final = Ring("day", DAY, HOUR, KEPT_DAYS + 1)
+
+
+class Part(Struct):
+    """One stored part. Each pool's rows are decoded only when they are needed.
+
+    Attributes:
+        until: the end of the newest sample in it. Earlier ones are not added, so that a repeated write counts once.
+    """
+
+    start: int
+    until: float = 0.0
+    pools: dict[str, Raw] = {}
+    marks: list[Mark] = []
+
+    def rows(self, pool: str) -> Rows:
+        """Return the samples of one pool."""
+        return _ROWS.decode(self.pools[pool]) if pool in self.pools else {}
+
+
+_ROWS = msgspec.msgpack.Decoder(Rows)
+
+
+class Archive:
+    """Reads and writes the records in a store. Every method raises the store's errors."""
+
+    def __init__(self, store: Archived) -> None:
+        self._store = store
+
+    async def add(self, since: float, until: float, samples: Mapping[str, Sample], marks: Sequence[Mark] = ()) -> None:
+        """Add the samples of a period within one slot, and the switches that began in it."""
+        at = int(since)
+        for ring, own_marks in ((HOURS, ()), (DAYS, marks)):
+            part = await self._part(ring, at - at % ring.span)
+            if since >= part.until:
+                part.until, part.marks = until, [*part.marks, *own_marks]
+                await self._store.archive(
+                    ring.key(at), await _aside(len(samples), _added, part, at - at % ring.step, samples)
+                )
+
+    async def fold(self, ring: Ring, since: float, until: float, take: Callable[[Part], None]) -> None:
+        """Call ``take`` with each part of a period, oldest first; only one of them is in memory at a time."""
+        for start in ring.starts(since, until):
+            part = await self._part(ring, start)
+            await _aside(len(part.pools), take, part)
+
+    async def incidents(self) -> tuple[JobIncident, ...]:
+        """Return the stored incidents."""
+        return _unpacked(INCIDENTS, await self._store.archived(INCIDENTS), tuple[JobIncident, ...]) or ()
+
+    async def save_incidents(self, incidents: Iterable[JobIncident]) -> None:
+        """Replace the stored incidents; the first ones are dropped if there is no room."""
+        kept = list(incidents)
+        while len(data := _packed(kept)) > LARGEST:
+            kept = kept[len(kept) // 4 + 1 :]
+        await self._store.archive(INCIDENTS, data)
+
+    async def _part(self, ring: Ring, start: int) -> Part:
+        key = ring.key(start)
+        part = _unpacked(key, await self._store.archived(key), Part)
+        return part if part is not None and part.start == start else Part(start)
+
+
+_MANY_POOLS = 100
+
+
+async def _aside(pools: int, work: Callable[..., T], *arguments: object) -> T:
+    """Run work on a part; in a thread if it has so many pools that the event loop would stall."""
+    return await asyncio.to_thread(work, *arguments) if pools > _MANY_POOLS else work(*arguments)
+
+
+def _added(part: Part, step_at: int, samples: Mapping[str, Sample]) -> bytes:
+    """Return a part with one more sample for each pool, packed."""
+    for pool, sample in samples.items():
+        rows = part.rows(pool)
+        rows[step_at] = rows.get(step_at, NO_SAMPLE) + sample
+        part.pools[pool] = Raw(msgspec.msgpack.encode(rows))
+    while len(data := _packed(part)) > LARGEST and _halve(part):
+        log.warning("history part too large; its steps are merged", pools=len(part.pools), size=len(data))
+    return data
+
+
+def _halve(part: Part) -> bool:
+    """Merge each two rows of every pool, which keeps all sums; return whether there were any."""
+    merged = False
+    for pool in part.pools:
+        rows = sorted(part.rows(pool).items(), key=lambda row: row[0])
+        merged |= len(rows) > 1
+        pairs = (rows[first : first + 2] for first in range(0, len(rows), 2))
+        halved = {pair[0][0]: sum((sample for _, sample in pair), NO_SAMPLE) for pair in pairs}
+        part.pools[pool] = Raw(msgspec.msgpack.encode(halved))
+    return merged
+
+
+def _packed(value: object) -> bytes:
+    return zlib.compress(msgspec.msgpack.encode(value))
+
+
+def _unpacked(key: str, data: bytes | None, kind: type[T]) -> T | None:
+    """Return a stored value; None if there is none or it is damaged, so that recording goes on."""
+    if data is None:
+        return None
+    try:
+        return msgspec.msgpack.decode(zlib.decompress(data), type=kind)
+    except (zlib.error, ValueError) as error:
+        log.warning("history part unreadable", part=key, reason=str(error))
+        return None

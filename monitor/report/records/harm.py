@@ -1,0 +1,195 @@
+"""Judge whether the jobs of a pool are held up or failing now, why, and what to do next."""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from monitor.assess import RULES
+from monitor.decide.manual import joint_remedy
+from monitor.model.fleet import Member, Mode, Pool
+from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.records import Cause, PoolLoad
+from monitor.model.service import Service
+from monitor.model.status import Status
+from monitor.model.switch import Intent
+from monitor.model.text import is_command, listed, one_line, quoted
+from monitor.model.verdict import Finding, Health, Severity, Subject, SubjectKind
+from monitor.report.alerts import is_chore, severity_of, title_of
+from monitor.report.records.load import BEHIND, open_clusters
+
+JOBS_FAIL = "JobsFail"
+
+_CODES = [rule.code for rule in RULES]
+SYMPTOMS = frozenset(_CODES[_CODES.index("Unexplained") :])
+"""Findings that rank below every cause of an outage. The backlog after one has such a finding."""
+
+
+@dataclass(frozen=True, slots=True)
+class Harm:
+    """The jobs of one pool that are held up or failing.
+
+    Attributes:
+        since: when the oldest of them was queued, or else when the cause began.
+        members: where they are.
+        queued: including the ``stranded`` ones.
+        finding: the cause; None if no rule names one.
+    """
+
+    pool: Pool
+    since: float
+    members: tuple[Member, ...]
+    queued: int
+    stranded: int
+    oldest: float
+    finding: Finding | None
+
+    @property
+    def clusters(self) -> tuple[str, ...]:
+        """Where the cause is; empty if it is at GitHub."""
+        if self.finding is not None and self.finding.subject.kind is SubjectKind.GITHUB:
+            return ()
+        return tuple(member.cluster for member in self.members)
+
+    @property
+    def cause(self) -> Cause:
+        """The finding as it is stored."""
+        if self.finding is None:
+            return Cause()
+        code, kind = self.finding.code, self.finding.subject.kind
+        wide = kind in {SubjectKind.CLUSTER, SubjectKind.GITHUB}
+        return Cause(code, title_of(code, kind), one_line(self.finding.sentence)[:_LONGEST], wide)
+
+
+_LONGEST = 600
+"""Characters of a cause that are kept; it may quote long messages of a cluster."""
+
+
+def harm_of(status: Status, pool: Pool, load: PoolLoad, switches: Sequence[Intent], *, lasting: bool) -> Harm | None:
+    """Return the harm to a pool's jobs; None if there is no evidence of any.
+
+    Args:
+        status: result of the cycle.
+        pool: the pool.
+        load: its jobs.
+        switches: its recent switches.
+        lasting: whether it is in an incident, which goes on until the longest wait has halved.
+    """
+    opened = open_clusters(status.assessment, pool, status.pools.get(pool.name))
+    stranded, stranded_in, stranded_since = _stranded(pool, switches)
+    members = [
+        member
+        for member in pool.members
+        if member.name in stranded_in
+        or (
+            _holds_up(status, member, lasting=lasting)
+            if member.cluster in opened
+            else _left_with_jobs(status, member, switches)
+        )
+    ]
+    if not members:
+        return None
+    members.sort(key=lambda member: member.cluster not in opened)
+    finding = _cause(status, pool, members)
+    oldest = max(load.oldest or 0.0, status.at - stranded_since if stranded_since else 0.0)
+    began = finding.since if finding is not None and finding.since is not None else status.at
+    queued = max(load.queued or 0, stranded)
+    failing = finding is not None and finding.code == JOBS_FAIL
+    since = status.at - oldest if queued and not failing else min(began, status.at)
+    return Harm(pool, since, tuple(members), queued, stranded, oldest, finding)
+
+
+def can_tell(status: Status, pool: Pool, switches: Sequence[Intent]) -> bool:
+    """Return whether enough is known to say that no job of a pool is held up."""
+    opened = open_clusters(status.assessment, pool, status.pools.get(pool.name))
+    flows = (status.assessment.flows.get(one.name, UNKNOWN_FLOW) for one in pool.members if one.cluster in opened)
+    if not opened or any(flow.service in {Service.UNKNOWN, Service.DOWN, Service.STALLED} for flow in flows):
+        return False
+    return not any(switch.running for switch in switches)
+
+
+def _holds_up(status: Status, member: Member, *, lasting: bool) -> bool:
+    """Return whether an open member's jobs wait for too long or fail."""
+    flow = status.assessment.flows.get(member.name, UNKNOWN_FLOW)
+    if any(finding.impact and not is_chore(finding.code) for finding in status.assessment.member(member.name).findings):
+        return True
+    # GitHub lists jobs that will never run, so a long wait counts only where the member is behind.
+    if flow.service not in BEHIND or not flow.waiting:
+        return False
+    limit = status.assessment.thresholds.get(member.name, status.fleet.thresholds).queue_age
+    return (flow.oldest or 0.0) >= (limit / 2 if lasting else limit)
+
+
+def _left_with_jobs(status: Status, member: Member, switches: Iterable[Intent]) -> bool:
+    """Return whether a fenced member still has jobs from before, which the search for stranded jobs has not listed."""
+    flow, state = status.assessment.flows.get(member.name, UNKNOWN_FLOW), status.pools.get(member.pool)
+    fence = state.fence(member.cluster) if state and flow.waiting and flow.service in BEHIND else None
+    if fence is None or flow.oldest is None or status.at - flow.oldest > fence.since:
+        return False
+    if flow.service is not Service.DOWN:
+        return flow.service is Service.STALLED or flow.oldest >= status.fleet.thresholds.queue_age
+    left = next((switch.stranded for switch in switches if switch.id == fence.intent), None)
+    return left is None or left.undecided > 0
+
+
+def _stranded(pool: Pool, switches: Iterable[Intent]) -> tuple[int, frozenset[str], float | None]:
+    """Return the number of a pool's stranded jobs, their members, and when the oldest was queued."""
+    jobs = {
+        job.id: job
+        for switch in switches
+        if switch.stranded is not None
+        for job in switch.stranded.standing
+        if not job.superseded and job.member.rpartition("@")[0] == pool.name
+    }.values()
+    return len(jobs), frozenset(job.member for job in jobs), min((job.since for job in jobs), default=None)
+
+
+def _cause(status: Status, pool: Pool, members: Iterable[Member]) -> Finding | None:
+    assessment = status.assessment
+    of_pool = assessment.verdicts.get(Subject(SubjectKind.POOL, pool.name))
+    verdicts = [*(assessment.member(member.name) for member in members), *([of_pool] if of_pool else [])]
+    findings = [finding for verdict in verdicts for finding in verdict.findings if not is_chore(finding.code)]
+    own = next((finding for finding in findings if finding.impact), findings[0] if findings else None)
+    github = assessment.github(pool.connection)
+    if github.health is Health.FAILED and github.finding and (own is None or not own.reaction.switches):
+        return github.finding if github.finding.code == "GitHubUnwell" else own
+    return own
+
+
+def severity(status: Status, harms: Iterable[Harm]) -> Severity:
+    """Return ``PAGE`` if jobs wait for an operator, else ``TICKET``."""
+    for harm in harms:
+        decision = status.decisions.get(harm.pool.name)
+        if decision is not None and decision.needs_operator:
+            return Severity.PAGE
+        if harm.finding is not None and severity_of(harm.finding, status) is Severity.PAGE:
+            return Severity.PAGE
+    return Severity.TICKET
+
+
+def next_step(status: Status, harms: Sequence[Harm]) -> str:
+    """Return the one thing to do next about an incident's pools."""
+    names = {harm.pool.name for harm in harms}
+    decisions = [status.decisions[name] for name in sorted(names) if name in status.decisions]
+    if remedies := [decision for decision in decisions if decision.remedy]:
+        return one_line(joint_remedy(status.fleet, status.pools, remedies) or remedies[0].remedy)
+    if running := next((switch for switch in status.running if switch.target and names & {*switch.pools}), None):
+        return f"No action is needed yet. The {running.kind} to {listed(running.target)} is running."
+    wanted = next((one for one in decisions if one.wanted and one.target and not one.needs_operator), None)
+    if wanted is not None and status.fleet.pools[wanted.pool].policy.mode is Mode.AUTO:
+        return f"No action is needed yet. arc-monitor switches to {listed(wanted.target)} if this lasts."
+    first = max(harms, key=lambda harm: harm.queued)
+    opened = open_clusters(status.assessment, first.pool, status.pools.get(first.pool.name))
+    if first.members[0].cluster not in opened:
+        return f"Re-run the stranded jobs: `arc-monitor stranded {quoted(first.members[0].cluster)} --rescue`"
+    return first_step(first.finding.hints if first.finding else ()) or (
+        f"See the evidence: `arc-monitor explain {quoted(first.pool.name)}`"
+    )
+
+
+def first_step(hints: Sequence[str]) -> str:
+    """Return the first step of a finding's hints, with its command in backticks; empty if there are none."""
+    if not hints:
+        return ""
+    first = one_line(hints[0])
+    if is_command(first):
+        return f"Run `{first}`"
+    return f"{first} `{one_line(hints[1])}`" if first.endswith(":") and len(hints) > 1 else first

@@ -1,0 +1,206 @@
+"""The overview in the status document: open incidents, approvals, the checklist, and one row for each pool."""
+
+from collections.abc import Iterable, Sequence
+
+from monitor.model.fleet import Pool
+from monitor.model.records import (
+    NO_SAMPLE,
+    NO_TREND,
+    Chore,
+    Impact,
+    IncidentState,
+    JobIncident,
+    PoolLoad,
+    Records,
+    Trend,
+)
+from monitor.model.service import Service
+from monitor.model.status import Status
+from monitor.model.text import count, listed, name_list, span
+from monitor.model.verdict import Severity
+from monitor.report.alerts import BASE_URL, CODES, runbook_path
+from monitor.report.records.approvals import approvals
+from monitor.report.records.harm import JOBS_FAIL
+from monitor.report.records.load import open_clusters
+from monitor.report.records.objective import objective_doc
+from monitor.report.records.schema import (
+    ApprovalDoc,
+    ChoreDoc,
+    ImpactDoc,
+    IncidentDoc,
+    ObjectiveDoc,
+    OverviewDoc,
+    PoolRowDoc,
+)
+from monitor.report.records.trends import achieved, sparkline, with_sample
+
+_UNTESTED = "StandbyUntested"
+_NO_LOAD = PoolLoad(Service.UNKNOWN)
+
+
+def overview(status: Status) -> OverviewDoc:
+    """Return the overview of one cycle."""
+    waiting = approvals(status)
+    incidents = open_incidents(status.records.incidents)
+    inside = {name: incident.id for incident in incidents for name in incident.open_pools}
+    untested = {name for chore in status.records.checklist if chore.code == _UNTESTED for name in chore.subjects}
+    return OverviewDoc(
+        incidents=[incident_doc(incident, waiting) for incident in incidents],
+        approvals=waiting,
+        checklist=[chore_doc(chore) for chore in status.records.checklist],
+        pools=[_row(status, pool, inside.get(name, ""), untested) for name, pool in status.fleet.pools.items()],
+    )
+
+
+def open_incidents(incidents: Iterable[JobIncident]) -> list[JobIncident]:
+    """Return the open incidents, worst first: by state, then urgency, then the number of queued jobs."""
+    states = list(IncidentState)
+    return sorted(
+        (incident for incident in incidents if not incident.resolved),
+        key=lambda one: (
+            states.index(one.state),
+            one.severity is not Severity.PAGE,
+            -one.impact.queued,
+            one.started_at,
+        ),
+    )
+
+
+def incident_doc(incident: JobIncident, waiting: Sequence[ApprovalDoc] = ()) -> IncidentDoc:
+    """Return one incident; ``waiting`` are the switches that wait for approval."""
+    cause, impact = incident.cause, incident.impact
+    return IncidentDoc(
+        id=incident.id,
+        state=incident.state,
+        severity=incident.severity,
+        title=incident_title(incident),
+        started_at=incident.started_at,
+        ended_at=incident.affected_at if incident.resolved else None,
+        duration=incident.affected_at - incident.started_at,
+        pools=sorted(incident.pools),
+        clusters=list(incident.clusters),
+        impact=ImpactDoc(
+            sentence=impact_sentence(impact),
+            jobs_delayed=impact.delayed,
+            longest_wait=round(impact.longest_wait),
+            job_minutes=round(impact.job_seconds / 60, 1),
+            jobs_lost=impact.lost,
+            queued=impact.queued,
+            stranded=impact.stranded,
+        ),
+        code=cause.code,
+        cause_title=cause.title or "No cause was found",
+        cause=cause.sentence,
+        runbook_url=_runbook(cause.code),
+        next_step=incident.next_step,
+        proposal=next((approval.id for approval in waiting if approval.incident == incident.id), ""),
+        switches=list(incident.switches),
+    )
+
+
+def incident_title(incident: JobIncident) -> str:
+    """Return the impact and its place in a few words: ``At least 20 linux jobs queued in eu-west``."""
+    pools, impact = _some(sorted(incident.pools)), incident.impact
+    where = f" in {_some(incident.clusters)}" if incident.clusters else ""
+    ongoing = incident.state is IncidentState.ONGOING
+    if incident.cause.code == JOBS_FAIL:
+        return f"Jobs of {pools} {'are failing' if ongoing else 'failed'}{where}"
+    if not impact.delayed or (ongoing and not impact.queued):
+        return f"Jobs of {pools} {'cannot' if ongoing else 'could not'} start{where}"
+    jobs = impact.queued if ongoing else impact.delayed
+    state = "delayed" if not ongoing else "stranded" if impact.stranded == jobs else "queued"
+    whose = count(jobs, f"{pools} job") if len(incident.pools) == 1 else f"{count(jobs, 'job')} of {pools}"
+    return f"At least {whose} {state}{where}"
+
+
+def impact_sentence(impact: Impact) -> str:
+    """Return what an incident did to jobs."""
+    lost = f" {count(impact.lost, 'job')} failed." if impact.lost else ""
+    if not impact.delayed:
+        return f"No queued job was seen.{lost}"
+    minutes = count(round(impact.job_seconds / 60), "job-minute")
+    return (
+        f"At least {count(impact.delayed, 'job')} delayed, longest wait {span(impact.longest_wait)}, {minutes}.{lost}"
+    )
+
+
+def _some(names: Sequence[str]) -> str:
+    return listed(list(names)) if len(names) <= 3 else name_list(names, 2)
+
+
+def _runbook(code: str) -> str:
+    return BASE_URL + runbook_path(code) if code in CODES else ""
+
+
+def chore_doc(chore: Chore) -> ChoreDoc:
+    """Return one line of the checklist."""
+    return ChoreDoc(
+        code=chore.code,
+        severity=chore.severity,
+        title=chore.title,
+        summary=f"{chore.title}: {_some(chore.subjects)}",
+        subjects=list(chore.subjects),
+        detail=chore.detail,
+        next_step=chore.next_step,
+        since=chore.since,
+        runbook_url=_runbook(chore.code),
+    )
+
+
+def current_trend(records: Records, pool: str) -> Trend:
+    """Return a pool's trend with the slot that is not finished."""
+    return with_sample(records.trends.get(pool, NO_TREND), records.slot_at, records.slot.get(pool, NO_SAMPLE))
+
+
+def pool_objective(status: Status, pool: Pool, trend: Trend) -> ObjectiveDoc:
+    """Return a pool's objective with what was achieved in the last days."""
+    return objective_doc(status.fleet, pool, *achieved(trend, status.at))
+
+
+def _row(status: Status, pool: Pool, incident: str, untested: set[str]) -> PoolRowDoc:
+    state, load = status.pools.get(pool.name), status.records.loads.get(pool.name, _NO_LOAD)
+    trend = current_trend(status.records, pool.name)
+    hours = sparkline(trend, status.at)
+    overflow = state.overflow if state else ()
+    active = state.active if state else open_clusters(status.assessment, pool, None)
+    standby, clusters = ("open", list(overflow)) if overflow else _standby(status, pool, active, untested)
+    return PoolRowDoc(
+        name=pool.name,
+        state=load.service,
+        active=list(active),
+        overflow=list(overflow),
+        standby=standby,
+        standby_clusters=clusters,
+        queued=load.queued,
+        oldest=load.oldest,
+        running=load.running,
+        limit=load.limit,
+        queue_time=hours[-1] or hours[-2],
+        sparkline=hours,
+        objective=pool_objective(status, pool, trend),
+        incident=incident,
+    )
+
+
+_BEST_FIRST = ("ready", "untested", "unknown", "not ready", "disabled")
+
+
+def _standby(status: Status, pool: Pool, active: Sequence[str], untested: set[str]) -> tuple[str, list[str]]:
+    """Return the state of a pool's best standby, and the clusters that have it."""
+    state = status.pools.get(pool.name)
+    found: dict[str, list[str]] = {}
+    for member in pool.members:
+        if member.cluster in active or not member.eligible:
+            continue
+        readiness = status.assessment.readiness.get(member.name)
+        if state is not None and state.fence(member.cluster):
+            word = "disabled"
+        elif readiness is not None and readiness.ready:
+            word = "untested" if member.name in untested else "ready"
+        elif readiness is not None and any(check.passed is False for check in readiness.checks):
+            word = "not ready"
+        else:
+            word = "unknown"
+        found.setdefault(word, []).append(member.cluster)
+    best = min(found, key=_BEST_FIRST.index, default="none")
+    return best, found.get(best, [])

@@ -1,0 +1,211 @@
+"""Documents of incidents, the checklist, time series and the review. The rules of ``document.schema`` apply."""
+
+from msgspec import Struct
+
+
+class ImpactDoc(Struct, frozen=True):
+    """What an incident did to jobs. All numbers are lower bounds; ``sentence`` says them.
+
+    ``jobs_lost`` failed in the affected scale sets; null if failures are not counted. ``queued`` jobs wait now,
+    including the ``stranded`` ones, which have to be re-run.
+    """
+
+    sentence: str
+    jobs_delayed: int
+    longest_wait: float
+    job_minutes: float
+    jobs_lost: int | None
+    queued: int
+    stranded: int
+
+
+class IncidentDoc(Struct, frozen=True):
+    """A time in which jobs were held up or failed, dated by the jobs.
+
+    ``state`` is ``ongoing``, ``unknown`` (too little can be read), ``recovering`` (jobs start again, but not for long
+    enough) or ``resolved``; ``ended_at`` is null until then. ``severity`` is ``page`` or ``ticket``. ``code`` names the
+    finding that explains it, ``cause_title`` and ``cause`` describe it. ``next_step`` is one sentence with commands in
+    backticks. ``proposal`` is the id of a switch that waits for approval, ``switches`` are those that began during it.
+    """
+
+    id: str
+    state: str
+    severity: str
+    title: str
+    started_at: float
+    ended_at: float | None
+    duration: float
+    pools: list[str]
+    clusters: list[str]
+    impact: ImpactDoc
+    code: str
+    cause_title: str
+    cause: str
+    runbook_url: str
+    next_step: str
+    proposal: str
+    switches: list[str]
+
+
+class ChoreDoc(Struct, frozen=True):
+    """One line of the checklist: all pools, clusters or members (``subjects``) with one kind of problem.
+
+    ``summary`` is the title with the first subjects. ``detail`` and ``next_step`` are those of the first subject.
+    """
+
+    code: str
+    severity: str
+    title: str
+    summary: str
+    subjects: list[str]
+    detail: str
+    next_step: str
+    since: float
+    runbook_url: str
+
+
+class ApprovalDoc(Struct, frozen=True):
+    """One switch that waits for approval, with all pools that it moves. Approving ``id`` is enough."""
+
+    id: str
+    question: str
+    pools: list[str]
+    source: list[str]
+    target: list[str]
+    expires_at: float
+    incident: str
+
+
+class ObjectiveDoc(Struct, frozen=True):
+    """A pool's objective: ``percent`` of its jobs start ``within`` so many seconds.
+
+    ``achieved`` is the percentage of the ``jobs`` with a known queue time that did; it and ``met`` are null without
+    jobs.
+    """
+
+    within: float
+    percent: float
+    jobs: int
+    achieved: float | None
+    met: bool | None
+
+
+class PoolRowDoc(Struct, frozen=True):
+    """One pool in the overview.
+
+    ``state`` is ``down``, ``stalled``, ``slow``, ``full``, ``serving``, ``idle`` or ``unknown``. ``standby`` is
+    ``ready``, ``untested``, ``not ready``, ``unknown``, ``disabled`` (until failback), ``open`` (an overflow) or
+    ``none``. ``queued`` and ``oldest`` are lower bounds. ``sparkline`` has the seconds within which 95 % of the jobs
+    started in each of the last 24 hours, oldest first; ``queue_time`` is its value for the current or previous hour.
+    ``objective`` covers the last 7 days in UTC. ``incident`` is the id of its open incident, or empty.
+    """
+
+    name: str
+    state: str
+    active: list[str]
+    overflow: list[str]
+    standby: str
+    standby_clusters: list[str]
+    queued: int | None
+    oldest: float | None
+    running: int | None
+    limit: int | None
+    queue_time: int | None
+    sparkline: list[int | None]
+    objective: ObjectiveDoc
+    incident: str
+
+
+class OverviewDoc(Struct, frozen=True):
+    """Problems first: open ``incidents`` and the ``checklist``, both worst first, and one row for each pool."""
+
+    incidents: list[IncidentDoc] = []
+    approvals: list[ApprovalDoc] = []
+    checklist: list[ChoreDoc] = []
+    pools: list[PoolRowDoc] = []
+
+
+class PointDoc(Struct, frozen=True):
+    """The jobs of a pool in the step that begins ``at``.
+
+    Half of the ``jobs`` started within ``p50`` seconds and 95 % within ``p95``. ``queued``, ``oldest``, ``running`` and
+    ``limit`` are the highest values. ``overflow`` is the seconds for which a standby was open for it.
+    """
+
+    at: int
+    jobs: int
+    p50: int | None
+    p95: int | None
+    queued: int | None
+    oldest: int
+    running: int | None
+    limit: int | None
+    succeeded: int | None
+    failed: int | None
+    overflow: int
+
+
+class MarkDoc(Struct, frozen=True):
+    """A switch of the pool; ``kind`` is as in the status document."""
+
+    at: float
+    kind: str
+    switch: str
+    source: list[str]
+    target: list[str]
+
+
+class SeriesDoc(Struct, frozen=True):
+    """The history of one pool, oldest first. Steps in which the daemon did not run have no point.
+
+    ``estimated`` is true if some queue times were inferred from the queue because GitHub's were not available.
+    """
+
+    pool: str
+    range: str
+    since: int
+    until: float
+    step: int
+    points: list[PointDoc]
+    marks: list[MarkDoc]
+    incidents: list[IncidentDoc]
+    objective: ObjectiveDoc
+    estimated: bool
+
+
+class UsageDoc(Struct, frozen=True):
+    """Runner hours in a region, and the part of them without a job. Costs are null without a configured price."""
+
+    region: str
+    runner_hours: float
+    idle_hours: float
+    cost: float | None
+    idle_cost: float | None
+
+
+class PoolReviewDoc(Struct, frozen=True):
+    """One pool in a review. ``watched_hours`` is how much of the period was recorded."""
+
+    name: str
+    watched_hours: float
+    objective: ObjectiveDoc
+    p50: int | None
+    p95: int | None
+    estimated: bool
+    succeeded: int | None
+    failed: int | None
+    overflow_hours: float
+    usage: list[UsageDoc]
+
+
+class ReviewDoc(Struct, frozen=True):
+    """How a period went. ``since`` is rounded down to the hour. ``unpriced`` pools are missing from the costs."""
+
+    since: int
+    until: float
+    pools: list[PoolReviewDoc]
+    incidents: list[IncidentDoc]
+    regions: list[UsageDoc]
+    overflow_hours: float
+    switches: dict[str, int]
+    unpriced: list[str]

@@ -1,0 +1,44 @@
+"""The recent past of each pool, kept in memory for the status: its sparkline and its objective."""
+
+from monitor.model.records import NO_SAMPLE, OBJECTIVE_DAYS, Sample, Trend
+from monitor.model.text import DAY, HOUR
+
+SPARKLINE = 24
+"""Hours of a sparkline."""
+
+P95 = 0.95
+
+
+def with_sample(trend: Trend, at: int, sample: Sample) -> Trend:
+    """Return a trend with a sample that began ``at``; samples come in the order of their times."""
+    hour_at, day = at - at % HOUR, at - at % DAY
+    if not sample.waits:
+        return trend
+    hour = Sample(waits=sample.waits, oldest=sample.oldest) + (trend.hour if trend.hour_at == hour_at else NO_SAMPLE)
+    jobs, on_time = trend.daily.get(day, (0, 0))
+    return Trend(
+        hour_at,
+        hour,
+        {start: value for start, value in trend.hourly.items() if hour_at - start < SPARKLINE * HOUR}
+        | {hour_at: hour.started_within(P95) or 0},
+        {start: value for start, value in trend.daily.items() if day - start < OBJECTIVE_DAYS * DAY}
+        | {day: (jobs + sample.jobs, on_time + sample.on_time)},
+    )
+
+
+def sparkline(trend: Trend, now: float) -> list[int | None]:
+    """Return the 95th percentile of the queue time in each of the last hours, oldest first."""
+    hour_at = int(now) - int(now) % HOUR
+    return [trend.hourly.get(start) for start in range(hour_at - (SPARKLINE - 1) * HOUR, hour_at + 1, HOUR)]
+
+
+def objective_since(now: float) -> int:
+    """Return the start of the period over which the status shows an objective."""
+    return int(now) - int(now) % DAY - (OBJECTIVE_DAYS - 1) * DAY
+
+
+def achieved(trend: Trend, now: float) -> tuple[int, int]:
+    """Return the jobs in the period of the objective, and those of them that started in time."""
+    since = objective_since(now)
+    days = [counts for start, counts in trend.daily.items() if start >= since]
+    return sum(jobs for jobs, _ in days), sum(on_time for _, on_time in days)

@@ -1,0 +1,153 @@
+"""The API of the records: incidents, the history of a pool, and the review of a period."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+import msgspec
+from starlette.requests import Request
+from starlette.responses import PlainTextResponse, Response
+from starlette.routing import Route
+
+from monitor.config.units import parse_duration
+from monitor.model.errors import MonitorError
+from monitor.model.ports import Clock, Store
+from monitor.model.records import KEPT_DAYS
+from monitor.model.text import DAY
+from monitor.report.records.archive import Archive
+from monitor.report.records.overview import incident_doc
+from monitor.report.records.review import review
+from monitor.report.records.schema import IncidentDoc, ReviewDoc, SeriesDoc
+from monitor.report.records.series import RANGES, incidents_since, series
+from monitor.web.publisher import Published, Publisher
+
+INCIDENTS, INCIDENT = "/api/v1/incidents", "/api/v1/incidents/{incident}"
+SERIES, REPORT = "/api/v1/series", "/api/v1/report"
+
+TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc)
+"""The answers of the four paths."""
+
+_ALL = f"{KEPT_DAYS}d"
+
+
+class _RefusedError(Exception):
+    def __init__(self, status: int, reason: str) -> None:
+        super().__init__(reason)
+        self.status = status
+
+
+class RecordsApi:
+    """Handlers of the paths. Without a store there are incidents, but no series and no review."""
+
+    def __init__(self, publisher: Publisher, clock: Clock, store: Store | None) -> None:
+        self._publisher = publisher
+        self._clock = clock
+        self._store = store
+        self._reading = asyncio.Lock()  # a month of a large fleet takes seconds of CPU, which the cycle needs too
+
+    def routes(self) -> list[Route]:
+        """Return the routes."""
+        handlers = {INCIDENTS: self._incidents, INCIDENT: self._incident, SERIES: self._series, REPORT: self._report}
+        return [Route(path, self._endpoint(handler)) for path, handler in handlers.items()]
+
+    def _endpoint(
+        self, handler: Callable[[Request, Published], Awaitable[object]]
+    ) -> Callable[[Request], Awaitable[Response]]:
+        async def answer(request: Request) -> Response:
+            if (published := self._publisher.newest) is None:
+                return PlainTextResponse("the first cycle has not ended yet\n", 503)
+            try:
+                body = msgspec.json.encode(await handler(request, published))
+            except _RefusedError as refusal:
+                return PlainTextResponse(f"{refusal}\n", refusal.status)
+            except MonitorError:  # the reason contains paths
+                return PlainTextResponse("the store can't be read now\n", 503, {"Retry-After": "15"})
+            return Response(body, headers={"Cache-Control": "no-store"}, media_type="application/json")
+
+        return answer
+
+    async def _incidents(self, request: Request, published: Published) -> list[IncidentDoc]:
+        since, pool = self._since(request, _ALL), request.query_params.get("pool", "")
+        found = incidents_since(published.records.incidents, since, pool)
+        return [incident_doc(incident, published.approvals) for incident in found]
+
+    async def _incident(self, request: Request, published: Published) -> IncidentDoc:
+        for incident in published.records.incidents:
+            if incident.id == request.path_params["incident"]:
+                return incident_doc(incident, published.approvals)
+        raise _RefusedError(404, "there is no such incident")
+
+    async def _series(self, request: Request, published: Published) -> SeriesDoc:
+        name, now = request.query_params.get("range", "day"), self._clock.now()
+        if name not in RANGES:
+            raise _RefusedError(400, f"range must be one of {', '.join(RANGES)}")
+        if (pool := published.fleet.pools.get(request.query_params.get("pool", ""))) is None:
+            raise _RefusedError(404, "there is no such pool")
+        store = self._with_store()
+        async with self._reading:
+            switches = await store.intents(since=now - DAY)
+            return await series(Archive(store), published.records, published.fleet, pool, switches, name, now)
+
+    async def _report(self, request: Request, published: Published) -> ReviewDoc:
+        since, archive = self._since(request, "7d"), Archive(self._with_store())
+        async with self._reading:
+            return await review(archive, published.records.incidents, published.fleet, since, self._clock.now())
+
+    def _with_store(self) -> Store:
+        if self._store is None:
+            raise _RefusedError(404, "this server has no history")
+        return self._store
+
+    def _since(self, request: Request, default: str) -> float:
+        try:
+            return self._clock.now() - parse_duration(request.query_params.get("since", default))
+        except ValueError as error:
+            raise _RefusedError(400, "since must be a duration such as 12h or 7d") from error
+
+
+def paths(incidents: Any, incident: Any, of_pool: Any, report: Any) -> dict[str, Any]:
+    """Return the paths for the OpenAPI description, given the schemas of ``TYPES``."""
+    bad_since = {"400": "since is not a duration"}
+    pool = _parameter("pool", "name of a pool")
+    ranges = _parameter("range", "a day in steps of 5 minutes, a week in hours, 30 days in steps of 6 hours")
+    return {
+        INCIDENTS: _get(
+            "incidents", "Open and past incidents, newest first", incidents, [pool, _since(_ALL)], bad_since
+        ),
+        INCIDENT: _get(
+            "incident",
+            "One incident",
+            incident,
+            [_parameter("incident", "its id") | {"in": "path", "required": True}],
+            {"404": "there is no such incident"},
+        ),
+        SERIES: _get(
+            "series",
+            "Queue time, queued and running jobs, failures and switches of a pool over time",
+            of_pool,
+            [pool | {"required": True}, ranges | {"schema": {"type": "string", "enum": [*RANGES], "default": "day"}}],
+            {"400": "there is no such range", "404": "there is no such pool"},
+        ),
+        REPORT: _get("report", "Objectives, incidents, runner hours and cost", report, [_since("7d")], bad_since),
+    }
+
+
+def _parameter(name: str, description: str) -> dict[str, Any]:
+    return {"name": name, "in": "query", "schema": {"type": "string"}, "description": description}
+
+
+def _since(default: str) -> dict[str, Any]:
+    return _parameter("since", "how far back, such as 12h or 7d") | {"schema": {"type": "string", "default": default}}
+
+
+def _get(name: str, summary: str, schema: Any, parameters: list[Any], errors: dict[str, str]) -> dict[str, Any]:
+    errors = errors | {
+        "401": "a token is required, and the request has none or a wrong one",
+        "503": "the first cycle has not finished, or the store or the token file can't be read",
+    }
+    text = {"text/plain": {"schema": {"type": "string"}}}
+    responses = {
+        "200": {"description": "the answer", "content": {"application/json": {"schema": schema}}},
+        **{code: {"description": meaning, "content": text} for code, meaning in sorted(errors.items())},
+    }
+    return {"get": {"operationId": name, "summary": summary, "parameters": parameters, "responses": responses}}
