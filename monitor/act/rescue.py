@@ -126,7 +126,7 @@ class Rescue:
         except Conflict:
             return _not_cancelled(run, "it had ended already") if first else cancelled
         except MonitorError as error:
-            return run if isinstance(error, Transient) else run.left(str(error))
+            return run if isinstance(error, Transient) else unsent.left(str(error))
         return cancelled
 
     async def _rerun_some(self, runs: Sequence[RescuedRun], objection: Objection) -> list[RescuedRun]:
@@ -193,7 +193,7 @@ def _chosen(runs: Sequence[RescuedRun], objection: Objection, room: int) -> list
         if run.stage is RescueStage.WAITING and (why := objection(run)):
             chosen.append(_not_cancelled(run, why))
         elif run.stage is RescueStage.WAITING and room > 0:
-            chosen.append(replace(run, stage=RescueStage.CANCELLING, sent=True))
+            chosen.append(replace(run, stage=RescueStage.CANCELLING, examined=True, sent=True))
             room -= 1
         else:
             chosen.append(run)

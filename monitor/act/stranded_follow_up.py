@@ -14,6 +14,7 @@ from monitor.act.stranded_search import Found, StrandedJobSearch, distinct, merg
 from monitor.decide.rescue import PastRescues
 from monitor.decide.situation import Situation
 from monitor.decide.stranded_jobs import (
+    TOO_SOON,
     assigned_until,
     closed_at,
     conclusive_at,
@@ -39,8 +40,6 @@ from monitor.model.verdict import Assessment
 from monitor.observe.tracing import scope
 
 log = structlog.get_logger(__name__)
-
-TOO_SOON = "whether more jobs are stranded: GitHub may still assign jobs to a member shortly after its gate has closed"
 
 RUNS_PER_RESCUE = 20
 """Most runs in one request. The next ones are chosen by a new search, so that the evidence is never old."""

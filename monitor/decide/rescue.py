@@ -40,8 +40,11 @@ class PastRescues:
 
     def __init__(self, entries: Iterable[tuple[float, RescuedRun]] = ()) -> None:
         self._by_run: dict[Run, list[tuple[float, RescuedRun]]] = defaultdict(list)
+        self._last_sent: dict[Run, RescuedRun] = {}
         for at, run in entries:
-            if run.sent or not run.over:
+            if run.sent:
+                self._last_sent[run.key] = run
+            if run.examined or not run.over:
                 self._by_run[run.key].append((at, run))
 
     @property
@@ -51,12 +54,22 @@ class PastRescues:
 
     def unfinished(self, members: Collection[str]) -> list[Run]:
         """Return the runs of these members that may have a job which was cancelled and not re-run."""
-        newest = (entries[-1][1] for entries in self._by_run.values())
-        return [run.key for run in newest if run.owed and any(name in members for name in run.members)]
+        return [
+            key for key, run in self._last_sent.items() if run.owed and any(name in members for name in run.members)
+        ]
 
     def in_progress(self, run: Run) -> bool:
         """Return whether the run is being rescued now."""
         return any(not entry.over for _, entry in self._by_run.get(run, ()))
+
+    def failure(self, run: Run) -> str:
+        """Return why the last try to re-run a run failed; empty if it did not."""
+        entries = self._by_run.get(run)
+        return (
+            entries[-1][1].result.partition("; then: ")[0]
+            if entries and entries[-1][1].stage is RescueStage.LEFT
+            else ""
+        )
 
     def tries(self, run: Run, job: str) -> list[float]:
         """Return when the daemon tried to re-run a job."""
@@ -64,9 +77,9 @@ class PastRescues:
 
     def owed(self, run: RunJobs, fleet: Fleet) -> Iterator[Judged]:
         """Yield the jobs of a run that the daemon cancelled and has not re-run, unless an operator has since."""
-        if run.key not in self._by_run:
+        last = self._last_sent.get(run.key)
+        if last is None:
             return
-        _, last = self._by_run[run.key][-1]
         member = next((member for member in fleet.members if member.name in last.members), None)
         if member is None or run.attempt > last.attempt + (last.stage is RescueStage.RESCUED):
             return
@@ -158,6 +171,8 @@ class _StrandedRun:
             return "it had started"
         if self._run.superseded:
             return "a newer run has superseded its run"
+        if any(map(self._maybe_cancelled_by_user, self._unstarted)):
+            return "a user may have cancelled it"
         if not all(map(self._evidence.replaced, self._members.values())):
             return "no other member can run it"
         return ""
@@ -194,16 +209,19 @@ class _StrandedRun:
         if situation.stopped or not all(map(evidence.closed, self._members.values())):
             return False
         tried = max(len(self._past.tries(run.key, one.job.name)) for one in self._unstarted)
-        return all(map(self._certain, self._unstarted)) and (tried < MOST_TRIES or self._past.in_progress(run.key))
+        certain = all(one.stranding.state is not StrandingState.PROBABLY for one in self._unstarted)
+        return certain and (tried < MOST_TRIES or self._past.in_progress(run.key))
 
-    def _certain(self, one: Judged) -> bool:
-        if one.stranding.state is not StrandingState.ENDED:
-            return one.stranding.state is StrandingState.YES
-        # A cancelled job looks the same whether GitHub gave up, a user cancelled it, or a failed job of its matrix did.
-        given_up = one.job.conclusion == "failure" or (
-            one.run.conclusion == "failure" and not one.run.started_job_failed
-        )
-        return given_up or any(owed.job.id == one.job.id for owed in self._past.owed(one.run, self._evidence.fleet))
+    def _maybe_cancelled_by_user(self, one: Judged) -> bool:
+        """Return whether a job has ended, and not certainly because GitHub gave up or the daemon cancelled it.
+
+        A cancelled job looks the same whether GitHub, a user or a failed job of its matrix ended it.
+        """
+        run = one.run
+        if one.stranding.state is not StrandingState.ENDED or one.job.conclusion == "failure":
+            return False
+        given_up = run.conclusion == "failure" and not run.started_job_failed
+        return not given_up and all(owed.job.id != one.job.id for owed in self._past.owed(run, self._evidence.fleet))
 
     def _may_try(self, rescue: RescuedRun) -> bool:
         evidence = self._evidence
@@ -215,6 +233,7 @@ class _StrandedRun:
     def _listed(self, one: Judged, unsafe: str, forbidden: str, *, automatic: bool) -> StrandedJob:
         job, lost = one.job, one.stranding.state is StrandingState.LOST
         stops = f"; cancelling its run would also stop {count(job.running, 'running job')}" if job.running else ""
+        failure = self._past.failure(self._run.key)
         listed = StrandedJob(
             id=job.id,
             run_id=job.run_id,
@@ -223,7 +242,7 @@ class _StrandedRun:
             status=job.status,
             url=job.url,
             member=one.member.name,
-            why=one.stranding.reason + stops,
+            why=one.stranding.reason + stops + (f"; the automatic re-run failed: {failure}" if failure else ""),
             since=job.created_at,
             run_since=job.run_created_at,
             begun=job.begun,

@@ -9,6 +9,10 @@ from monitor.model.fleet import Member
 from monitor.model.github import Run
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, StepAction, StrandedJob
 
+TOO_SOON = (
+    "whether more jobs are stranded: it is too early to say, as GitHub may still assign jobs to the closed member"
+)
+
 MOST_JOBS = 50
 """Most stranded jobs stored with a switch; further ones are only counted."""
 
@@ -28,7 +32,7 @@ def strands(intent: Intent) -> bool:
         return False
     if intent.course is Course.VISIT:
         return intent.outcome is Outcome.INCOMPLETE
-    return True
+    return not intent.kind.routine or intent.swallowed
 
 
 def shut_members(intent: Intent) -> frozenset[str]:

@@ -4,6 +4,7 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
+from typing import Any
 
 from monitor.model.github import Run
 from monitor.model.request import Request, RequestState
@@ -39,6 +40,7 @@ class RescuedRun:
         members: names of the members that they are stranded on.
         ended: whether the run had ended already, so that it needs no cancellation.
         singly: whether only the first of ``jobs`` is re-run, because re-running failed jobs would repeat a started one.
+        examined: whether its turn has come; it then counts as a try, whatever the result.
         sent: whether a request that changes the run may have reached GitHub.
     """
 
@@ -53,6 +55,7 @@ class RescuedRun:
     members: tuple[str, ...] = ()
     ended: bool = False
     singly: bool = False
+    examined: bool = False
     sent: bool = False
 
     def __str__(self) -> str:
@@ -87,6 +90,9 @@ class RescuedRun:
         return replace(self, stage=RescueStage.LEFT, result=f"{why}; then: {line}")
 
 
+_DETAILS = ("attempt", "jobs", "members", "ended", "singly", "examined", "sent")
+
+
 def is_rescue(request: Request) -> bool:
     """Return whether the request has a rescue in progress."""
     return request.state is RequestState.RUNNING and "runs" in request.arguments
@@ -95,7 +101,7 @@ def is_rescue(request: Request) -> bool:
 def with_runs(request: Request, runs: Sequence[RescuedRun]) -> Request:
     """Return the request with the progress of each run. ``runs`` keeps the form that older versions read."""
     progress = [[run.connection, run.repository, run.id, run.stage, run.result, run.place] for run in runs]
-    details = [[run.attempt, run.jobs, run.members, run.ended, run.singly, run.sent] for run in runs]
+    details = [{name: getattr(run, name) for name in _DETAILS} for run in runs]
     return replace(
         request, arguments={**request.arguments, "runs": json.dumps(progress), "details": json.dumps(details)}
     )
@@ -109,8 +115,11 @@ def runs_of(request: Request) -> list[RescuedRun]:
     ]
     if "details" not in request.arguments:
         return runs
-    details = json.loads(request.arguments["details"])
     return [
-        replace(run, attempt=attempt, jobs=tuple(jobs), members=tuple(members), ended=ended, singly=singly, sent=sent)
-        for run, (attempt, jobs, members, ended, singly, sent) in zip(runs, details, strict=True)
+        replace(run, **{name: _stored(more[name]) for name in _DETAILS if name in more})
+        for run, more in zip(runs, json.loads(request.arguments["details"]), strict=True)
     ]
+
+
+def _stored(value: Any) -> Any:
+    return tuple(value) if isinstance(value, list) else value

@@ -76,8 +76,9 @@ async def test_in_mode_observe_the_named_command_brings_the_jobs_there_and_anoth
     made = document(status)
     pool = made.pools[0]
     assert (pool.open, pool.last_resort and pool.last_resort.used) == ([HOSTED], True)
-    assert made.headline.title == f"linux moved to {COST}; new jobs go there", made.headline
-    assert (made.headline.attention, pool.last_day[-1].state) == ("working hours", "serves")
+    assert made.headline.title.endswith(f"jobs are stranded in {HOME}"), made.headline
+    assert f"linux moved to {COST}; new jobs go there" in made.headline.sentence
+    assert (made.headline.attention, pool.last_day[-1].state) == ("now", "serves")
     assert f"New jobs go to {COST}. An operator has to move them back" in told(status)
     ran = [job for job in rig.world.jobs.all() if job.group_name == HOSTED_GROUP]
     assert {job.label for job in ran} == {"ubuntu-latest"}

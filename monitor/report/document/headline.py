@@ -17,6 +17,7 @@ from monitor.model.text import name_list, span
 from monitor.model.verdict import Decision, DecisionKind, Finding, Health, Subject, SubjectKind, Verdict
 from monitor.report.document.outlook import current_step, route, stopped_because
 from monitor.report.document.schema import HeadlineDoc
+from monitor.report.document.stranded import with_stranded_jobs
 
 T = TypeVar("T")
 
@@ -34,6 +35,10 @@ _ATTENTION = {"ok": NO_ATTENTION, "busy": NO_ATTENTION, "warn": WORKING_HOURS, "
 
 def headline(status: Status) -> HeadlineDoc:
     """Return the most important message: whether jobs run, where the fault is, and when an operator is needed."""
+    return with_stranded_jobs(_general(status), status)
+
+
+def _general(status: Status) -> HeadlineDoc:
     found = _first(status)
     remedy = _remedy(status)
     if remedy or any(_abandoned(status, decision) for decision in status.decisions.values()):

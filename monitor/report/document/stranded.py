@@ -1,0 +1,105 @@
+"""Put stranded jobs into the headline: they are an open problem until they have been re-run."""
+
+from collections.abc import Sequence
+
+from msgspec import structs
+
+from monitor.decide.rescue import NOT_ALLOWED
+from monitor.decide.stranded_jobs import TOO_SOON, shut_members, strands
+from monitor.model.status import Status
+from monitor.model.switch import Intent, StrandedJob, SwitchKind
+from monitor.model.text import count, name_list, quoted
+from monitor.report.document.schema import HeadlineDoc
+
+ENDED_SHOWN_FOR = 3600.0
+"""Seconds after it was queued for which an ended job stays in the headline although no command would re-run it.
+
+A user may have cancelled it on purpose, and nothing else would ever resolve it.
+"""
+
+
+def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
+    """Return the headline with the stranded jobs; they come first unless new jobs can't run either."""
+    switches = [intent for intent in status.switches if strands(intent)]
+    lists = [intent.stranded for intent in switches if intent.stranded]
+    jobs = list({job.id: job for left in lists for job in left.standing if _open(job, status.at)}.values())
+    if not jobs:
+        return _with_doubt(headline, switches)
+    exact = not any(left.unknown or left.undecided or left.partial for left in lists if left.standing)
+    manual = [job for job in jobs if not job.automatic]
+    shown = manual or jobs
+    # Of the jobs beyond the stored ones only the number is known.
+    unlisted = max(left.unlisted for left in lists)
+    number = len(shown) + (unlisted if len(shown) == len(jobs) else 0)
+    exact = exact and (not unlisted or len(shown) == len(jobs))
+    clusters = sorted({job.member.rpartition("@")[2] for job in shown})
+    some = f"{'' if exact else 'at least '}{count(number, 'job')}"
+    if manual:
+        title = f"{some[0].upper()}{some[1:]} {'is' if number == 1 else 'are'} stranded in {name_list(clusters)}"
+        own = HeadlineDoc(
+            "bad", "us", title, _explanation(manual, len(jobs) - len(manual)), "now", _remedy(manual, clusters)
+        )
+    else:
+        sentence = "A run is re-run once its other jobs have ended." if any(job.obstacle for job in jobs) else ""
+        own = HeadlineDoc("warn", "us", f"Re-running {some} stranded in {name_list(clusters)}", sentence, "none")
+    return _combined(headline, own)
+
+
+def _open(job: StrandedJob, now: float) -> bool:
+    """Return whether a stranded job still needs a re-run."""
+    unresolvable = job.status == "completed" and job.obstacle not in {"", NOT_ALLOWED} and not job.automatic
+    return not job.superseded and not (unresolvable and now - job.since > ENDED_SHOWN_FOR)
+
+
+def _explanation(manual: Sequence[StrandedJob], automatic: int) -> str:
+    they = "It" if len(manual) == 1 else "They"
+    more = f" arc-monitor is re-running {automatic} more." if automatic else ""
+    return f"{they} will not finish without a re-run.{more}"
+
+
+def _remedy(jobs: Sequence[StrandedJob], clusters: Sequence[str]) -> str:
+    command = f"arc-monitor stranded {quoted(clusters[0])}" if len(clusters) == 1 else "arc-monitor stranded"
+    obstacles = {job.obstacle for job in jobs}
+    if obstacles == {""}:
+        return f"To re-run the stranded jobs: `{command} --rescue`"
+    if "" in obstacles:
+        return f"To re-run those that can be re-run now: `{command} --rescue`. `{command}` lists the others"
+    if NOT_ALLOWED in obstacles:
+        return (
+            f"To re-run the stranded jobs, add their repositories to automation.rescue_repositories and run"
+            f" `{command} --rescue`. `{command}` prints a gh command for each"
+        )
+    return f"To list the stranded jobs, each with the command that re-runs it: `{command}`"
+
+
+def _combined(general: HeadlineDoc, own: HeadlineDoc) -> HeadlineDoc:
+    """Return one headline with both messages."""
+    urgent = own.attention == "now"
+    if general.level in {"bad", "blind"} or (general.attention == "now" and not urgent):
+        return structs.replace(
+            general,
+            sentence=f"{general.sentence} {own.title}.".strip(),
+            attention="now" if urgent else general.attention,
+            remedy=general.remedy or own.remedy,
+        )
+    rest = "" if general.level == "ok" else f"{general.title}. {general.sentence}"
+    return structs.replace(own, sentence=f"{own.sentence} {rest}".strip(), remedy=general.remedy or own.remedy)
+
+
+def _with_doubt(headline: HeadlineDoc, switches: Sequence[Intent]) -> HeadlineDoc:
+    """Return the headline without stranded jobs, saying so if a failover may have left some that are not known yet."""
+    unsure = [
+        intent
+        for intent in switches
+        if intent.kind is SwitchKind.FAILOVER
+        and (intent.stranded is None or intent.stranded.undecided or TOO_SOON in intent.stranded.unknown)
+    ]
+    if not unsure:
+        return headline
+    clusters = name_list(sorted({name.rpartition("@")[2] for intent in unsure for name in shut_members(intent)}))
+    doubt = f"too early to say whether jobs are stranded in {clusters}"
+    if headline.level == "ok":
+        return HeadlineDoc("warn", "us", "Looking for stranded jobs", f"It is {doubt}.", "none")
+    # Nobody should be told that it can wait while that is not known.
+    attention = "none" if headline.attention == "working hours" else headline.attention
+    return structs.replace(headline, sentence=f"{headline.sentence} It is {doubt}.".strip(), attention=attention)

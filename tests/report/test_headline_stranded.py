@@ -1,0 +1,66 @@
+"""Stranded jobs in the headline."""
+
+from dataclasses import replace
+
+import pytest
+from report import samples
+
+from monitor.decide.rescue import NOT_ALLOWED
+from monitor.decide.stranded_jobs import TOO_SOON
+from monitor.model.switch import LeftBehind, StrandedJob, SwitchKind
+from monitor.report.document.headline import headline
+
+NOW = samples.well().at
+JOB = StrandedJob(
+    1, 10, "acme/web", "build", "queued", "", "linux-x64@east-1", "why", NOW - 900, NOW - 900, begun=False
+)
+SECOND = replace(JOB, id=2)
+ENDED = replace(JOB, status="completed", obstacle="a user may have cancelled it")
+
+
+def with_jobs(status, *jobs, **more):
+    switch = replace(samples.ended(NOW), kind=SwitchKind.FAILOVER, stranded=LeftBehind(NOW, jobs, **more))
+    return headline(replace(status, switches=(switch,)))
+
+
+@pytest.mark.parametrize(
+    ("jobs", "more", "title", "attention"),
+    [
+        ((JOB,), {}, "1 job is stranded in east-1", "now"),
+        ((JOB, SECOND), {"unlisted": 10}, "12 jobs are stranded in east-1", "now"),
+        ((JOB, SECOND), {"undecided": 1}, "At least 2 jobs are stranded in east-1", "now"),
+        ((JOB,), {"unknown": ("jobs of 3 more runs",)}, "At least 1 job is stranded in east-1", "now"),
+        ((JOB, replace(SECOND, automatic=True)), {}, "1 job is stranded in east-1", "now"),
+        ((replace(JOB, automatic=True),), {}, "Re-running 1 job stranded in east-1", "none"),
+        ((ENDED,), {}, "1 job is stranded in east-1", "now"),
+        ((replace(ENDED, since=NOW - 7200),), {}, "All is well", "none"),
+        ((replace(ENDED, since=NOW - 7200, obstacle=""),), {}, "1 job is stranded in east-1", "now"),
+        ((replace(JOB, freed_at=NOW), replace(SECOND, superseded=True)), {}, "All is well", "none"),
+        ((), {"unknown": (TOO_SOON,)}, "Looking for stranded jobs", "none"),
+        ((), {"undecided": 2}, "Looking for stranded jobs", "none"),
+    ],
+)
+def test_stranded_jobs_replace_all_is_well(jobs, more, title, attention) -> None:
+    found = with_jobs(samples.well(), *jobs, **more)
+    assert (found.title, found.attention) == (title, attention)
+
+
+@pytest.mark.parametrize(
+    ("obstacle", "remedy"),
+    [
+        ("", "To re-run the stranded jobs: `arc-monitor stranded east-1 --rescue`"),
+        (
+            NOT_ALLOWED,
+            "add their repositories to automation.rescue_repositories and run `arc-monitor stranded east-1 --rescue`",
+        ),
+        ("it had started", "each with the command that re-runs it: `arc-monitor stranded east-1`"),
+    ],
+)
+def test_remedy_names_a_command_that_works(obstacle, remedy) -> None:
+    assert remedy in with_jobs(samples.well(), replace(JOB, obstacle=obstacle)).remedy
+
+
+def test_outage_of_new_jobs_stays_in_the_title() -> None:
+    before, after = headline(samples.blocked()), with_jobs(samples.blocked(), JOB)
+    assert (before.level, after.title, after.attention) == ("bad", before.title, "now")
+    assert after.sentence.endswith("1 job is stranded in east-1.")
