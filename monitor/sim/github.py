@@ -170,7 +170,6 @@ class GitHub(Dispatch):
         app_public_key: PEM of the App's public key; if empty, any JWT is accepted.
         app_permissions: of its installation tokens; empty for all permissions that this API checks.
         selected_repositories: ids of the only repositories that tokens can see and name; None for all.
-        patch_clears_access: a PATCH with ``visibility: selected`` empties the list of an organisation's group.
         installations: accounts by installation id of the App; if empty, any id means the home organisation.
         version: of the GHES that answers below ``/api/v3``.
     """
@@ -182,7 +181,6 @@ class GitHub(Dispatch):
         self.app_public_key = ""
         self.app_permissions: dict[str, str] = {}
         self.selected_repositories: frozenset[int] | None = None
-        self.patch_clears_access = False
         self.installations: dict[int, Account] = {}
         self.registration_tokens: dict[str, Grant] = {}
         self.admin_tokens: dict[str, Grant] = {}

@@ -113,7 +113,6 @@ def _restrict(served: Served, visibility: str) -> None:
     """Only one workflow may use either group, and public repositories too: what a careless PATCH would reset."""
 
     def change(world: World) -> None:
-        world.github.patch_clears_access = True
         allowed = tuple(
             f"{one.full_name}/{WORKFLOW}@refs/heads/main" for one in sorted(world.github.repositories.values(), key=str)
         )

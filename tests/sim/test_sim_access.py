@@ -20,7 +20,6 @@ def names(world):
 )
 async def test_patch_with_visibility_selected_clears_the_list(body, left):
     world, _ = started(interval=0)
-    world.github.patch_clears_access = True
     assert (await GitHub(world).ask("PATCH", f"{GROUPS}/2", {"name": "arc-eu", **body})).status == 200
     assert names(world) == left
 

@@ -121,7 +121,7 @@ def patch_group(ask: Ask) -> Reply:
     if fixed:
         raise invalid(min(fixed), "unprocessable")
     changed = _flags(replace(group, name=name, visibility=visibility), body)
-    if ask.world.github.patch_clears_access and body.get("visibility") == "selected":
+    if body.get("visibility") == "selected":
         changed = replace(changed, repositories=frozenset())
     ask.world.github.change_group(changed, owner)
     return Reply(200, _shape(ask, changed), changed=True)

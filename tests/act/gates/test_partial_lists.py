@@ -31,7 +31,6 @@ class Organisation:
     def __init__(self, folder, credential, more=0):
         self.bench = access_of_organization(folder)
         self.github = github = self.bench.world.github
-        github.patch_clears_access = True
         self.more = {github.add_repository(f"r{number}").name for number in range(more)}
         self.change("arc-eu", repositories=frozenset(github.repository(name).id for name in self.everybody))
         url = GitHubUrl.parse(github.url)
