@@ -50,6 +50,9 @@ Report = Callable[[Status], Awaitable[None]]
 STORE_RETRY = 60.0
 """Seconds to wait after the store had no room for a switch; smaller writes may succeed in the meantime."""
 
+EARLIER_WITHIN = 900.0
+"""Seconds after which a stored status that can't be read is given up, and may be replaced."""
+
 SLOW_WRITES = 3
 """Number of recent slow writes, of the last dozen, after which the store is called slow."""
 
@@ -139,6 +142,11 @@ class Cycle:
         return self._runner_versions
 
     @property
+    def resumed(self) -> bool:
+        """Return whether the stored status of an earlier process has been read, so that it may be replaced."""
+        return self._earlier is not None
+
+    @property
     def moved(self) -> bool:
         """Return whether the last cycle advanced a switch or a request, so that the next cycle is due at once."""
         return self._moved
@@ -149,8 +157,7 @@ class Cycle:
         self._moved = False
         await self._lead(now)
         if self._earlier is None:
-            self._earlier = await self._read_earlier(now)
-            self._last_day = self._earlier.last_day
+            await self._read_earlier(now)
         snapshot = self._board.snapshot(now, self._look_inward(now))
         self._situation = await self._recall(now)
         self._waited_since(now)
@@ -331,13 +338,22 @@ class Cycle:
             takeovers=takeovers,
         )  # fmt: skip
 
-    async def _read_earlier(self, now: float) -> EarlierStatus:
-        """Return what was known before this process started, from the newest document in the store."""
+    async def _read_earlier(self, now: float) -> None:
+        """Read what was known before this process started, from the newest document in the store.
+
+        Until that succeeds no switch starts, as it would be judged without the learned start times.
+        """
         try:
             found = await self._store.published()
-        except MonitorError:
-            return EarlierStatus()
-        return await asyncio.to_thread(read_back, found[1], now) if found else EarlierStatus()
+        except MonitorError as error:
+            if now - self._started_at < EARLIER_WITHIN:
+                self._store_failed(error)
+                return
+            found = None
+        self._earlier = await asyncio.to_thread(read_back, found[1], now) if found else EarlierStatus()
+        self._last_day = self._earlier.last_day
+        if found:
+            self._memory = replace(self._memory, members={}, groups={})  # so that they begin with what was read
 
     async def _ended_before(self) -> SwitchTotals:
         """Return how switches ended up to the last cycle.

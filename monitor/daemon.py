@@ -301,7 +301,7 @@ class Daemon:
 
     async def _store_document(self, status: Status, data: bytes) -> None:
         """Write the packed status document to the store if this process is the leader; this also tests the store."""
-        if not status.leader:
+        if not status.leader or not self._cycle.resumed:
             return
         began = self._clock.now()
         try:

@@ -14,8 +14,9 @@ from typing import Any
 
 import yaml
 
-from monitor.assess import RULES, Rule
+from monitor.assess import RULES, Rule, response
 from monitor.assess.rule import filled, names_in
+from monitor.assess.service import STATES
 from monitor.config import example
 from monitor.decide.phases import markdown
 from monitor.demo.scenario import Scenario, library, named
@@ -50,7 +51,7 @@ WHOSE_BY_CODE = {
 }
 DOES = {
     Reaction.NONE: "Nothing. It is shown as an explanation.",
-    Reaction.ALERT: "It sends an alert and starts no switch, because a switch would not repair this.",
+    Reaction.ALERT: "It sends an alert. A switch follows only if jobs stop starting.",
     Reaction.HOLD: "It sends an alert and blocks every affected switch while it lasts.",
     Reaction.PROPOSE: (
         "It asks for a switch that an operator has to approve, even in mode `auto`: once the conditions of an "
@@ -58,13 +59,12 @@ DOES = {
         "an answer."
     ),
     Reaction.SWITCH_MEMBER: (
-        "It asks for a switch of this pool. The switch begins once the fault has lasted, two independent sources "
-        "agree, the target is ready, and no other condition blocks it. In mode `propose` an operator has to approve it."
+        "If jobs stop starting, it opens a standby and then fails this pool over, once the outage has lasted and "
+        "nothing blocks it. In mode `propose` an operator has to approve each step."
     ),
     Reaction.SWITCH_CLUSTER: (
-        "It asks for a switch of every pool that is open in this cluster. Each begins once the fault has lasted, two "
-        "independent sources agree, its target is ready, and nothing blocks it. In mode `propose` an operator has to "
-        "approve it."
+        "If jobs stop starting, it opens standbys and then fails over every pool that is open in this cluster, once "
+        "the outage has lasted and nothing blocks it. In mode `propose` an operator has to approve each step."
     ),
 }
 
@@ -269,6 +269,7 @@ def files() -> dict[str, str]:
         "docs/findings.md": findings_page(),
         "docs/scenarios.md": scenarios_page(),
         "docs/runbooks/README.md": index_page(),
+        "docs/response.md": response_page(),
         "docs/switching.md": switching_page(),
         "docs/reference/configuration.md": MADE + configuration_page(),
         "docs/reference/commands.md": MADE + commands_page(),
@@ -281,6 +282,16 @@ def files() -> dict[str, str]:
         **chart_files(dashboards),
     }
     return made | {f"docs/runbooks/{rule.runbook}.md": runbook(rule) for rule in RULES}
+
+
+def response_page() -> str:
+    """Return the page on overflow and failover, with the tables of service states and responses."""
+    states = "\n".join(("| state | meaning |", "|---|---|", *(f"| {one} | {text} |" for one, text in STATES.items())))
+    page = _read("docs/response.md") or ""
+    for name, table in (("states", states), ("responses", response.markdown())):
+        head, _, rest = page.partition(f"<!-- {name} -->\n")
+        page = f"{head}<!-- {name} -->\n{table}\n<!-- /{name} -->{rest.partition(f'<!-- /{name} -->')[2]}"
+    return page
 
 
 def switching_page() -> str:

@@ -1,49 +1,37 @@
 """``assess``: one assessment of the fleet, from the memory and snapshot of a cycle."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from monitor.assess.checks import drift, prove
 from monitor.assess.conflict import loses, unwatched_double
-from monitor.assess.flow import (
-    aged,
-    all_busy,
-    catches_up,
-    few_online,
-    flow,
-    full,
-    idle_for,
-    lagging,
-    late_unless_started,
-    oldest_wait,
-    user_impact,
-)
+from monitor.assess.evidence import reported_flow
+from monitor.assess.flow import with_flows
 from monitor.assess.gates import variable_state
-from monitor.assess.matching import NOTHING_READ, GitHubIndex, Matches, belongs, group_of, matches
+from monitor.assess.grading import calmed, graded
+from monitor.assess.matching import Matches, matches
 from monitor.assess.memory import Memory
 from monitor.assess.memory_update import remember
-from monitor.assess.registry import COMMON, RANK, RULES
+from monitor.assess.next_poll import doubted_counts, suspect_listeners, unclear_starts
+from monitor.assess.registry import RANK, RULES
+from monitor.assess.response import Response, respond
 from monitor.assess.runner_versions import wanted_versions
-from monitor.assess.urgency import calmed, connected, escalated, soften
+from monitor.assess.unmanaged import strangers
 from monitor.assess.verdicts import Judge
 from monitor.assess.view import MemberView, View
 from monitor.assess.view_builder import build
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet, GateStrategy, Member
-from monitor.model.flow import NO_LEDGER, NO_STARTS, QUICKEST
-from monitor.model.kubernetes import owners_of
+from monitor.model.flow import NO_LEDGER, NO_STARTS
 from monitor.model.switch import PoolState
 from monitor.model.verdict import (
     Assessment,
     Evidence,
     Finding,
     GateState,
-    Health,
-    Stranger,
     Subject,
     SubjectKind,
-    Verdict,
 )
 
 
@@ -64,12 +52,10 @@ def assess(
         mappings.
     """
     view = view_of(memory, snapshot, fleet, pools, now)
+    responses = respond(view)
+    view = _diagnose(view, responses)
     memory = view.memory
-    sightings: dict[tuple[Subject, str], float] = {}
-    for second in (False, True):
-        view = _look(view, sightings, second=second)
-    view = _by_waits(view)
-    judge = Judge(view, memory, RANK, COMMON)
+    judge = Judge(view, responses, RANK)
     judge.all()
     assessment = Assessment(
         at=now,
@@ -83,7 +69,7 @@ def assess(
         drift={name: drift(view, cluster) for name, cluster in view.clusters.items()},
         quiet_until=_quiet_until(memory, snapshot, fleet),
         labels={member.name: member.labels for member in view.members},
-        flows={member.name: flow(view, member) for member in view.members},
+        flows={member.name: reported_flow(view, member) for member in view.members},
         starts={member.name: member.memory.starts for member in view.members if member.memory.starts != NO_STARTS},
         hosted={
             pool.last_resort.name: replace(
@@ -95,6 +81,7 @@ def assess(
             if pool.last_resort is not None
         },
         strangers=strangers(view, judge.verdicts),
+        relief={name: one.relief for name, one in responses.items()},
         gone=frozenset(member.name for member in view.members if _gone(member)),
         runner_versions=wanted_versions(view),
         thresholds={
@@ -104,27 +91,18 @@ def assess(
     return replace(
         memory,
         tracks=judge.tracks,
-        urges=judge.urges,
-        sightings=sightings,
-        suspects=_suspects(view),
-        unclear=_unclear(view),
-        doubted=_doubted(view),
+        suspects=suspect_listeners(view),
+        unclear=unclear_starts(view),
+        doubted=doubted_counts(view),
         doubles=_doubles(view),
-        waits_since={one.name: since for one in view.members if (since := _waits_since(one)) is not None},
-        late=frozenset(one.name for one in view.members if aged(one, now) or late_unless_started(one, now)),
-        lagged=frozenset(member.name for member in view.members if lagging(member, now)),
-        catching_up={one.name: one.catching_up_since or now for one in view.members if catches_up(one, now)},
-        all_busy_at={
-            one.name: at for one in view.members if (at := now if all_busy(one) else one.all_busy_at) is not None
-        },
     ), assessment
 
 
 def view_of(memory: Memory, snapshot: Snapshot, fleet: Fleet, pools: Mapping[str, PoolState], now: float) -> View:
-    """Return the view that the first group of rules reads: the snapshot by cluster and member, with their readiness."""
+    """Return the view that the rules read: the snapshot by cluster and member, with their flows and readiness."""
     matched = _match(memory, snapshot, fleet)
     memory = replace(remember(memory, snapshot, fleet, matched, now), matches=matched)
-    view = build(memory, snapshot, fleet, pools, matched, now)
+    view = with_flows(build(memory, snapshot, fleet, pools, matched, now))
     return replace(view, readiness=prove(view))
 
 
@@ -165,40 +143,28 @@ def _match(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> dict[str, Matche
     }
 
 
-def _look(view: View, sightings: dict[tuple[Subject, str], float], *, second: bool) -> View:
-    """Return the view with the findings of one group of rules added, each with the time when it was first found."""
-    found: list[Finding] = [finding for rule in RULES if rule.second_look is second for finding in rule.find(view)]
-    members = {member.name: member for member in view.members}
-    findings: dict[Subject, list[Finding]] = defaultdict(list)
-    for subject, earlier in view.findings.items():
-        findings[subject].extend(earlier)
-    for finding in found:
-        key = finding.subject, finding.code
-        sightings[key] = view.memory.sightings.get(key, view.now)
-        since = sightings[key] if finding.since is None else finding.since
-        findings[finding.subject].append(soften(view, replace(finding, since=since), members))
-    reported = {subject: tuple(ones) for subject, ones in findings.items()}
+def _diagnose(view: View, responses: Mapping[str, Response]) -> View:
+    """Return the view with the findings of all rules, each with its response and the time when it was first found."""
+    sightings: dict[tuple[Subject, str], float] = {}
+    findings: list[Finding] = []
+    for second_look in (False, True):
+        found = [one for rule in RULES if rule.second_look is second_look for one in rule.find(view)]
+        for one in found:
+            sightings[one.subject, one.code] = view.memory.sightings.get((one.subject, one.code), view.now)
+        found = [replace(one, since=one.since or sightings[one.subject, one.code]) for one in found]
+        if found:
+            findings += graded(_with_findings(view, findings + found), responses, found)
+            view = _with_findings(view, findings)
+    view = _with_findings(view, [calmed(view, one) for one in findings])
+    return replace(view, memory=replace(view.memory, sightings=sightings))
+
+
+def _with_findings(view: View, findings: Iterable[Finding]) -> View:
+    by_subject: dict[Subject, list[Finding]] = defaultdict(list)
+    for finding in findings:
+        by_subject[finding.subject].append(finding)
+    reported = {subject: tuple(found) for subject, found in by_subject.items()}
     return replace(view, findings=reported, concerning=_concerning(view, reported))
-
-
-def _by_waits(view: View) -> View:
-    """Return the view with the findings as urgent as the waits of users make them; see ``urgency``."""
-    if not view.findings:
-        return view
-    suspects = [member for member in view.members if member.subject in view.findings]
-    members, reported = {one.name: one for one in view.members}, dict(view.findings)
-    around = connected(view) if suspects else {}
-    for member in suspects:
-        finding = escalated(view, member, around[member.member.gate.connection], RANK)
-        if finding is not None:
-            found = soften(view, finding, members)
-            reported[member.subject] = tuple(
-                found if one.code == found.code else one for one in reported[member.subject]
-            )
-    view = replace(view, findings=reported, concerning=_concerning(view, reported))
-    ours = {one: found for one, found in reported.items() if one.kind in {SubjectKind.GITHUB, SubjectKind.OBSERVER}}
-    calm = {subject: tuple(calmed(view, one) for one in found) for subject, found in ours.items()}
-    return replace(view, findings=reported | calm)
 
 
 def _concerning(view: View, findings: Mapping[Subject, tuple[Finding, ...]]) -> dict[str, tuple[Finding, ...]]:
@@ -219,138 +185,6 @@ def _quiet_until(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> float:
     return max(began + fleet.timing.quiet_start, memory.blind_until)
 
 
-def _waits_since(member: MemberView) -> float | None:
-    """Return when the oldest job began to wait that GitHub last listed for a member that gets jobs; None if none."""
-    if not member.expected or member.gate is GateState.SHUT:
-        return None
-    return member.waits_since if member.queue is None else member.queue.oldest_at
-
-
-def _suspects(view: View) -> dict[str, frozenset[str]]:
-    """Return the listeners whose log the next poll reads, by cluster.
-
-    They are new, restart often, lose the session, or jobs wait too long for them.
-    """
-    found: dict[str, set[str]] = defaultdict(set)
-    for member in view.members:
-        for listener in member.listeners or ():
-            if listener.pods and (not listener.steady or listener.conflicted):
-                found[member.member.cluster].add(listener.listener.name)
-        if member.listener is not None and user_impact(member, view.now):
-            found[member.member.cluster].add(member.listener.listener.name)
-    return {cluster: frozenset(names) for cluster, names in found.items()}
-
-
 def _doubles(view: View) -> dict[str, Evidence]:
     """Return the evidence that scale sets are also installed in clusters that are not watched, by member name."""
     return {member.name: found for member in filter(loses, view.members) if (found := unwatched_double(view, member))}
-
-
-def _unclear(view: View) -> dict[str, frozenset[str]]:
-    """Return the scale sets whose runners the next poll reads to find out whether jobs start there, by cluster.
-
-    This concerns members that seem to start no runners although some run. One job may begin where another has ended, so
-    that the number of runners stays the same, while GitHub can't be read, reports jobs late, or reports those of other
-    scale sets in the runner group. It also concerns members whose runners have no job according to GitHub, or where
-    jobs wait and GitHub lists the runners of other clusters with theirs.
-    """
-    found: dict[str, set[str]] = defaultdict(set)
-    for member in view.members:
-        stuck = member.memory.stuck
-        pending = stuck.lasted if stuck is not None and member.memory.running else 0.0
-        waited = (oldest_wait(member, view.now) or 0.0) if member.spread and member.memory.running else 0.0
-        late = member.thresholds.queue_age / 2
-        if pending >= member.thresholds.pending_after / 2 or max(waited, idle_for(member)) >= late or _steady(member):
-            found[member.member.cluster].add(member.member.scale_set)
-    return {cluster: frozenset(names) for cluster, names in found.items()}
-
-
-def _steady(member: MemberView) -> bool:
-    """Return whether jobs start in a shared runner group, and the member's constant number of runners shows none."""
-    memory = member.memory
-    if memory.manned is None or memory.started_at is not None or memory.jobless_at is not None:
-        return False
-    return member.shared and member.saw.started_at is not None and memory.manned.lasted >= QUICKEST
-
-
-def _doubted(view: View) -> dict[str, frozenset[str]]:
-    """Return the scale sets whose own count of running runners may be wrong, by cluster.
-
-    ARC counts a runner that crashes as running between its attempts. GitHub then lists fewer than half of the running
-    runners as online, or a job waits for long although every wanted runner runs.
-    """
-    found: dict[str, set[str]] = defaultdict(set)
-    for member in view.members:
-        waited = oldest_wait(member, view.now) or 0.0
-        in_vain = waited >= member.thresholds.pending_after and member.memory.stuck is None and not full(member)
-        if few_online(member) or in_vain:
-            found[member.member.cluster].add(member.member.scale_set)
-    return {cluster: frozenset(names) for cluster, names in found.items()}
-
-
-Group = tuple[str, str]
-"""A connection, and the case-folded name of one of its runner groups."""
-
-
-def strangers(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tuple[Stranger, ...]]:
-    """Return the scale sets that belong to no pool, by runner group, for the groups that are gates.
-
-    For watched clusters all are known, idle or not. For other clusters only those are known of which GitHub has listed
-    a runner, because ARC names it after its AutoscalingRunnerSet.
-    """
-    gates: dict[Group, Member] = {}
-    for member in view.fleet.members:
-        if member.gate.strategy is GateStrategy.RUNNER_GROUP_ACCESS:
-            gates.setdefault(member.at_github[:2], member)
-    installed: dict[Group, dict[str, Stranger | None]] = {group: {} for group in gates}
-    for group, stranger, owner in _installed(view, verdicts, gates):
-        if installed[group].get(owner) is None:
-            installed[group][owner] = stranger
-    named: dict[Group, set[str]] = {group: set() for group in gates}
-    for member in view.fleet.members:
-        if member.at_github[:2] in gates:
-            named[member.at_github[:2]].add(member.at_github[2])
-    index = {name: GitHubIndex.of(one.observation) for name, one in view.github.items()}
-    found: dict[Group, tuple[Stranger, ...]] = {}
-    for group, member in gates.items():
-        counts = index.get(member.gate.connection, NOTHING_READ).counts(member.gate.group)
-        online = {owner for name in counts.versions for owner in owners_of(name)} if counts else set[str]()
-        seen = view.memory.groups[group].owners if group in view.memory.groups else {}
-        own = [
-            Stranger(one.name, one.cluster, well=one.well or owner in online)
-            for owner, one in installed[group].items()
-            if one is not None
-        ]
-        known = installed[group].keys() | named[group]
-        unknown = {owners_of(name)[0] for name in seen if known.isdisjoint(owners_of(name))}
-        own += [Stranger(owner, "", well=True) for owner in unknown]
-        if own:
-            found[group] = tuple(sorted(own, key=lambda one: (one.name, one.cluster)))
-    return found
-
-
-def _installed(
-    view: View, verdicts: Mapping[Subject, Verdict], gates: Mapping[Group, Member]
-) -> Iterator[tuple[Group, Stranger | None, str]]:
-    """Yield the scale sets of the clusters in these groups, with their object's name; None for those of a pool."""
-    groups: dict[str, list[tuple[Group, Member]]] = {}
-    for group, member in gates.items():
-        groups.setdefault(group[1], []).append((group, member))
-    pools = {member.at_github for member in view.fleet.members}
-    for name, cluster in view.clusters.items():
-        verdict = verdicts.get(Subject(SubjectKind.CLUSTER, name))
-        works = verdict is not None and verdict.seen in {Health.HEALTHY, Health.DEGRADED}
-        observation = cluster.observation
-        stuck = {
-            (one.namespace, one.scale_set)
-            for one in (observation.runner_sets if observation else None) or ()
-            if one.pending and not one.running
-        }
-        for scale_set in (holder.scale_set for holder in cluster.memory.inventory):
-            for group, member in groups.get(group_of(scale_set).casefold(), ()):
-                if not belongs(scale_set.config_url, member.gate):
-                    continue
-                title = scale_set.scale_set_name
-                ours = (*group, title.casefold()) in pools
-                well = works and (scale_set.namespace, scale_set.name) not in stuck
-                yield group, None if ours else Stranger(title, name, well=well), scale_set.name.casefold()

@@ -5,20 +5,22 @@ cluster, so that an operator or a cron job finds at once what differs from the i
 no switch. For readiness, an unknown result counts as not ready.
 """
 
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import lru_cache
 
-from monitor.assess.flow import idle_in_vain, short_of_runners, unregistered
+from monitor.assess.evidence import describe
 from monitor.assess.gates import variable_proof
 from monitor.assess.listener_memory import dying_of
 from monitor.assess.matching import Matched, group_of, release, stray
-from monitor.assess.memory import Spell
+from monitor.assess.runner_facts import idle_in_vain, unregistered
 from monitor.assess.runner_versions import Refusals, judged, refusal, refusals
+from monitor.assess.service import usual_wait
 from monitor.assess.view import ClusterView, GitHubView, MemberView, View, heard_within, steady_after
 from monitor.model.fleet import Member, Pool
 from monitor.model.github import RunnerGroup, Visibility
-from monitor.model.kubernetes import LOGIN_REFUSED, Controller
+from monitor.model.kubernetes import LOGIN_REFUSED, NO_ROOM, Controller
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, listed, span
 from monitor.model.verdict import Check, Readiness
@@ -30,9 +32,11 @@ def checked(name: str, passed: bool | None, text: str, at: float | None) -> Chec
     return Check(name, passed, text, at)
 
 
-def controller(cluster: ClusterView) -> Check:
-    """Return whether the ARC controllers run; each needs one ready replica."""
-    controllers = cluster.controllers
+def controller(cluster: ClusterView, own: tuple[Controller, ...] | None = None) -> Check:
+    """Return whether the ARC controllers run: each of a cluster, or one of those that watch a member's namespace."""
+    controllers = cluster.controllers if own is None else tuple(one for one in own if one.ready) or own
+    if cluster.controllers and not controllers:
+        return checked("controller", False, "no ARC controller watches the scale set's namespace", cluster.at)
     if controllers is None:
         return checked("controller", None, "controllers were not read", cluster.at)
     if not controllers and cluster.memory.controller_seen:
@@ -89,14 +93,20 @@ def listening(member: MemberView) -> Check:
     return checked("listener", True, "its listener runs", member.at)
 
 
-def capacity(member: MemberView) -> Check:
-    """Return whether the member may start runners."""
+def _peak(member: MemberView) -> int:
+    return member.memory.peak.high if member.memory.peak else 0
+
+
+def capacity(member: MemberView, peak: int = 0) -> Check:
+    """Return whether the member may start runners; the text says if they are fewer than its pool's ``peak``."""
     own = member.scale_set
     if own is None:
         return checked("capacity", None, "there is no scale set to check", member.at)
     if own.max_runners == 0:
         return checked("capacity", False, "maxRunners is 0, so it can run no job", member.at)
     limit = "no limit" if own.max_runners is None else f"up to {count(own.max_runners, 'runner')}"
+    if own.max_runners is not None and own.max_runners < peak:
+        limit += f", but the pool has needed {peak} at once: jobs would queue"
     return checked("capacity", True, limit, member.at)
 
 
@@ -127,22 +137,24 @@ _NOT_FENCED = Check(FENCE, True, "not fenced", None)
 
 def prove(view: View) -> dict[str, Readiness]:
     """Return the readiness checks of each member and each last resort, by name."""
-    clusters = {name: (_api(cluster), controller(cluster)) for name, cluster in view.clusters.items()}
+    clusters = {name: _api(cluster) for name, cluster in view.clusters.items()}
     connections = {name: _github(github) for name, github in view.github.items()}
-    elsewhere = refusals(view)
+    elsewhere, without_nodes = refusals(view), _without_nodes(view)
+    peaks = {name: max(map(_peak, members), default=0) for name, members in view.pools.items()}
     return {
         member.name: Readiness(
             member.name,
             (
                 _eligible(member),
                 _fence(member),
-                *clusters[member.member.cluster],
+                clusters[member.member.cluster],
+                controller(member.cluster, member.controllers),
                 _registered(member),
                 _listener(member),
                 _steady(member),
-                _runners(member),
+                without_nodes.get(member.member.cluster) or _runners(view, member),
                 *_version(view, member, elsewhere),
-                capacity(member),
+                capacity(member, peaks[member.pool.name]),
                 connections.get(member.member.gate.connection) or _no_connection(member),
                 _gate(member),
                 _policy(view, member),
@@ -231,29 +243,49 @@ def _steady(member: MemberView) -> Check:
     return checked("steady", True, f"the listener has run for {span(listener.ran_for or 0.0)}", member.at)
 
 
-def _runners(member: MemberView) -> Check:
+def _runners(view: View, member: MemberView) -> Check:
+    """Return whether runners start there, as far as its own runners and those of its neighbours show."""
     if member.runner_sets is None:
         return checked("runners", None, "runner sets were not read", member.at)
-    if member.fence is not None and (lacking := short_of_runners(member)):
-        return checked("runners", False, lacking, member.at)
-    failed = sum(one.failed for one in member.runner_sets)
-    stuck: Spell | None = member.memory.stuck
-    if stuck is not None:
-        pending = sum(one.pending for one in member.runner_sets)
-        text = f"{pending} pending and {failed} failed runners, none started for {span(stuck.lasted)}"
-        lasted, started = stuck.lasted >= member.thresholds.pending_after, member.last_job_at
-        if not lasted and started is not None and member.at - started < member.thresholds.serving_window:
-            return checked("runners", True, "jobs start", member.at)
+    flow, stuck = view.flows[member.name], member.memory.stuck
+    started_for = member.at - (member.last_job_at or 0.0)
+    if flow.overdue and not flow.progressing and not flow.at_limit and member.wanted > member.running:
+        return checked("runners", False, describe(view, member), member.at)
+    if stuck is not None and member.memory.progress_at < member.at:
+        pending, failed = (sum(getattr(one, state) for one in member.runner_sets) for state in ("pending", "failed"))
+        lasted = member.at - max(stuck.since, member.memory.progress_at, member.last_job_at or 0.0)
+        text = f"{pending} pending and {failed} failed runners, none started for {span(lasted)}"
+        if lasted >= member.thresholds.pending_after and not flow.progressing:
+            return checked("runners", False, text, member.at)
         # Runners that were requested a moment ago do not show yet whether the cluster can start them.
-        return checked("runners", False if lasted else None, text, member.at)
+        if started_for >= member.thresholds.serving_window:
+            return checked("runners", None, text, member.at)
     # After an incident, GitHub's count of jobs may stay too high and start idle runners at a standby too.
     idle = idle_in_vain(member) if member.expected or member.fence is not None else None
-    if idle is not None:
-        return checked("runners", False, idle.text, member.at)
-    lost = unregistered(member)
-    if lost is not None:
+    if (lost := idle or unregistered(member)) is not None:
         return checked("runners", False, lost.text, member.at)
     return checked("runners", True, "no runner is stuck", member.at)
+
+
+_NO_NODE = re.compile(
+    r"no nodes available|"
+    r"(\d+ node\(s\) (were unschedulable|had (untolerated )?taint \{node\.kubernetes\.io/[^}]*\})[,.]? ?)+$"
+)
+"""The scheduler's reasons that hold for every pod: nodes are cordoned, not ready, or there are none."""
+
+
+def _without_nodes(view: View) -> dict[str, Check]:
+    """Return a failed check for each cluster in which the runners of some pool show that no pod can be scheduled."""
+    found = {}
+    for member in view.members:
+        if view.flows[member.name].stalled_for < usual_wait(member.thresholds):
+            continue
+        for trouble in member.troubles:
+            reasons = trouble.message.partition("preemption:")[0].rpartition("nodes are available: ")[2].strip()
+            if trouble.reason == NO_ROOM and _NO_NODE.match(reasons):
+                text = f"runners of {member.name} show that the cluster has no schedulable node: {reasons}"
+                found[member.member.cluster] = checked("runners", False, text, member.at)
+    return found
 
 
 def _version(view: View, member: MemberView, elsewhere: Refusals) -> Iterator[Check]:

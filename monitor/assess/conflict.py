@@ -172,11 +172,6 @@ def served_without_session(member: MemberView) -> Evidence | None:
     return member.github_fact(f"a job started in runner group {group} although this listener has no session", started)
 
 
-def stood_in_for(view: View, member: MemberView) -> bool:
-    """Return whether another installation of the scale set runs its jobs while the member's own listener does not."""
-    return member.listener_down and doubled(view, member)
-
-
 def doubled(view: View, member: MemberView) -> bool:
     """Return whether another installation of the scale set may hold the session: there is one that keeps it."""
     others = (*duplicates(view, member), *same_id(view, member))

@@ -1,487 +1,299 @@
-"""Facts about a member's jobs: which start, which wait, and how they end.
+"""Derive the flow record of each scale set from the readings of its cluster and of GitHub.
 
-Whether jobs start and users wait is known from GitHub alone, so these facts can support or contradict the readings of
-Kubernetes. For how jobs end, GitHub's sources take precedence over the cluster's: webhooks over the listener's own
-metrics, and runners that GitHub lists over those that ARC reports.
-
-The Actions service is the third source. Its counters can be stale, and have stayed too high after incidents (ARC#4397;
-tart-runner-fleet ADR 0056): they support or contradict the other sources, and prove no fault by themselves. A count
-that stays too high makes ARC start a runner, which then registers; so the reliable sign is jobs that are assigned while
-no runner is registered.
+The cluster is the main source, because it sees the jobs of all repositories: a runner that is wanted and missing is a
+waiting job. GitHub's list of queued jobs is the second source. It shows what never reached the cluster, and it is all
+there is while the cluster is unreachable. But it lags, contains jobs that will never run, and does not say which member
+of a pool has a job.
 """
 
-from collections import Counter
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from monitor.assess.conflict import doubled
-from monitor.assess.matching import NOTHING_READ, GitHubIndex, in_group, same_name
-from monitor.assess.memory import NO_SCALE_SET, Memory, ScaleSetMemory, extend
+from monitor.assess.memory import NO_FLOW, FlowMemory, extend
+from monitor.assess.runner_facts import (
+    bound_in_vain,
+    busy_runners,
+    idle_for,
+    jobless,
+    last_worked,
+    left_over,
+    unregistered,
+)
+from monitor.assess.service import Backlog, JobFlow, service, usual_wait
 from monitor.assess.view import MemberView, View
-from monitor.model.board import Snapshot
-from monitor.model.fleet import Fleet, GateStrategy
-from monitor.model.flow import SHORTEST, WINDOW, Flow, FlowState, JobCounts, Tally
-from monitor.model.github import ScaleSetReading, folded
-from monitor.model.kubernetes import owners_of
+from monitor.model.flow import LATELY
+from monitor.model.github import QueuedJobs
+from monitor.model.kubernetes import NO_ROOM
+from monitor.model.service import Service
 from monitor.model.signal import Path
-from monitor.model.text import count, span
-from monitor.model.verdict import Evidence, GateState, Health
+from monitor.model.verdict import GateState
 
-SEVERAL = 3
-"""Fewest minutes in which jobs have lost their runner, so that it was no single event."""
+DISORDER = 30.0
+"""Seconds by which GitHub and ARC may delay or reorder jobs that are all on their way."""
 
-_PACE = 3
-"""Fewest jobs of the last two minutes that tell how fast jobs start."""
+SEVERAL_JOBS = 2
+"""Fewest waiting jobs whose age counts while others start. A single one may be a stuck pod, or a job that GitHub lists
+and will never run."""
 
-MISSING_FOR = 60.0
-"""Seconds that the service must report a scale set as missing before it counts. It is polled about twice a minute."""
+UNTESTED_FOR = 3600.0
+"""Seconds after a stall in which a member has to start a job before it counts as keeping up."""
 
+KEEPS_UP = frozenset({Service.IDLE, Service.SERVING})
 
-def fold_scale_sets(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> dict[tuple[str, str, str], ScaleSetMemory]:
-    """Return the memory of every member's scale set, with each new reading of the Actions service added once."""
-    found: dict[tuple[str, str, str], ScaleSetMemory] = {}
-    reported = {name: GitHubIndex.of(observation) for name, observation in snapshot.github.items()}
-    for member in fleet.members:
-        key = member.at_github
-        if key in found:
-            continue
-        was = memory.scale_sets.get(key, NO_SCALE_SET)
-        last, observation = memory.github_at.get(member.gate.connection), snapshot.github.get(member.gate.connection)
-        reading = reported.get(member.gate.connection, NOTHING_READ).reading(member)
-        new = observation is not None and (last is None or observation.at > last)
-        if observation is None or reading is None or not new:
-            found[key] = was
-            continue
-        at, max_gap = observation.at, fleet.timing.freshness
-        found[key] = ScaleSetMemory(
-            starved=extend(was.starved, at, max_gap) if _starved(reading) else None,
-            missing=extend(was.missing, at, max_gap) if reading.found is None else None,
-            registered=was.registered or reading.found is not None,
-            labels=_labels(reading) or was.labels,
-        )
-    return found
+_IDLE, _WORKING = JobFlow(readable=True), JobFlow(readable=True, working=True)
 
 
-def _labels(reading: ScaleSetReading) -> frozenset[str] | None:
-    """Return the labels that GitHub has for the scale set, in lower case; None if it does not report them."""
-    reported = reading.found.labels if reading.found else None
-    return None if reported is None else folded(reported)
+def with_flows(view: View) -> View:
+    """Return the view with the flow and service state of each member, and with their memory updated."""
+    flows: dict[str, JobFlow] = {}
+    states: dict[str, Service] = {}
+    queues: dict[str, QueuedJobs] = {}
+    remembered: dict[str, FlowMemory] = {}
+    for members in view.pools.values():
+        for member, memory, queue, flow in _pool_flows(view, members):
+            flows[member.name] = flow
+            states[member.name] = state = service(flow, member.thresholds)
+            remembered[member.name] = _with_result(memory, member, flow, state)
+            if queue is not None:
+                queues[member.name] = queue
+    return replace(view, flows=flows, service=states, queues=queues, memory=replace(view.memory, flows=remembered))
 
 
-def _starved(reading: ScaleSetReading) -> bool:
-    if reading.found is None:
-        return False
-    counted = reading.found.statistics
-    return bool(counted.assigned) and counted.registered == 0 and not counted.running
+def _pool_flows(
+    view: View, members: Sequence[MemberView]
+) -> Iterator[tuple[MemberView, FlowMemory, QueuedJobs | None, JobFlow]]:
+    """Yield each member with its updated memory, the queued jobs that may be its own, and its flow."""
+    memories = [update_flow(view.memory.flows.get(one.name, NO_FLOW), view, one) for one in members]
+    backlogs = [_missing_runners(one, memory) for one, memory in zip(members, memories, strict=True)]
+    for member, memory, missing in zip(members, memories, backlogs, strict=True):
+        queue, backlog = member.queue, missing
+        if queue is not None and queue.count:
+            others = [each for each in zip(members, memories, backlogs, strict=True) if each[0] is not member]
+            others = [each for each in others if each[0].expected]
+            # Jobs from the time in which another member lacks runners may be that member's.
+            theirs = min((one.at - lack.waited for one, _, lack in others if lack is not None), default=math.inf)
+            queue = _between(queue, memory.overtaken_at, theirs - DISORDER)
+            explained = any(not _listens(one, kept) or _at_limit(one) for one, kept, _ in others)
+            if missing is not None and _established(member, missing):
+                backlog = _merged(missing, queue, view.now) if member.expected else missing
+            else:
+                backlog = _queued_jobs(view, member, memory, queue, explained=explained) or missing
+        yield member, memory, queue, _job_flow(view, member, memory, backlog)
 
 
-def bound_in_vain(member: MemberView) -> Evidence | None:
-    """Return evidence that jobs are assigned to a scale set without runners, for longer than runners take to start."""
-    spell, reading = member.served.starved, member.service
-    if spell is None or reading is None or reading.found is None or spell.lasted < member.thresholds.pending_after:
-        return None
-    jobs = count(reading.found.statistics.assigned or 0, "job")
-    text = f"{jobs} bound to scale set {reading.name}, and no runner of it has been registered for {span(spell.lasted)}"
-    return member.github_fact(text, path=Path.SERVICE)
+def update_flow(before: FlowMemory, view: View, member: MemberView) -> FlowMemory:
+    """Return the memory of a member's flow with this cycle's readings added."""
+    cut = extend(before.cut, member.at, view.fleet.timing.freshness) if _cut_off(view, member) else None
+    closed = before.closed if member.gate is GateState.UNKNOWN else member.gate is GateState.SHUT
+    moved_at = before.moved_at if closed == before.closed else view.now
+    overtaken_at = max(before.overtaken_at, _overtaken_at(member)) if member.queue else before.overtaken_at
+    if (cut, closed, overtaken_at) == (before.cut, before.closed, before.overtaken_at):
+        return before
+    return replace(before, cut=cut, closed=closed, moved_at=moved_at, overtaken_at=overtaken_at)
 
 
-def unknown_to_github(member: MemberView) -> Evidence | None:
-    """Return evidence that the service has had no such scale set in the runner group for a minute (two polls)."""
-    spell = member.served.missing
-    if spell is None or member.service is None or spell.lasted < MISSING_FOR:
-        return None
-    text = f"the Actions service has no scale set {member.service.name} in runner group {member.service.group}"
-    return member.github_fact(text, path=Path.SERVICE)
+def _with_result(memory: FlowMemory, member: MemberView, flow: JobFlow, state: Service) -> FlowMemory:
+    """Return the memory with the times that the hysteresis of the queue time and the end of an overflow need."""
+    stalled_at = member.at if state is Service.STALLED else memory.stalled_at
+    # Having no work is no evidence of health.
+    untested = stalled_at > (member.last_job_at or 0.0) and member.at - stalled_at < UNTESTED_FOR
+    kept_up_since = (memory.kept_up_since or member.at) if state in KEEPS_UP and not untested else None
+    overdue_at = member.at if flow.waited >= member.thresholds.queue_age else memory.overdue_at
+    if (kept_up_since, overdue_at, stalled_at) == (memory.kept_up_since, memory.overdue_at, memory.stalled_at):
+        return memory
+    return replace(memory, kept_up_since=kept_up_since, overdue_at=overdue_at, stalled_at=stalled_at)
 
 
-def oldest_wait(member: MemberView, now: float) -> float | None:
-    """Return how many seconds the oldest job has waited for the member's label; None if none waits or it is unknown."""
-    queue = member.queue
-    if queue is None or queue.count == 0 or queue.oldest_at is None:
-        return None
-    return max(0.0, now - queue.oldest_at)
+def _cut_off(view: View, member: MemberView) -> bool:
+    """Return whether the cluster, or a part of ARC that every job needs, is gone.
 
-
-def last_worked(member: MemberView) -> float | None:
-    """Return when a job last started in the member's runner group.
-
-    In a group that several clusters share, jobs of the others prove nothing about this one. There it is the time when
-    the member's own runners were last online, if GitHub names the runners of the group, or when they last got a job if
-    they report that none has one now.
+    A second installation of the scale set may do the work of a listener that is down.
     """
-    owners = member.saw.owners
-    if not member.spread or not owners:
-        return member.saw.started_at
-    if jobless(member):
-        return member.memory.started_at
-    installed = (holder.scale_set for holder in member.cluster.memory.inventory)
-    own = {one.name.casefold() for one in installed if same_name(one, member.member) and in_group(one, member.member)}
-    own = own or {member.member.scale_set.casefold()}
-    return max((at for name, at in owners.items() if not own.isdisjoint(owners_of(name))), default=None)
-
-
-def jobless(member: MemberView) -> bool:
-    """Return whether the member's runners run and were read lately, and none of them had a job."""
-    read_at = member.memory.jobless_at
-    return read_at is not None and member.at - read_at < member.starts_within
-
-
-def group_quiet(member: MemberView) -> bool:
-    """Return whether none of the member's jobs has started for as long as one takes, without gaps in the readings."""
-    watched = member.saw.watched
-    window = member.starts_within
-    if member.counts is None or watched is None or watched.lasted < window:
-        return False
-    started = last_worked(member)
-    return started is None or watched.last - started >= window
-
-
-def serves(member: MemberView, window: float | None = None) -> bool:
-    """Return whether a job started in the member's runner group within the window, by default the serving window."""
-    observation = member.github.observation if member.github else None
-    started = member.saw.started_at
-    if observation is None or started is None:
-        return False
-    return observation.at - started < (member.thresholds.serving_window if window is None else window)
-
-
-def all_busy(member: MemberView) -> bool:
-    """Return whether all runners up to the member's limit are busy at the newest reading."""
-    counts = member.counts
-    limit = member.memory.max_runners
-    return counts is not None and limit is not None and 0 < limit <= counts.working
-
-
-def saturated(member: MemberView) -> bool:
-    """Return whether waiting jobs are no sign of a fault: all runners are busy, or were until another job can start.
-
-    Jobs of equal length that started together also end together.
-    """
-    watched, busy_at = member.saw.watched, member.all_busy_at
-    just_freed = watched is not None and busy_at is not None and watched.last - busy_at < member.starts_within
-    return just_freed or all_busy(member)
-
-
-def full(member: MemberView) -> bool:
-    """Return whether all runners up to the member's limit were busy at once lately, and jobs still start.
-
-    Between two jobs of an ephemeral runner, a full scale set has a free slot for some seconds.
-    """
-    limit, working = member.memory.max_runners, member.saw.working
-    lately = working is not None and limit is not None and 0 < limit <= working.high and serves(member)
-    return lately or saturated(member)
-
-
-def starved(member: MemberView, now: float) -> Evidence | None:
-    """Return evidence that jobs wait for an open member and none has started in its group for as long as one takes."""
-    if not member.expected or member.gate is GateState.SHUT or saturated(member):
-        return None
-    waited = oldest_wait(member, now)
-    if waited is None or waited < member.starts_within or not group_quiet(member):
-        return None
-    quiet, started = member.saw.watched.lasted if member.saw.watched else 0.0, last_worked(member)
-    if started is not None and member.saw.watched is not None:
-        quiet = min(quiet, member.saw.watched.last - started)
-    where = f"no job has started in runner group {member.member.gate.group}"
-    if member.spread and member.saw.owners:
-        none = "got a job" if jobless(member) else "been online"
-        where = f"no runner of {member.name} has {none}"
-    return member.github_fact(f"{where} for at least {span(quiet)}, while {waiting(member, now)}")
-
-
-def aged(member: MemberView, now: float) -> Evidence | None:
-    """Return evidence that a job has waited for the member's label for longer than ``queue_age``.
-
-    It then counts until the longest wait has fallen to half of that, so that findings do not come and go with each job.
-    """
-    if not member.expected or member.gate is GateState.SHUT:
-        return None
-    waited = oldest_wait(member, now)
-    return None if waited is None or waited < _too_long(member) else member.github_fact(waiting(member, now))
-
-
-def _too_long(member: MemberView) -> float:
-    """Return the seconds after which a job has waited for too long."""
-    limit = member.thresholds.queue_age
-    return limit / 2 if member.late else limit
-
-
-def late_unless_started(member: MemberView, now: float) -> bool:
-    """Return whether a job has waited for too long unless it has started since GitHub last listed the waiting jobs."""
-    since = member.waits_since
-    return member.queue is None and since is not None and now - since >= _too_long(member)
-
-
-def lagging(member: MemberView, now: float) -> Evidence | None:
-    """Return evidence that jobs start too slowly: at the present pace, a new one will wait for ``queue_age`` or longer.
-
-    One old job proves little, because it may be lost while all others start at once. The number of waiting jobs divided
-    by the jobs that start in a second is how long a new one has to wait (Little's law). Those of repositories that are
-    not watched are not among them, but where half of the wanted runners lack for minutes, each new job has to wait.
-    """
-    queue, waited = member.queue, oldest_wait(member, now)
-    if queue is None or waited is None or aged(member, now) is None:
-        return None
-    window = _window(member, waited)
-    begun = started_within(member, now, window)
-    if begun is None or (catches_up(member, now) and not short_of_runners(member) and not _stays_late(member, now)):
-        return None
-    pace = f"{count(begun, 'job')} started within {span(window)}" if begun else f"none has started for {span(window)}"
-    return member.github_fact(f"{waiting(member, now)}, and {pace}")
-
-
-def catches_up(member: MemberView, now: float) -> bool:
-    """Return whether jobs have waited for too long, and at the present pace no new one will."""
-    queue, waited = member.queue, oldest_wait(member, now)
-    if queue is None or waited is None or aged(member, now) is None:
-        return False
-    window, limit = _window(member, waited), _lag(member)
-    begun, lately = (started_within(member, now, one) or 0 for one in (window, SHORTEST))
-    # After a fault, those that waited meanwhile are old, and the newest starts tell how fast they are gone.
-    return (begun > 0 and queue.count * window / begun < limit) or (
-        lately >= _PACE and queue.count * SHORTEST / lately < limit
-    )
-
-
-def _window(member: MemberView, waited: float) -> float:
-    """Return the seconds over which the pace of the starts is judged where the oldest job has waited so long."""
-    return min(max(waited, member.thresholds.queue_age, SHORTEST), WINDOW)
-
-
-def _lag(member: MemberView) -> float:
-    """Return the seconds from which on a new job's wait is too long."""
-    limit = member.thresholds.queue_age
-    return limit / 2 if member.lagged else limit
-
-
-def _stays_late(member: MemberView, now: float) -> bool:
-    """Return whether new jobs still wait too long, although the pace of starts has ruled that out for ``queue_age``.
-
-    Jobs of repositories that are not watched start too, so that the pace may look better than it is. A single old job
-    may be lost.
-    """
-    since, queue, limit = member.catching_up_since, member.queue, _lag(member)
-    if since is None or queue is None or now - since < member.thresholds.queue_age:
-        return False
-    newer = [now - at for at in queue.created if at > since - member.thresholds.queue_age]
-    return len(newer) > 1 and newer[0] >= limit and newer[1] >= limit / 2
-
-
-def started_within(member: MemberView, now: float, window: float) -> int | None:
-    """Return how many jobs have started in the member's group within the last seconds; None if no source counts them.
-
-    Every source may miss some: GitHub's list those that start and end between two readings.
-    """
-    counted = [tally.recent(now, window) for tally in (tally_of(member), member.saw.begun)]
-    return max((one.started for one in counted if one is not None), default=None)
-
-
-def may_wait(view: View, member: MemberView) -> bool:
-    """Return whether jobs may wait for the runners that a dead listener asked for.
-
-    They do unless another member or a second installation runs them, or all of these runners ran after it had died:
-    then they have ended with their jobs. That no job of a watched repository waits proves nothing: there are others.
-    """
-    waited = oldest_wait(member, view.now)
-    if waited is not None and waited >= member.thresholds.queue_age:
+    if member.cluster.silent or member.controller_down:
         return True
-    others = (one for one in view.pools[member.pool.name] if one is not member and one.expected)
-    if doubled(view, member) or not all(one.listeners is None or one.listener_down for one in others):
-        return False
-    died, memory = _died_at(member), member.memory
-    wanted = sum(one.desired for one in member.runner_sets or ())
-    return died is None or memory.caught_up_at < died or memory.caught_up_with < wanted
+    return member.memory.registered and member.listener_down and not doubled(view, member)
 
 
-def _died_at(member: MemberView) -> float | None:
-    """Return a time at which the member's listener no longer worked, or ran in a loop; None if none is known."""
-    listener, unlistened = member.listener, member.memory.unlistened
-    if listener is None:
-        return unlistened.since if unlistened else None
-    if listener.memory.absent is not None:
-        return listener.memory.absent.since
-    if listener.hangs and listener.pod is not None:
-        return listener.pod.last_log_at
-    # The first start within the window may be the last good one.
-    starts = listener.memory.starts
-    return starts[1].at if len(starts) > 1 else None
+def _overtaken_at(member: MemberView) -> float:
+    """Return the time before which queued jobs are not this member's, because it has started newer ones."""
+    newest = 0.0 if member.shared else member.saw.overtaken_at - DISORDER
+    if member.runner_sets is None or _reached_limit(member):
+        return newest
+    # Below its limit, a listener that gets jobs asks for a runner for every job that is offered to it.
+    started_at = max(member.memory.job_at or 0.0, member.group_started_at or 0.0)
+    lacking = (one for one in member.runner_sets if one.desired > one.running)
+    return max(newest, min((started_at, *((one.queued_since or 0.0) - DISORDER for one in lacking))))
 
 
-def idle_for(member: MemberView) -> float:
-    """Return how many seconds runners have run for assigned jobs without, according to GitHub, getting one."""
-    counts, manned, watched = member.counts, member.memory.manned, member.saw.watched
-    if counts is None or manned is None or watched is None or counts.working:
+def _between(queue: QueuedJobs, begin: float, end: float) -> QueuedJobs:
+    if queue.created or queue.oldest_at is None or begin < queue.oldest_at <= end:
+        return queue.between(begin, end)
+    return QueuedJobs(queue.label, 0, None, partial=True)
+
+
+def _missing_runners(member: MemberView, memory: FlowMemory) -> Backlog | None:
+    """Return the jobs for which the cluster wants runners and lacks them."""
+    stuck, sets, own = member.memory.stuck, member.runner_sets, member.scale_set
+    if not sets or own is None:
+        return None
+    missing = member.wanted - member.running
+    if member.listener_down:
+        # The number of wanted runners is the last listener's, and includes jobs that have ended since.
+        missing = min(missing, sum(one.pending + one.failed for one in sets))
+    if (jobs := missing - own.min_runners) <= 0:
+        return None
+    quiet_since = max(stuck.since if stuck else member.at, member.last_job_at or 0.0)
+    listener = member.listener
+    if listener is not None and listener.ran_for is not None and member.running == sum(one.current for one in sets):
+        quiet_since = max(quiet_since, member.at - listener.ran_for)  # a new listener has only now asked for them
+    progress_at = max(member.memory.progress_at, _first_start_until(member, memory, quiet_since))
+    stalled_since = min(max(quiet_since, progress_at), member.at)
+    waited = max(member.at - quiet_since, _measured_wait(member) if jobs >= SEVERAL_JOBS else 0.0)
+    return Backlog(Path.KUBERNETES, jobs, waited, stalled_since, member.at - stalled_since, progress_at >= member.at)
+
+
+def _measured_wait(member: MemberView) -> float:
+    """Return the queue time according to the runners' ages: until they were read, or until now if none has started."""
+    waits = (
+        (one.counted_at if (member.last_job_at or 0.0) >= one.counted_at else member.at) - one.queued_since
+        for one in member.runner_sets or ()
+        if one.queued_since is not None and one.counted_at is not None
+    )
+    return max(waits, default=0.0)
+
+
+def _first_start_until(member: MemberView, memory: FlowMemory, quiet_since: float) -> float:
+    """Return until when a newly opened member may wait for its first node, which not every autoscaler reports."""
+    if memory.closed or memory.moved_at is None or member.running or (member.last_job_at or 0.0) >= memory.moved_at:
         return 0.0
-    return max(0.0, min(manned.last, watched.last) - max(manned.since, watched.since, member.saw.started_at or 0.0))
+    if not member.troubles or any(one.reason != NO_ROOM for one in member.troubles):
+        return 0.0
+    return quiet_since + member.thresholds.queue_age
 
 
-def idle_in_vain(member: MemberView) -> Evidence | None:
-    """Return evidence that runners run for assigned jobs and none of them has got one for ``queue_age``.
+def _queued_jobs(
+    view: View, member: MemberView, memory: FlowMemory, queue: QueuedJobs, *, explained: bool
+) -> Backlog | None:
+    """Return the jobs that GitHub lists as queued, as far as they are evidence against this member.
 
-    ARC counts a runner as running whether it has a job or not, so GitHub's list decides whether one is busy. As GitHub
-    may report this late, the runners themselves are read before it counts.
+    ``explained`` is whether another member of the pool may be holding them.
     """
-    own, sets, lasted = member.scale_set, member.runner_sets, idle_for(member)
-    if own is None or sets is None or lasted < member.thresholds.queue_age:
+    if memory.closed:
+        shed = member.state is not None and member.member.cluster in member.state.shed
+        queue = _between(queue, 0.0, (memory.moved_at or 0.0) if shed else 0.0)
+    if queue.oldest_at is None or not member.expected:
         return None
-    running, bound = sum(one.running for one in sets), sum(one.desired for one in sets) - own.min_runners
-    runs = f"{count(running, 'runner')} {'runs' if running == 1 else 'run'}"
-    return member.cluster_fact(f"{runs} for {count(bound, 'assigned job')}, and for {span(lasted)} none has got one")
-
-
-def unregistered(member: MemberView) -> Evidence | None:
-    """Return evidence that runners run according to the cluster, and GitHub has had none of them for ``queue_age``.
-
-    Either their pods are gone and ARC did not notice (ARC#4148), or they run and never reach GitHub. GitHub's own list
-    takes precedence over the cluster's count; the Actions service has one for each scale set, while jobs are assigned
-    to it.
-    """
-    alive, running = member.memory.alive, sum(one.running for one in member.runner_sets or ())
-    if alive is None or not running:
-        return None
-    watched, counts, bound = member.saw.watched, member.counts, member.served.starved
-    if _claimed(member) and counts is not None:
-        if counts.online or watched is None:
+    waited, at = max(0.0, view.now - queue.oldest_at), member.github_at
+    requested = not _listens(member, memory) or _reached_limit(member)
+    if not requested:
+        fenced_at = max((fence.since for fence in member.state.fences), default=0.0) if member.state else 0.0
+        # GitHub may assign jobs to a closed member for a while.
+        queue = _between(queue, fenced_at + member.thresholds.queue_age if fenced_at else 0.0, math.inf)
+        waited = view.now - (queue.oldest_at or view.now)
+        assigned = bound_in_vain(member) is not None or member.memory.unserved is not None
+        patience = member.thresholds.pending_after if assigned else member.thresholds.queue_age
+        if explained or queue.count < SEVERAL_JOBS or waited < patience:
             return None
-        lasted = min(alive.last, watched.last) - max(alive.since, watched.since, _worked_at(member))
-        text, path = "GitHub has listed none of them as online", Path.GITHUB
-    elif bound is not None and bound_in_vain(member) is not None:
-        lasted = min(alive.last, bound.last) - max(alive.since, bound.since)
-        text, path = "none of them has been registered at GitHub", Path.SERVICE
+    since = at if _at_limit(member) else min(at, max(view.now - waited, _quiet_since(member, memory)))
+    if queue.count < SEVERAL_JOBS and not _at_limit(member):
+        waited = at - since
+    return Backlog(Path.GITHUB, queue.count, waited, since, at - since, requested=requested)
+
+
+def _listens(member: MemberView, memory: FlowMemory) -> bool:
+    """Return whether a queued job would show in the cluster as a missing runner."""
+    if memory.cut is not None or member.runner_sets is None or member.memory.astray is not None:
+        return False
+    return member.scale_set is not None and member.memory.max_runners != 0 and idle_for(member) < DISORDER
+
+
+def _quiet_since(member: MemberView, memory: FlowMemory) -> float:
+    """Return since when no job is known to have started; infinite if starts can't be seen.
+
+    A member that is cut off is judged from then on, because another problem may have held the jobs before.
+    """
+    watched = member.saw.watched if member.counts is not None else None
+    if member.runner_sets is None:
+        since = math.inf if watched is None else max(watched.since, last_worked(member) or 0.0)
     else:
-        return None
-    if lasted < member.thresholds.queue_age:
-        return None
-    runners = f"{count(running, 'runner')} {'runs' if running == 1 else 'run'}"
-    return member.github_fact(f"for {span(lasted)} {text}, although {runners} in the cluster", path=path)
+        since = max(member.last_job_at or 0.0, watched.since if watched else member.memory.first_at)
+    return max(since, memory.cut.since if memory.cut else 0.0)
 
 
-def short_of_runners(member: MemberView) -> str:
-    """Return how many wanted runners have not run for minutes if it is half of them or more; else ``""``.
-
-    Some may start all the while, in a full cluster for example only where others have ended.
-    """
-    lacked, wanted = member.memory.lacked, sum(one.desired for one in member.runner_sets or ())
-    if lacked is None or not lacked.low or 2 * lacked.low < wanted:
-        return ""
-    return f"at least {lacked.low} of {wanted} wanted runners have not run for minutes"
+def _established(member: MemberView, missing: Backlog) -> bool:
+    """Return whether runners are missing for longer than a start takes, or most of them have been for a while."""
+    ran = member.memory.ran
+    return missing.waited >= usual_wait(member.thresholds) or (ran is not None and 2 * ran.high < member.wanted)
 
 
-def left_over(member: MemberView) -> Evidence | None:
-    """Return evidence that runners in the cluster keep slots that jobs need, and have not been at GitHub for minutes.
-
-    Runners start and end between two readings, so the fewest in the cluster are compared with the most at GitHub. Some
-    are enough to explain why jobs wait if the scale set is at its limit; otherwise it must be half of them.
-    """
-    counts, ran, online, watched = member.counts, member.memory.ran, member.saw.online, member.saw.watched
-    if counts is None or ran is None or online is None or watched is None or not _claimed(member):
-        return None
-    if not (least := ran.low):
-        return None
-    lost, limit = least - online.high, member.memory.max_runners
-    if not few_online(member) and (lost <= 0 or (2 * lost < least and (limit is None or least < limit))):
-        return None
-    if not online.high and watched.last - _worked_at(member) < member.thresholds.queue_age:
-        return None
-    running, listed = (least, f"at most {online.high}") if lost > 0 else (_claimed(member), f"{counts.online}")
-    return member.github_fact(f"the cluster reports {count(running, 'running runner')}, and GitHub has {listed} online")
+def _merged(missing: Backlog, queue: QueuedJobs, now: float) -> Backlog:
+    """Return the cluster's backlog, with GitHub's numbers where they are higher."""
+    waited = now - queue.oldest_at if queue.oldest_at is not None and queue.count >= SEVERAL_JOBS else 0.0
+    return replace(missing, count=max(missing.count, queue.count), waited=max(missing.waited, waited))
 
 
-def few_online(member: MemberView) -> bool:
-    """Return whether GitHub's newest list has fewer than half of the runners that run according to the cluster."""
-    return member.counts is not None and 2 * member.counts.online < _claimed(member)
+def _reached_limit(member: MemberView) -> bool:
+    limit = member.memory.max_runners
+    if not limit:
+        return False
+    if member.runner_sets is None:
+        return not member.shared and member.saw.working is not None and limit <= (busy_runners(member) or 0)
+    return limit <= member.wanted
 
 
-def _worked_at(member: MemberView) -> float:
-    """Return when GitHub last listed a runner of the group as online, or when an offline one ended; 0.0 if never."""
-    return max(member.saw.online_at or 0.0, member.saw.ended_at or 0.0)
+def _at_limit(member: MemberView) -> bool:
+    """Return whether all runners that the member may have run jobs, or are being replaced after one."""
+    if not _reached_limit(member) or left_over(member) or unregistered(member):
+        return False
+    working = None if member.shared or member.counts is None else member.saw.working
+    if jobless(member) if working is None else 2 * working.high < member.running:
+        return False
+    own = member.scale_set
+    if own is None or not own.min_runners:
+        return True
+    # The wanted runners include those that are kept idle.
+    return (busy_runners(member) or 0) >= member.running > 0 or bool(member.queue and member.queue.count)
 
 
-def _claimed(member: MemberView) -> int:
-    """Return how many runners run according to the cluster, if GitHub counts those of the member alone; else 0.
-
-    A scale set that moves between groups may leave runners behind in the other one.
-    """
-    own_group = not member.shared and member.member.gate.strategy is not GateStrategy.SCALE_SET_GROUP
-    return sum(one.running for one in member.runner_sets or ()) if own_group else 0
-
-
-def waiting(member: MemberView, now: float) -> str:
-    """Return as text how many jobs wait for the member's label and for how long, with the address of the oldest."""
-    queue = member.queue
-    jobs = queue.count if queue else 0
-    waited = oldest_wait(member, now)
-    address = f" ({queue.urls[0]})" if queue and queue.urls else ""
-    oldest = f", the oldest for {span(waited)}{address}" if waited is not None else ""
-    return f"{count(jobs, 'job')} {'waits' if jobs == 1 else 'wait'} for {member.member.scale_set}{oldest}"
-
-
-def user_impact(member: MemberView, now: float) -> tuple[Evidence, ...]:
-    """Return evidence from GitHub that users wait for this member; () if they do not or it is unknown."""
-    found = starved(member, now) or aged(member, now)
-    return (found,) if found else ()
-
-
-def flow(view: View, member: MemberView) -> Flow:
-    """Return whether and how a member's jobs run; needs the findings of all rules."""
-    running, jobs = _running(member), tally_of(member)
-    return Flow(
-        state=_state(view, member, running),
-        waiting=member.queue.count if member.queue else None,
-        oldest=oldest_wait(member, view.now),
-        running=running,
+def _job_flow(view: View, member: MemberView, memory: FlowMemory, backlog: Backlog | None) -> JobFlow:
+    limits, busy = member.thresholds, busy_runners(member)
+    started_at = member.last_job_at or 0.0
+    working = bool(busy) or view.now - started_at < limits.serving_window
+    at_limit = _at_limit(member)
+    if backlog is None and memory.cut is None and not at_limit and member.runner_sets is not None:
+        return _WORKING if working else _IDLE
+    waited = backlog.waited if backlog else 0.0
+    recently = memory.overdue_at is not None and member.at - memory.overdue_at < LATELY
+    down_since = _down_since(member, memory)
+    missing = backlog is not None and backlog.source is Path.KUBERNETES
+    in_use = member.running if missing else 0 if jobless(member) else member.running if busy is None else busy
+    return JobFlow(
+        readable=member.runner_sets is not None or busy is not None,
+        working=working,
         started_at=member.last_job_at,
-        ended=jobs.recent(view.now),
-        jobs=jobs,
-        listed=member.saw.begun,
-        window=jobs.window(view.now),
+        at_limit=at_limit and not (backlog is not None and missing and _short_of_runners(member, backlog)),
+        backlog=backlog,
+        overdue=waited >= limits.queue_age / (2 if recently else 1),
+        down_since=down_since,
+        down_for=member.at - down_since if down_since else 0.0,
+        holding=2 * in_use > member.wanted and member.running >= member.memory.stuck_with,
     )
 
 
-def ended(member: MemberView, now: float, window: float = WINDOW) -> JobCounts | None:
-    """Return the jobs of the last ``window`` seconds by how they ended; None if no source counts them."""
-    return tally_of(member).recent(now, window)
+def _short_of_runners(member: MemberView, backlog: Backlog) -> bool:
+    """Return whether jobs of a member at its limit wait for runners that don't start, and not only for a free slot."""
+    ran = member.memory.ran
+    few = ran is not None and 2 * ran.high < member.wanted
+    waited = backlog.waited if few else _measured_wait(member) if backlog.count >= SEVERAL_JOBS else 0.0
+    return waited >= usual_wait(member.thresholds) and not backlog.progressing
 
 
-def lost_jobs(view: View, member: MemberView) -> int:
-    """Return how many jobs have lately lost their runner, one after the other, in a cluster that answers.
-
-    GitHub may list a runner as offline that works (actions/runner#3448), so the clusters must have fewer runners than
-    GitHub lists in the group. A node or region that fails takes its runners at once, and has findings of its own.
-    """
-    counts, own = member.counts, {one.name for one in member.runner_sets or ()}
-    if counts is None or own.isdisjoint(member.saw.lost) or member.member.gate.strategy is GateStrategy.SCALE_SET_GROUP:
-        return 0
-    found = [cluster.runner_sets_in(member.member.gate.group) for cluster in view.clusters.values()]
-    known = [one for sets in found for one in sets or ()]
-    if None in found or counts.online + counts.busy - counts.working <= sum(one.running for one in known):
-        return 0
-    # ARC 0.15 gives the sets of one pool the same name in every cluster, which tells nothing in a common group.
-    names = Counter(one.name for one in known)
-    times = [at for name in own if names[name] == 1 for at in member.saw.lost.get(name, ()) if view.now - at <= WINDOW]
-    return len(times) if len({at // 60 for at in times}) >= SEVERAL else 0
-
-
-def tally_of(member: MemberView) -> Tally:
-    """Return GitHub's count if webhooks report the member's own runner group, else its listener's."""
-    from_github = not member.shared and member.saw.jobs.read is not None
-    return member.saw.jobs if from_github else member.memory.jobs
-
-
-def _running(member: MemberView) -> int | None:
-    if member.counts is not None and not member.shared:
-        return member.counts.working
-    gauges = member.gauges
-    return gauges.running if gauges else None
-
-
-def _state(view: View, member: MemberView, running: int | None) -> FlowState:
-    harmed = [one.health for one in view.of(member) if one.impact]
-    if member.expected and (Health.FAILED in harmed or starved(member, view.now)):
-        return FlowState.STOPPED
-    if member.expected and (harmed or aged(member, view.now)):
-        return FlowState.PARTLY
-    started = member.last_job_at
-    if running or (started is not None and view.now - started < member.thresholds.serving_window):
-        return FlowState.SERVES
-    if running is None and not member.readable:
-        return FlowState.UNKNOWN
-    return FlowState.IDLE
+def _down_since(member: MemberView, memory: FlowMemory) -> float | None:
+    """Return since when the member is cut off and starts no job; None while it may be a restart or a lost poll."""
+    cut, grace = memory.cut, usual_wait(member.thresholds) / 2
+    if cut is None or member.cluster.missed or (cut.lasted < grace and not member.cluster.silent):
+        return None
+    started_at = max(member.last_job_at or 0.0, (last_worked(member) or 0.0) if member.cluster.silent else 0.0)
+    return max(cut.since, started_at) if member.at - started_at >= grace else None

@@ -96,9 +96,13 @@ class MemberMemory:
     """Memory of one member, read from Kubernetes.
 
     Attributes:
-        running: runners that ran at the newest complete reading; ``ran`` is how many did lately.
-        started_at: when a job last started: more runners ran than are kept idle, or one of them named its job.
-        stuck: the period in which runners were wanted, did not run, and none started.
+        first_at: time of the first reading.
+        running: runners that ran at the newest complete reading; ``ran`` is how many did recently.
+        started_at: when a job last started: more runners ran than are kept idle, or as ``job_at``.
+        job_at: when one of its runners last named a new job, or its listener counted one.
+        stuck: the period in which runners were wanted, did not run, and none started; ``stuck_with`` is how many ran
+            when it began.
+        progress_at: when most of the missing runners were last seen to be on their way.
         alive: the period in which it had running runners.
         idle: the period in which it had no runner at all.
         manned: the period in which more runners ran than are kept idle, for assigned jobs, and none reported a new job.
@@ -112,17 +116,21 @@ class MemberMemory:
         registered: its scale set has been found in the cluster.
         labels: its scale set's further labels at the newest reading, in lower case; None before the first one.
         jobs: the jobs that its listener has counted.
-        missing: runners that were wanted at the newest complete reading and did not run; ``lacked`` is how many lately.
+        missing: runners that were wanted at the newest complete reading and did not run.
         caught_up_at: when none was missing last; 0.0 once one of them may have started. The end of a ``stuck`` period
-            that began right after it is the first start, and so shows how long a start takes. ``caught_up_with`` is how
-            many were wanted then.
+            that began right after it is the first start, and so shows how long a start takes.
+        peak: how many runners it has wanted for jobs in the last day or two.
         starts: how long its runners took to start.
     """
 
+    first_at: float = 0.0
     running: int | None = None
     ran: Range | None = None
     started_at: float | None = None
+    job_at: float | None = None
     stuck: Spell | None = None
+    stuck_with: int = 0
+    progress_at: float = 0.0
     alive: Spell | None = None
     idle: Spell | None = None
     manned: Spell | None = None
@@ -136,10 +144,31 @@ class MemberMemory:
     labels: frozenset[str] | None = None
     jobs: Tally = NOTHING_COUNTED
     missing: int = 0
-    lacked: Range | None = None
     caught_up_at: float = 0.0
-    caught_up_with: int = 0
+    peak: Range | None = None
     starts: StartTimes = NO_STARTS
+
+
+@dataclass(frozen=True, slots=True)
+class FlowMemory:
+    """Memory of the flow of one member's jobs, from its cluster and GitHub together.
+
+    Attributes:
+        cut: the period in which its cluster, controller or listener was gone.
+        closed: whether its gate was closed at the newest reading; ``moved_at`` is when that last changed.
+        overtaken_at: queued jobs that are older are not waiting for this member, because it has started newer ones.
+        overdue_at: when a job had last waited for ``queue_age``.
+        stalled_at: when it was last stalled.
+        kept_up_since: since when it has been idle or serving without a break.
+    """
+
+    cut: Spell | None = None
+    closed: bool = False
+    moved_at: float | None = None
+    overtaken_at: float = 0.0
+    overdue_at: float | None = None
+    stalled_at: float = 0.0
+    kept_up_since: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -175,6 +204,7 @@ class GroupMemory:
         busy_ids: runners that were busy at the newest complete reading.
         watched: the period of complete readings; "no job started" is only known within it.
         started_at: when a job last started: a runner became busy between two readings, or a webhook reported it.
+        overtaken_at: when the newest job that is known to have started there was created.
         online_at: when it last had a runner online; ``online_ids`` are those runners.
         ended_at: when a runner that was listed as offline last disappeared from the list, as one does after its job:
             GitHub may list a short job's runner as offline throughout. ``offline_ids`` are those listed as offline at
@@ -191,6 +221,7 @@ class GroupMemory:
     busy_ids: frozenset[int] = frozenset()
     watched: Spell | None = None
     started_at: float | None = None
+    overtaken_at: float = 0.0
     online_at: float | None = None
     online_ids: frozenset[int] = frozenset()
     ended_at: float | None = None
@@ -222,7 +253,7 @@ class ScaleSetMemory:
 
 
 NO_CLUSTER, NO_MEMBER, NO_LISTENER = ClusterMemory(), MemberMemory(), ListenerMemory()
-NO_GROUP, NO_SCALE_SET = GroupMemory(), ScaleSetMemory()
+NO_GROUP, NO_SCALE_SET, NO_FLOW = GroupMemory(), ScaleSetMemory(), FlowMemory()
 """Memory of a new subject. Each is created once because a cycle reads them thousands of times."""
 
 
@@ -232,23 +263,17 @@ class Memory:
 
     Attributes:
         clusters: by cluster name.
-        members: by member name.
+        members: by member name; ``flows`` likewise.
         groups: by connection and folded name of the runner group.
         scale_sets: by connection and folded names of runner group and scale set.
         github_at: time of the newest observation that was added, by connection.
         status: the newest reading of GitHub's status page that succeeded.
         unlisted: the period in which GitHub repeatedly failed to list the waiting jobs, by connection.
-        tracks: hysteresis, by subject; ``urges`` is the same for members that may be switched away from without an
-            operator's approval.
+        tracks: hysteresis, by subject.
         sightings: when each current finding was first found, by subject and code.
         suspects: listeners whose log the next poll should read, by cluster.
         unclear: scale sets whose runners the next poll should read to find out whether jobs start there, by cluster.
         doubted: scale sets whose own count of running runners GitHub contradicts, by cluster.
-        waits_since: when the oldest job began to wait that GitHub last listed, by name of a member that gets jobs.
-        late: members for which a job waited too long at the newest cycle, or did unless it has started since GitHub
-            could last list the waiting jobs; ``lagged``: where jobs start slowly.
-        catching_up: since when members have such late jobs although many start, by their name.
-        all_busy_at: when all runners that a member may have were last busy, by its name.
         doubles: evidence that a scale set is also installed in a cluster that is not watched, by member name; kept
             while the member's listener loses the session.
         runner_versions: newest runner version that GitHub listed for an image whose tag names none, by image.
@@ -258,22 +283,17 @@ class Memory:
 
     clusters: Mapping[str, ClusterMemory] = field(default_factory=dict)
     members: Mapping[str, MemberMemory] = field(default_factory=dict)
+    flows: Mapping[str, FlowMemory] = field(default_factory=dict)
     groups: Mapping[tuple[str, str], GroupMemory] = field(default_factory=dict)
     scale_sets: Mapping[tuple[str, str, str], ScaleSetMemory] = field(default_factory=dict)
     github_at: Mapping[str, float] = field(default_factory=dict)
     status: StatusObservation | None = None
     unlisted: Mapping[str, Spell] = field(default_factory=dict)
     tracks: Mapping[Subject, Track] = field(default_factory=dict)
-    urges: Mapping[Subject, Track] = field(default_factory=dict)
     sightings: Mapping[tuple[Subject, str], float] = field(default_factory=dict)
     suspects: Mapping[str, frozenset[str]] = field(default_factory=dict)
     unclear: Mapping[str, frozenset[str]] = field(default_factory=dict)
     doubted: Mapping[str, frozenset[str]] = field(default_factory=dict)
-    waits_since: Mapping[str, float] = field(default_factory=dict)
-    late: frozenset[str] = frozenset()
-    lagged: frozenset[str] = frozenset()
-    catching_up: Mapping[str, float] = field(default_factory=dict)
-    all_busy_at: Mapping[str, float] = field(default_factory=dict)
     doubles: Mapping[str, Evidence] = field(default_factory=dict)
     runner_versions: Mapping[str, str] = field(default_factory=dict)
     blind_until: float = 0.0

@@ -1,15 +1,18 @@
 """Faults beyond one member: clusters whose API does not respond, and causes that members of a pool share."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from functools import cached_property
 
 from monitor.assess.conflict import lonely
-from monitor.assess.flow import bound_in_vain, full, lagging, last_worked, serves, starved
+from monitor.assess.evidence import overdue, stalled
+from monitor.assess.runner_facts import bound_in_vain, last_worked, serves
 from monitor.assess.view import ClusterView, MemberView, View
 from monitor.model.kubernetes import ExitCause
-from monitor.model.signal import Answer
+from monitor.model.service import Service
+from monitor.model.signal import Answer, Path
 from monitor.model.text import span
-from monitor.model.verdict import Evidence, Finding, Health
+from monitor.model.verdict import Evidence, Finding, GateState, Health, Trait
 
 
 def lost_runners(member: MemberView, max_gap: float) -> Evidence | None:
@@ -83,7 +86,7 @@ def darkness(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     if not found and any(map(lived_on, members)):
         return ()
     for member in members:
-        found.extend(one for one in (starved(member, view.now), bound_in_vain(member)) if one)
+        found.extend(one for one in (stalled(view, member), bound_in_vain(member)) if one)
     return tuple(dict.fromkeys(found))
 
 
@@ -95,26 +98,13 @@ def overload(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     if not cluster.silent or cluster.missed or darkness(view, cluster):
         return ()
     members, life = view.by_cluster.get(cluster.name, ()), signs_of_life(view, cluster)
-    if any(serves(one, one.starts_within) and not lagging(one, view.now) for one in members if not one.spread):
+    if any(serves(one, one.starts_within) and not overdue(view, one) for one in members if not one.spread):
         return ()
-    late = lagging if life else starved
-    waits = [one for member in members if not full(member) and (one := late(member, view.now))]
+    late = overdue if life else stalled
+    waits = [one for member in members if not view.flows[member.name].at_limit and (one := late(view, member))]
     alive = life or tuple(one for member in members if (one := lived_on(member)))
     return tuple(dict.fromkeys((waits[0], *alive, *waits[1:]))) if waits and alive else ()
 
-
-KINDS: Mapping[str, str] = {
-    "StaleSession": "conflict",
-    "SessionStuck": "conflict",
-    "CredentialsRejected": "credentials",
-}
-"""Codes that are one fault at different ages; any other code is a kind of its own."""
-
-SYMPTOMS = frozenset({"RunnersPending", "JobsBoundInVain", "JobsNotScaled", "Unexplained"})
-"""Codes of symptoms that many faults cause. In a member with a specific fault they are attributed to that fault."""
-
-_OPEN = SYMPTOMS | {"ListenerCrashLoop", "SessionStuck"}
-"""Codes that leave open whether the cluster or GitHub is at fault."""
 
 _MAYBE_GITHUB = frozenset(
     {
@@ -130,9 +120,9 @@ _MAYBE_GITHUB = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Common:
-    """One kind of fault that several members of a pool have."""
+    """One kind of fault that several members of a pool have; ``family`` is that of their rules."""
 
-    kind: str
+    family: str
     members: tuple[MemberView, ...]
     findings: tuple[Finding, ...]
 
@@ -160,38 +150,40 @@ class Common:
         return min((finding.since for finding in self.findings if finding.since is not None), default=None)
 
 
-def common_faults(view: View, pool: str, ignored: frozenset[str]) -> Iterator[Common]:
+def common_faults(view: View, pool: str) -> Iterator[Common]:
     """Yield every kind of fault that both of two regions, or at least half of three or more, got within the window.
 
     The clusters of a region live and die together, so a fault that all of them have is that region's own. Members that
-    are all in one region are compared with each other.
-
-    Args:
-        view: with the findings of the single members.
-        pool: whose members are compared.
-        ignored: codes that only ever concern one member, such as a wrong configuration that was recognised.
+    are all in one region are compared with each other. Jobs that start in another member show that the cause is not
+    common to all.
     """
     members = view.pools.get(pool, ())
     kinds: dict[str, dict[str, tuple[MemberView, Finding]]] = {}
     for member in members:
-        for finding in _comparable(view.of(member), ignored):
+        for finding in _comparable(view.of(member)):
             if finding.health in {Health.DEGRADED, Health.FAILED}:
-                kinds.setdefault(KINDS.get(finding.code, finding.code), {}).setdefault(member.name, (member, finding))
+                kinds.setdefault(finding.family or finding.code, {}).setdefault(member.name, (member, finding))
     for kind in sorted(kinds):
         pairs = tuple(kinds[kind].values())
         sick, findings = tuple(member for member, _ in pairs), tuple(finding for _, finding in pairs)
         most = _most(len(_places(view, sick, members)), len(_places(view, members, members)))
-        if most and _together(view, findings):
-            yield Common(kind, sick, findings)
+        others = (one for one in members if one.name not in kinds[kind])
+        if most and _together(view, findings) and not any(_starts_jobs(view, one) for one in others):
+            yield Common(findings[0].family, sick, findings)
 
 
-def _comparable(found: tuple[Finding, ...], ignored: frozenset[str]) -> tuple[Finding, ...]:
+def _starts_jobs(view: View, member: MemberView) -> bool:
+    recent = member.at - (member.last_job_at or 0.0) < member.starts_within
+    return recent and view.service[member.name] in {Service.SERVING, Service.FULL}
+
+
+def _comparable(found: tuple[Finding, ...]) -> tuple[Finding, ...]:
     """Return the findings of a member to compare with other members; without symptoms if it has a specific fault."""
     if not found:
         return ()
-    counted = tuple(finding for finding in found if finding.code not in ignored)
-    if any(finding.health is Health.FAILED and finding.code not in SYMPTOMS for finding in counted):
-        return tuple(finding for finding in counted if finding.code not in SYMPTOMS)
+    counted = tuple(finding for finding in found if Trait.LOCAL not in finding.traits)
+    if any(finding.health is Health.FAILED and Trait.SYMPTOM not in finding.traits for finding in counted):
+        return tuple(finding for finding in counted if Trait.SYMPTOM not in finding.traits)
     return counted
 
 
@@ -210,15 +202,49 @@ def _together(view: View, findings: Iterable[Finding]) -> bool:
     return not times or max(times) - min(times) <= view.thresholds.correlation_window
 
 
-def maybe_github(view: View, finding: Finding, member: MemberView) -> Evidence | None:
-    """Return evidence that GitHub, not the cluster, may cause a member's finding; None if there is none.
+class Outages:
+    """Tells a problem of one cluster from a problem of GitHub, by what happens in the other clusters."""
 
-    The listener's exit often fits both a fault of its cluster and one of GitHub. A listener that works in another
-    cluster shows that GitHub works. Without another cluster this can't be checked, and the cluster is taken to be at
-    fault.
+    def __init__(self, view: View) -> None:
+        self._view = view
+
+    def maybe_github(self, finding: Finding, member: MemberView) -> Evidence | None:
+        """Return evidence that GitHub, not the cluster, may cause a member's finding; None if there is none."""
+        if Trait.MAYBE_GITHUB not in finding.traits:
+            return None
+        return _listener_doubt(self._view, member) or self._widespread(member)
+
+    def _widespread(self, member: MemberView) -> Evidence | None:
+        """Return evidence that runners get no jobs in other clusters either, and jobs start in fewer of them."""
+        if not self._gets_no_jobs(member):
+            return None
+        starved, serving = (found - {member.member.cluster} for found in self._clusters)
+        if len(serving) >= len(starved):
+            return None
+        return member.github_fact("runners in other clusters get no jobs either, so GitHub may be at fault")
+
+    def _gets_no_jobs(self, member: MemberView) -> bool:
+        """Return whether jobs wait although the cluster does all that it is asked to."""
+        flow = self._view.flows[member.name]
+        only_github = flow.backlog is not None and flow.backlog.source is Path.GITHUB
+        return only_github and self._view.service[member.name] in {Service.STALLED, Service.SLOW}
+
+    @cached_property
+    def _clusters(self) -> tuple[set[str], set[str]]:
+        """The clusters whose runners get no jobs, and the others in which jobs start; computed once for a cycle."""
+        opened = [one for one in self._view.members if one.gate is GateState.OPEN]
+        starved = {one.member.cluster for one in opened if self._gets_no_jobs(one)}
+        return starved, {one.member.cluster for one in opened if _starts_jobs(self._view, one)} - starved
+
+
+def _listener_doubt(view: View, member: MemberView) -> Evidence | None:
+    """Return evidence that a listener may exit because of GitHub; None if there is none.
+
+    Its exit often fits both a problem of its cluster and one of GitHub. A listener that works in another cluster shows
+    that GitHub works. Without another cluster this can't be checked, and the cluster is taken to be at fault.
     """
     listener = member.listener
-    if finding.code not in _OPEN or listener is None or listener.steady:
+    if listener is None or listener.steady:
         return None
     signal = member.github.signal if member.github else None
     if signal is not None and signal.answer in {Answer.BAD, Answer.UNREACHABLE}:

@@ -86,12 +86,3 @@ RULES: tuple[Rule, ...] = (
 )
 
 RANK = {rule.code: rank for rank, rule in enumerate(RULES)}
-
-COMMON = frozenset(
-    {
-        sessions.CONFLICT_EVERYWHERE.code,
-        credentials.CREDENTIALS_REJECTED_EVERYWHERE.code,
-        pools.SAME_FAULT_EVERYWHERE.code,
-    }
-)
-"""Pool findings that also explain the faults of the pool's members."""

@@ -14,7 +14,7 @@ from string import Formatter
 from monitor.assess.view import View
 from monitor.model.kubernetes import NO_POD, POD_FAILED, RunnerTrouble
 from monitor.model.text import is_command, quoted
-from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind
+from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Trait
 
 PARTS = frozenset({"gh_api", "gh_holder", "uninstall"})
 """Names that stand for several words of a command and are therefore not quoted."""
@@ -175,13 +175,17 @@ class Rule:
         title: the fault in a few words.
         looks_for: what evidence it needs.
         evidence_against: what would disprove it.
-        reaction: the strongest reaction it may request.
+        reaction: whether a switch helps: by itself (``SWITCH_*``), with approval (``PROPOSE``), only if jobs stop
+            (``ALERT``), or not while it lasts (``HOLD``). Whether one is due follows from the response table.
         severity: the highest severity it may have. Without user impact, a fault of ours is a ticket at most.
         kind: what kind of subject it is about.
         find: yields a finding for each subject that has the fault.
         hints: what operators can do, in order.
         sources: where the domain fact comes from.
         runbook: slug of its runbook page.
+        alert: name of the alert for its findings.
+        traits: what matters when its findings are compared with others.
+        family: name for the rules that find one cause at different ages; empty if it is the only one.
         mended: it can be repaired in place, so it is reported before it has lasted long enough for a switch.
         second_look: it needs the findings of the other rules, so it runs after them.
     """
@@ -198,6 +202,9 @@ class Rule:
     hints: tuple[str, ...]
     sources: tuple[str, ...]
     runbook: str
+    alert: str
+    traits: Trait = Trait.NONE
+    family: str = ""
     mended: bool = False
     second_look: bool = False
 
@@ -216,7 +223,11 @@ class Rule:
         hints: tuple[str, ...] | None = None,
         kind: SubjectKind | None = None,
     ) -> Finding:
-        """Return a finding of this rule about the subject called ``name``; hints are filled in from ``names``."""
+        """Return a finding of this rule about the subject called ``name``; hints are filled in from ``names``.
+
+        ``health`` is what the cause alone proves, and ``impact`` is harm other than waiting jobs. ``reaction`` and
+        ``severity`` weaken those of the rule, where the evidence shows that a switch or a page would not help.
+        """
         kind = kind or self.kind
         harmless = not impact and kind not in {SubjectKind.GITHUB, SubjectKind.OBSERVER}
         if severity is None:
@@ -233,4 +244,6 @@ class Rule:
             hints=filled(self.hints if hints is None else hints, names),
             since=since,
             impact=impact,
+            traits=self.traits,
+            family=self.family,
         )

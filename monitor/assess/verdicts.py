@@ -17,19 +17,16 @@ from collections import defaultdict
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 
-from monitor.assess.memory import Memory
+from monitor.assess.response import Response
 from monitor.assess.view import ClusterView, GitHubView, MemberView, View
 from monitor.model.fleet import Policy
+from monitor.model.service import Service
 from monitor.model.signal import Answer, Path, Signal
 from monitor.model.text import span
-from monitor.model.verdict import OBSERVER, Finding, Health, Subject, SubjectKind, Track, Verdict
+from monitor.model.verdict import OBSERVER, Finding, Health, Subject, SubjectKind, Track, Trait, Verdict
 
 FORGET_AFTER = 120.0
 """Seconds beyond ``max_gap`` after which the newest reading no longer proves that a subject works."""
-
-_DARK = frozenset({"RegionDark"})
-_STOPPED = _DARK | {"RunnersPending"}
-"""Codes of findings that say that no runner starts, whatever the cause."""
 
 FLAPS_WITHIN = 3600.0
 KEPT_RELAPSES = 8
@@ -50,7 +47,7 @@ class Limits:
         """Return the limits where no runner starts; ``quick`` if each one started soon for days.
 
         What is confirmed is that users are not served, from the first symptom on. It was read several times before it
-        became a finding, so that two readings of that are enough once GitHub and the cluster agree.
+        became a finding, so that two readings of that are enough.
         """
         confirm_after = self.confirm_after / 2 if quick else self.confirm_after
         return replace(self, confirm_after=confirm_after, confirm_readings=min(2, self.confirm_readings))
@@ -165,18 +162,16 @@ def worst(findings: Collection[Finding]) -> Health:
 class Judge:
     """Computes the verdicts of one cycle and the tracks behind them."""
 
-    def __init__(self, view: View, memory: Memory, rank: Mapping[str, int], common: frozenset[str]) -> None:
+    def __init__(self, view: View, responses: Mapping[str, Response], rank: Mapping[str, int]) -> None:
         self._view = view
-        self._before = memory.tracks
-        self._urged = memory.urges
+        self._before = view.memory.tracks
+        self._responses = responses
         self._rank = rank
-        self._common = common
         self._by_pool: dict[str, Limits] = {}
         self._policies: dict[str, list[Policy]] = defaultdict(list)
         for pool in view.fleet.pools.values():
             self._policies[pool.connection].append(pool.policy)
         self.tracks: dict[Subject, Track] = {}
-        self.urges: dict[Subject, Track] = {}
         self.verdicts: dict[Subject, Verdict] = {}
 
     def all(self) -> None:
@@ -204,7 +199,6 @@ class Judge:
         signals: tuple[Signal, ...],
         unknown: tuple[str, ...],
         seen: Health | None,
-        urge: Track | None = None,
         began: float | None = None,
     ) -> None:
         """Store track and verdict of one subject; ``seen`` is the health from its findings, None for no reading."""
@@ -226,7 +220,6 @@ class Judge:
             outranked=outranked,
             signals=signals,
             unknown=unknown,
-            urge=urge,
             confirm_after=limits.confirm_after,
             confirm_readings=limits.confirm_readings,
         )
@@ -272,16 +265,16 @@ class Judge:
     def _cluster(self, cluster: ClusterView) -> None:
         members = self._view.by_cluster.get(cluster.name, ())
         found = self._found(cluster.subject)
-        limits, stopped = self._limits([member.pool.policy for member in members]), _stopped(found)
+        limits, began = self._limits([member.pool.policy for member in members]), _total_loss_since(found)
         self._judge(
             cluster.subject,
             found,
             cluster.at,
-            limits.stopped(quick=False) if stopped else limits,
+            limits if began is None else limits.stopped(quick=False),
             (cluster.signal,),
             cluster.unknown,
             _reading(found, known=cluster.signal.answer is Answer.OK),
-            began=_since(stopped),
+            began=began,
         )
 
     def _pool(self, name: str) -> None:
@@ -303,52 +296,22 @@ class Judge:
         findings = view.of(member)
         if worst(findings) is not Health.HEALTHY:
             pool = Subject(SubjectKind.POOL, member.pool.name)
-            findings = tuple(one for one in self._found(pool) if one.code in self._common) + findings
+            findings = tuple(one for one in self._found(pool) if Trait.COMMON in one.traits) + findings
         limits, seen = self._limits_of(member.pool.name), _reading(findings, known=member.readable)
         if seen is Health.BLIND and member.cluster.missed:
             seen = None
-        # A single runner that does not start may have a slow node, and proves nothing of the next one.
-        several = sum(one.desired for one in member.runner_sets or ()) > 1
-        stopped = _stopped(findings, _STOPPED if member.quick and several else _DARK)
-        if any(len(one.paths) > 1 for one in stopped):
+        began = _total_loss_since(findings)
+        response, flow = self._responses.get(member.name), view.flows[member.name]
+        if response is not None and response.failover:
+            # A single runner that does not start may have a slow node, and proves nothing of the next one.
+            quick = member.quick and flow.backlog is not None and flow.backlog.count > 1
+            if (response.comparison is not None or quick) and view.service[member.name] is not Service.SLOW:
+                began = min(filter(None, (began, flow.since)), default=None)
+        if began is not None:
             limits = limits.stopped(quick=member.quick)
-        began = _since(stopped)
         self._judge(
-            member.subject,
-            findings,
-            member.at,
-            limits,
-            _signals(member, findings),
-            _unknown(member),
-            seen,
-            self._urge(member, findings, seen, limits, began),
-            began,
+            member.subject, findings, member.at, limits, _signals(member, findings), _unknown(member), seen, began
         )
-
-    def _urge(
-        self,
-        member: MemberView,
-        findings: tuple[Finding, ...],
-        seen: Health | None,
-        limits: Limits,
-        began: float | None,
-    ) -> Track | None:
-        """Track how long a member has had failures that may cause an automatic switch; None if it has none.
-
-        Such a failure must last by itself. A member can be failed for long by a fault that causes no switch, and then a
-        single reading of another fault must not cause one.
-        """
-        urged = any(one.reaction.urges and one.health is Health.FAILED for one in findings)
-        before = self._urged.get(member.subject)
-        if not urged and before is None:
-            return None
-        if seen is Health.FAILED and not urged:
-            seen = Health.HEALTHY
-        track = step(before, seen, member.at, self._view.now, limits, began)
-        if track.held is Health.HEALTHY and not urged:
-            return None
-        self.urges[member.subject] = track
-        return track
 
     def _limits_of(self, pool: str) -> Limits:
         """Return the limits of a pool, computed once for all its members."""
@@ -369,18 +332,9 @@ class Judge:
         )
 
 
-def _stopped(findings: tuple[Finding, ...], codes: Collection[str] = _DARK) -> tuple[Finding, ...]:
-    """Return the findings with these codes, which say that no runner starts."""
-    return tuple(one for one in findings if one.health is Health.FAILED and one.code in codes)
-
-
-def _since(stopped: tuple[Finding, ...]) -> float | None:
-    """Return since when no runner starts; None if some may.
-
-    That is when the API of a cluster that is down first failed to respond, as GitHub notices lost runners later, or
-    when the first runner was wanted that has not started.
-    """
-    return min((one.since for one in stopped if one.since is not None), default=None)
+def _total_loss_since(findings: tuple[Finding, ...]) -> float | None:
+    """Return when the API of a cluster that is down first failed to respond; GitHub notices lost runners later."""
+    return next((one.since for one in findings if Trait.TOTAL_LOSS in one.traits), None)
 
 
 def _reading(findings: tuple[Finding, ...], *, known: bool) -> Health | None:

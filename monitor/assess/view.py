@@ -17,6 +17,7 @@ from monitor.assess.memory import (
     Memory,
     ScaleSetMemory,
 )
+from monitor.assess.service import JobFlow
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet, GateRef, Member, Pool, Serve, Thresholds
 from monitor.model.github import (
@@ -28,7 +29,6 @@ from monitor.model.github import (
     StatusObservation,
 )
 from monitor.model.kubernetes import (
-    SCALING_UP,
     ClusterObservation,
     Controller,
     ExitCause,
@@ -40,6 +40,7 @@ from monitor.model.kubernetes import (
     RunnerTrouble,
     ScaleSet,
 )
+from monitor.model.service import Service
 from monitor.model.signal import Answer, Path, Signal
 from monitor.model.switch import Access, Fence, PoolState, SwitchKind
 from monitor.model.urls import gh
@@ -47,9 +48,6 @@ from monitor.model.verdict import Evidence, Finding, GateState, Readiness, Subje
 
 _keep = object.__setattr__
 """Sets a field of a frozen instance while it is created."""
-
-NODES_WITHIN = 600.0
-"""Seconds within which nodes that an autoscaler adds should be ready."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,10 +192,14 @@ class ClusterView:
     def names(self) -> dict[str, str]:
         """Return the names for hints."""
         names = {"cluster": self.name, "context": self.context or self.name, "region": self.region}
-        if self.controllers:
-            worst = min(self.controllers, key=lambda one: (one.ready, one.namespace, one.name))
-            names |= {"controller": worst.name, "controller_namespace": worst.namespace}
-        return names
+        return names | _controller_names(self.controllers)
+
+
+def _controller_names(controllers: tuple[Controller, ...] | None) -> dict[str, str]:
+    if not controllers:
+        return {}
+    worst = min(controllers, key=lambda one: (one.ready, one.namespace, one.name))
+    return {"controller": worst.name, "controller_namespace": worst.namespace}
 
 
 @dataclass(frozen=True, slots=True)
@@ -230,17 +232,15 @@ class MemberView:
         listeners: the listener that the controller uses first, then orphans; None if not read.
         queue: waiting jobs that it may take, without those that may be another pool's backlog; None if not read.
             ``counts`` are the runners of its group.
-        waits_since: when the oldest of the waiting jobs began to wait, as GitHub last listed them; None if none did.
-        late: a job waited for it for too long at the last cycle; ``lagged``: jobs started too slowly.
-        catching_up_since: since when jobs have waited for too long although many start; None if that is not so.
-        all_busy_at: when all runners that it may have were last busy, before this cycle; None if never.
         quick: for days none of its runners took long to start, so that ``pending_after`` is shorter than configured.
         competing_pools: other pools that may take some of its waiting jobs.
         saw: the memory of its runner group.
         service: the Actions service's answer about its scale set; None if there is none.
         served: the memory of these answers.
         name: ``pool@cluster``; ``subject`` is that of its findings.
-        expected: it should get jobs; judged by the gate's current state if no desired state is stored.
+        expected: it should get jobs, at least once its backlog is gone; judged by the gate's current state if no
+            desired state is stored.
+        wanted: runners that its listener has asked for, of which ``running`` run; 0 if they were not read.
         scale_set: its AutoscalingRunnerSet; None if there is none or it was not read.
         listener: the listener that the controller uses; None if there is none or it was not read.
     """
@@ -267,16 +267,13 @@ class MemberView:
     counts: RunnerCounts | None = None
     service: ScaleSetReading | None = None
     served: ScaleSetMemory = field(default_factory=ScaleSetMemory)
-    waits_since: float | None = None
-    late: bool = False
-    lagged: bool = False
-    catching_up_since: float | None = None
-    all_busy_at: float | None = None
     quick: bool = False
     competing_pools: frozenset[str] = frozenset()
     name: str = field(init=False, compare=False, repr=False)
     subject: Subject = field(init=False, compare=False, repr=False)
     expected: bool = field(init=False, compare=False, repr=False)
+    wanted: int = field(init=False, compare=False, repr=False)
+    running: int = field(init=False, compare=False, repr=False)
     scale_set: ScaleSet | None = field(init=False, compare=False, repr=False)
     listener: ListenerView | None = field(init=False, compare=False, repr=False)
 
@@ -285,7 +282,13 @@ class MemberView:
         member, state = self.member, self.state
         _keep(self, "name", member.name)
         _keep(self, "subject", Subject(SubjectKind.MEMBER, member.name))
-        _keep(self, "expected", self.gate is not GateState.SHUT if state is None else member.cluster in state.open)
+        expected = self.gate is not GateState.SHUT if state is None else member.cluster in state.open + state.shed
+        _keep(self, "expected", expected)
+        wanted = running = 0
+        for runner_set in self.runner_sets or ():
+            wanted, running = wanted + runner_set.desired, running + runner_set.running
+        _keep(self, "wanted", wanted)
+        _keep(self, "running", running)
         _keep(self, "scale_set", self.scale_sets[0] if self.scale_sets else None)
         _keep(self, "listener", self.listeners[0] if self.listeners else None)
 
@@ -336,14 +339,28 @@ class MemberView:
             return ()
         return tuple(one for one in found if (one.namespace, one.scale_set) == (own.namespace, own.name))
 
-    def awaits_nodes(self, lasted: float) -> bool:
-        """Return whether an autoscaler is adding nodes for most of the waiting runners, for less than ``NODES_WITHIN``.
+    @property
+    def controllers(self) -> tuple[Controller, ...] | None:
+        """Return the controllers that watch its namespace, or all if that is unknown; None if they were not read."""
+        found, namespace = (
+            self.cluster.controllers,
+            self.scale_set.namespace if self.scale_set else self.member.namespace,
+        )
+        if not found or not namespace:
+            return found
+        return tuple(one for one in found if one.watch_namespace in {"", namespace})
 
-        ``lasted`` is the number of seconds for which no runner has started.
-        """
-        waiting = sum(one.count for one in self.troubles)
-        coming = sum(one.count for one in self.troubles if one.reason == SCALING_UP)
-        return coming > 0 and coming * 2 >= waiting and lasted < NODES_WITHIN
+    @property
+    def controller_down(self) -> bool:
+        """Return whether no controller that watches its namespace has a ready replica."""
+        found = self.controllers
+        return found is not None and self.cluster.memory.controller_seen and not any(one.ready for one in found)
+
+    @property
+    def github_at(self) -> float:
+        """Return the time of GitHub's newest reading; that of the cluster's if there is none."""
+        observation = self.github.observation if self.github else None
+        return observation.at if observation else self.at
 
     @property
     def gauges(self) -> ListenerGauges | None:
@@ -374,7 +391,7 @@ class MemberView:
         """Return how many jobs run behind its gate: GitHub's count of its runner group, else ARC's count of runners."""
         if self.counts is not None:
             return self.counts.busy
-        return None if self.runner_sets is None else sum(one.running for one in self.runner_sets)
+        return None if self.runner_sets is None else self.running
 
     @property
     def labels(self) -> frozenset[str] | None:
@@ -410,6 +427,7 @@ class MemberView:
             "gh_holder": f"{self._gh} api {_holder(gate)}",
             "label": self.member.scale_set,
         }
+        names |= _controller_names(self.controllers)
         if self.member.namespace:
             names["namespace"] = self.member.namespace
         if (scale_set := self.scale_set) is not None:
@@ -442,9 +460,7 @@ class MemberView:
 
     def github_fact(self, text: str, at: float | None = None, path: Path = Path.GITHUB) -> Evidence:
         """Return evidence from GitHub's REST API or, with ``path``, from its Actions service."""
-        observation = self.github.observation if self.github else None
-        time = observation.at if observation else self.at
-        return Evidence(time if at is None else at, path, text)
+        return Evidence(self.github_at if at is None else at, path, text)
 
 
 def _owner(gate: GateRef) -> str:
@@ -464,6 +480,8 @@ class View:
     Attributes:
         by_identity: scale sets by URL, group and name; ``by_id`` by URL and id. Only those with two or more entries.
         scopes: the repositories that each pool should serve.
+        flows: the flow of each member's jobs, by its name; ``service`` is the state that follows from it, and
+            ``queues`` has those of GitHub's queued jobs that may be waiting for it.
         findings: what the other rules found, empty for the first group of rules; ``readiness`` likewise.
         concerning: what they found about a member and its cluster, by member name; only members with findings.
     """
@@ -482,6 +500,9 @@ class View:
     by_cluster: Mapping[str, tuple[MemberView, ...]] = field(default_factory=dict)
     by_connection: Mapping[str, tuple[MemberView, ...]] = field(default_factory=dict)
     scopes: Mapping[str, Access | None] = field(default_factory=dict)
+    flows: Mapping[str, JobFlow] = field(default_factory=dict)
+    service: Mapping[str, Service] = field(default_factory=dict)
+    queues: Mapping[str, QueuedJobs] = field(default_factory=dict)
     findings: Mapping[Subject, tuple[Finding, ...]] = field(default_factory=dict)
     concerning: Mapping[str, tuple[Finding, ...]] = field(default_factory=dict)
     readiness: Mapping[str, Readiness] = field(default_factory=dict)

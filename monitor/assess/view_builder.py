@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import TypeVar
 
-from monitor.assess.flow import saturated, serves
 from monitor.assess.gates import Gates, find_group
+from monitor.assess.github_memory import group_key
 from monitor.assess.listener_memory import newest_first
 from monitor.assess.matching import NOTHING_READ, GitHubIndex, Holder, Matched, Matches, belongs, group_of
 from monitor.assess.memory import NO_CLUSTER, NO_GROUP, NO_LISTENER, NO_MEMBER, NO_SCALE_SET, Memory
-from monitor.assess.memory_update import group_key
+from monitor.assess.runner_facts import busy_runners, serves
 from monitor.assess.view import ClusterView, GitHubView, ListenerView, MemberView, View
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet, GateRef, Member, Pool
@@ -210,11 +210,6 @@ def _member(
         counts=reported.counts(member.gate.group),
         service=reported.reading(member),
         served=memory.scale_sets.get(member.at_github, NO_SCALE_SET),
-        waits_since=memory.waits_since.get(member.name),
-        late=member.name in memory.late,
-        lagged=member.name in memory.lagged,
-        catching_up_since=memory.catching_up.get(member.name),
-        all_busy_at=memory.all_busy_at.get(member.name),
         quick=thresholds.pending_after < fleet.thresholds.pending_after,
     )
 
@@ -246,7 +241,7 @@ def _contested(members: tuple[MemberView, ...], fleet: Fleet) -> tuple[MemberVie
         name: JobRouting.of((pool for pool in fleet.pools.values() if pool.connection == name), labels)
         for name in fleet.connections
     }
-    at_work = {one.pool.name for one in members if one.gate is GateState.OPEN and (serves(one) or saturated(one))}
+    at_work = {one.pool.name for one in members if one.gate is GateState.OPEN and (serves(one) or _all_busy(one))}
 
     def settled(member: MemberView) -> MemberView:
         queue = member.queue
@@ -258,6 +253,10 @@ def _contested(members: tuple[MemberView, ...], fleet: Fleet) -> tuple[MemberVie
         return replace(member, queue=own, competing_pools=others)
 
     return tuple(map(settled, members))
+
+
+def _all_busy(member: MemberView) -> bool:
+    return 0 < (member.memory.max_runners or 0) <= (busy_runners(member) or member.running)
 
 
 def _neighbours(fleet: Fleet, clusters: Mapping[str, ClusterView]) -> dict[tuple[str, str], list[str]]:

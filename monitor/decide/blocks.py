@@ -7,13 +7,12 @@ of display. All blocks that apply are reported.
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from monitor.assess.rules.jobs import JOBS_BOUND_IN_VAIN, UNEXPLAINED
-from monitor.assess.rules.runners import RUNNERS_PENDING
 from monitor.decide.moves import Effect, Move, candidates, doubts
 from monitor.decide.pace import SwitchPace, limiting, same_outage
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member, Mode, Order, Pool, Serve
-from monitor.model.flow import MARGIN, SLOWEST, UNKNOWN_FLOW
+from monitor.model.flow import MARGIN, SLOWEST, UNKNOWN_FLOW, UNKNOWN_FLOW
+from monitor.model.service import Service
 from monitor.model.service import Service
 from monitor.model.signal import Path
 from monitor.model.switch import Intent, Outcome, PoolState
@@ -28,13 +27,11 @@ from monitor.model.verdict import (
     Reaction,
     Subject,
     SubjectKind,
+    Trait,
     Verdict,
 )
 
 _NOTHING = PoolState("", 0, ())
-
-_OF_STARTS = frozenset({RUNNERS_PENDING.code, JOBS_BOUND_IN_VAIN.code, UNEXPLAINED.code})
-"""Findings that runners which take long to start lead to as well."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -189,9 +186,9 @@ def not_confirmed(case: Case) -> Block | None:
         text = f"it has lasted {lasted:.0f} of {verdict.confirm_after:.0f} s, {readings}"
         return Block(BlockCode.NOT_CONFIRMED, text, verdict.seen_since + verdict.confirm_after)
     urging = next((finding for finding in case.findings if finding.reaction.urges), None)
-    if urging is None or verdict.urgent or _asking(case):
+    if urging is None or _lasted(case, urging) or _asking(case):
         return None
-    since = verdict.urge.seen_since if verdict.urge else case.now
+    since = urging.since or case.now
     text = f"{urging.code} is new: it lasted {max(0.0, case.now - since):.0f} of {verdict.confirm_after:.0f} s"
     return Block(BlockCode.NOT_CONFIRMED, text, since + verdict.confirm_after)
 
@@ -226,6 +223,8 @@ def no_ready_target(case: Case) -> Block | None:
     """Block if there is no ready target; the open gates stay open."""
     if case.pool.policy.serve is Serve.ALL:
         return None
+    if case.target is None and (cold := _starting_standby(case)):
+        return Block(BlockCode.NOT_CONFIRMED, f"{cold} is open, and its first runner is still starting")
     if case.target is None:
         recovered = [at for member in _others(case) if (at := _recovered_at(case, member)) is not None]
         return Block(BlockCode.NO_READY_TARGET, _why_no_target(case), min(recovered, default=None))
@@ -386,10 +385,15 @@ def ask_first(case: Case) -> Block | None:
     asking = _asking(case)
     if asking is None and (slow := _perhaps_slow(case)) is not None:
         return slow
-    urged = any(finding.reaction.urges for finding in case.findings)
-    if asking is None or (urged and (case.verdict.urgent or case.verdict.health is not Health.FAILED)):
+    urging = next((finding for finding in case.findings if finding.reaction.urges), None)
+    if asking is None or (urging and (_lasted(case, urging) or case.verdict.health is not Health.FAILED)):
         return None
     return Block(BlockCode.ASK_FIRST, f"{asking.code} needs approval: an operator decides whether a switch helps")
+
+
+def _lasted(case: Case, finding: Finding) -> bool:
+    """Return whether a cause is old enough by itself: the member may have been failed for long by another one."""
+    return finding.since is None or case.now - finding.since >= case.verdict.confirm_after
 
 
 def _did_not_help(case: Case, switch: Intent) -> bool:
@@ -410,7 +414,7 @@ def _perhaps_slow(case: Case) -> Block | None:
     ``pending_after`` follows from them.
     """
     urging = [finding for finding in case.findings if finding.reaction.urges]
-    if not {finding.code for finding in urging} <= _OF_STARTS:
+    if not all(Trait.SYMPTOM in finding.traits for finding in urging):
         return None
     names, ask = [member.name for member in case.pool.members], "an operator decides whether a switch helps"
     starts = [case.assessment.starts[name] for name in names if name in case.assessment.starts]
@@ -478,6 +482,16 @@ def blocks(case: Case, checks: tuple[Callable[[Case], Block | None], ...] = BLOC
 
 def _others(case: Case) -> tuple[Member, ...]:
     return candidates(case.pool, case.state, case.member.cluster)
+
+
+def _starting_standby(case: Case) -> str:
+    """Return the cluster of an overflow whose runners have neither started nor stalled yet; empty if there is none."""
+    for member in _others(case):
+        flow = case.assessment.flows.get(member.name, UNKNOWN_FLOW)
+        starting = flow.waiting and not flow.running and flow.service in {Service.SERVING, Service.SLOW}
+        if starting and member.cluster in case.state.overflow:
+            return member.cluster
+    return ""
 
 
 def _recovered_at(case: Case, member: Member) -> float | None:

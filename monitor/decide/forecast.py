@@ -30,7 +30,6 @@ from monitor.model.verdict import (
     Stranger,
     Subject,
     SubjectKind,
-    Track,
     Verdict,
 )
 
@@ -215,7 +214,7 @@ def _verdict(subject: Subject, health: Health) -> Verdict:
         would_change="",
         impact=True,
     )
-    return Verdict(subject, health, 0.0, health, 0.0, 1, (down,), urge=Track(health, 0.0, health, 0.0, 1, 0.0))
+    return Verdict(subject, health, 0.0, health, 0.0, 1, (down,))
 
 
 def _obstacle(fleet: Fleet, decision: Decision) -> Obstacle:

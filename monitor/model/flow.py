@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import lru_cache
 from itertools import accumulate, islice, pairwise, zip_longest
+from math import ceil
 from statistics import median_low
 from typing import Final
 
@@ -50,6 +51,7 @@ class JobCounts:
         failed_seconds: how long the failed ones ran, together.
         waits: started jobs by the bound of ``WAITS`` within which they started; empty if that is not known, and without
             the zeros at its end.
+        failed_alike: failed ones that are known to belong to one repository.
     """
 
     started: int = 0
@@ -57,6 +59,7 @@ class JobCounts:
     failed: int = 0
     failed_seconds: float = 0.0
     waits: tuple[int, ...] = ()
+    failed_alike: int = field(default=0, compare=False)
 
     def __add__(self, more: "JobCounts") -> "JobCounts":
         return JobCounts(
@@ -67,6 +70,7 @@ class JobCounts:
             tuple(one + other for one, other in zip_longest(self.waits, more.waits, fillvalue=0))
             if self.waits and more.waits
             else self.waits or more.waits,
+            self.failed_alike + more.failed_alike,
         )
 
     def since(self, before: "JobCounts") -> "JobCounts":
@@ -83,6 +87,7 @@ class JobCounts:
             tuple(one - other for one, other in zip_longest(self.waits, less.waits, fillvalue=0))
             if less.waits
             else self.waits,
+            self.failed_alike - less.failed_alike,
         )
 
     @property
@@ -325,7 +330,7 @@ class StartTimes:
         slowest: seconds, oldest first.
         quickest: seconds of the quickest start that was ever seen; 0 if it is not known.
         usual: median of the entries; None while there are too few.
-        longest: the slowest start to expect; None while there are too few entries.
+        longest: what nine of ten entries do not exceed; None while there are too few.
     """
 
     quarter: int = 0
@@ -337,7 +342,7 @@ class StartTimes:
     def __post_init__(self) -> None:
         entries = self.slowest
         object.__setattr__(self, "usual", median_low(entries) if len(entries) >= USUAL_FROM else None)
-        object.__setattr__(self, "longest", max(entries) if len(entries) >= SLOWEST_FROM else None)
+        object.__setattr__(self, "longest", _percentile(entries) if len(entries) >= SLOWEST_FROM else None)
 
     def add(self, took: float, at: float) -> "StartTimes":
         """Return the times with one more start, which took ``took`` seconds and ended at ``at``."""
@@ -349,10 +354,9 @@ class StartTimes:
             return self
         return StartTimes(quarter, (*self.slowest[:-1], max(seconds, self.slowest[-1])), quickest)
 
-    def within(self, most: float) -> "StartTimes":
-        """Return the times after a start that was too quick to be timed and took ``most`` seconds at most."""
-        seconds = _rounded(most)
-        return self if 0 < self.quickest <= seconds else replace(self, quickest=seconds)
+
+def _percentile(entries: tuple[int, ...]) -> int:
+    return sorted(entries)[ceil(MOST * len(entries)) - 1]
 
 
 def _rounded(took: float) -> int:

@@ -236,6 +236,8 @@ class RunnerSet:
         phase: ``Running`` or ``Outdated``; empty up to ARC 0.13.1.
         counted: whether the four counts are known; always true in an observation.
         deleting: it is being deleted, after a changed template for instance, and exists until its last job has ended.
+        queued_since: when the oldest job without a running runner arrived, as of ``counted_at``; None unless runners
+            have been missing for a while and were read one by one.
     """
 
     name: str
@@ -249,6 +251,8 @@ class RunnerSet:
     phase: str = ""
     counted: bool = True
     deleting: bool = False
+    queued_since: float | None = None
+    counted_at: float | None = None
 
 
 NEWEST_ARC = (0, 15)
@@ -267,6 +271,12 @@ NO_ROOM = "Unschedulable"
 SCALING_UP = "ScalingUp"
 """Reason of an unschedulable pod for which an autoscaler is adding a node."""
 
+CREATING = "ContainerCreating"
+"""Reason of a pod that has a node, and whose network, volumes or images are not ready."""
+
+PULLING = "PullingImage"
+"""Reason of such a pod whose node has reported that it pulls an image for it."""
+
 POD_FAILED = "PodFailed"
 """Reason of an EphemeralRunner whose pod started and failed; ARC deletes the pod and tries again."""
 
@@ -277,8 +287,8 @@ class RunnerTrouble:
 
     Attributes:
         phase: ``Pending``, ``Failed`` or ``Outdated``.
-        reason: such as ``Unschedulable``, ``ImagePullBackOff``, ``TooManyPodFailures``, ``NO_POD``, ``SCALING_UP`` or
-            ``POD_FAILED``; may be empty.
+        reason: such as ``Unschedulable``, ``ImagePullBackOff``, ``TooManyPodFailures``, ``NO_POD``, ``SCALING_UP``,
+            ``PULLING`` or ``POD_FAILED``; may be empty.
         message: message of one of them.
         examples: names of a few of them.
         since: when the oldest of them was created.
@@ -340,6 +350,7 @@ class Controller:
     Attributes:
         listener_endpoint: metrics path of its listeners.
         update_strategy: flag ``--update-strategy``, ``immediate`` or ``eventual``; empty if it is not set.
+        watch_namespace: flag ``--watch-single-namespace``; empty if it watches all namespaces.
     """
 
     name: str
@@ -349,6 +360,7 @@ class Controller:
     ready: int
     listener_endpoint: str = LISTENER_ENDPOINT
     update_strategy: str = ""
+    watch_namespace: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,7 +5,7 @@ Logs, metrics, alerts, the CLI, the API and the recording all show these values.
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from enum import IntEnum, StrEnum
+from enum import Flag, IntEnum, StrEnum, auto
 from typing import NamedTuple
 
 from monitor.model.fleet import Thresholds
@@ -88,6 +88,22 @@ class Severity(StrEnum):
     PAGE = "page"
 
 
+class Trait(Flag):
+    """Properties of a cause that matter when findings are compared.
+
+    SYMPTOM: many causes lead to it, slow nodes too. LOCAL: its cause is in one member, even if several have it.
+    MAYBE_GITHUB: it leaves open whether the cluster or GitHub is at fault. COMMON: a pool's finding that also explains
+    those of its members. TOTAL_LOSS: nothing works any more, which two sources have confirmed.
+    """
+
+    NONE = 0
+    SYMPTOM = auto()
+    LOCAL = auto()
+    MAYBE_GITHUB = auto()
+    COMMON = auto()
+    TOTAL_LOSS = auto()
+
+
 @dataclass(frozen=True, slots=True)
 class Evidence:
     """One observed fact that supports a finding, with its time and source."""
@@ -113,6 +129,7 @@ class Finding:
         hints: exact commands or steps for the operator, in order.
         since: when the fault began, as far as known.
         impact: whether the evidence includes user impact (jobs wait or are stuck) or total loss.
+        traits: of its rule; ``family`` likewise.
     """
 
     code: str
@@ -126,6 +143,8 @@ class Finding:
     hints: tuple[str, ...] = ()
     since: float | None = None
     impact: bool = False
+    traits: Trait = Trait.NONE
+    family: str = ""
 
     @property
     def paths(self) -> frozenset[Path]:
@@ -170,8 +189,6 @@ class Verdict:
         outranked: codes of the findings that the chosen one outranks.
         signals: the newest signal on each path.
         unknown: names of the missing inputs.
-        urge: for a member, how long its findings have requested a switch without approval, whatever their codes; None
-            if there was none recently.
         confirm_after: how long failed readings must last before ``health`` is failed; ``confirm_readings`` is how many
             there must be.
     """
@@ -186,14 +203,8 @@ class Verdict:
     outranked: tuple[str, ...] = ()
     signals: tuple[Signal, ...] = ()
     unknown: tuple[str, ...] = ()
-    urge: Track | None = None
     confirm_after: float = 120.0
     confirm_readings: int = 4
-
-    @property
-    def urgent(self) -> bool:
-        """Whether its findings have requested a switch without approval for long enough."""
-        return self.urge is not None and self.urge.held is Health.FAILED
 
     @property
     def finding(self) -> Finding | None:

@@ -87,42 +87,9 @@ GATE_NOT_AS_WANTED = "ArcMonitorGateNotAsWanted"
 INCIDENT = "ArcMonitorIncident"
 """Pushed in place of an outage's alerts if ``alertmanager.incidents`` is on; no rule has this name."""
 
-OF_FINDINGS: dict[str, tuple[str, ...]] = {
-    OBSERVER_BLIND: ("ObserverBlind",),
-    "ArcMonitorStoreUnwritable": ("StoreUnwritable",),
-    "ArcMonitorGitHubUnwell": ("GitHubUnwell",),
-    "ArcMonitorSameFaultEverywhere": (
-        "ConflictEverywhere",
-        "CredentialsRejectedEverywhere",
-        "NoHealthyMember",
-        "SameFaultEverywhere",
-    ),
-    "ArcMonitorAccessDenied": ("ClusterAccessDenied", "GitHubAccessDenied"),
-    "ArcMonitorRegionFailed": ("ControlPlaneOverloaded", "ControllerDown", "RegionDark"),
-    "ArcMonitorClusterUnreachable": ("ClusterUnreachable",),
-    "ArcMonitorSessionConflict": (
-        "DuplicateScaleSet",
-        "OrphanListener",
-        "SessionStuck",
-        "SharedScaleSetId",
-        "StaleSession",
-    ),
-    "ArcMonitorListenerCrashLoop": ("ListenerCrashLoop",),
-    "ArcMonitorMemberFailed": (
-        "CredentialsRejected",
-        "ListenerNotStarting",
-        "ListenerPodMissing",
-        "ListenerSilent",
-        "MaxRunnersZero",
-        "RunnersOffline",
-        "RunnersPending",
-        "ScaleSetGone",
-        "ScaleSetMissing",
-        "ScaleSetOutdated",
-    ),
-    GATE_NOT_AS_WANTED: ("BothOpen", "FencedMemberServing", "GateNotAsDesired"),
-    STANDBY_NOT_READY: ("StandbyNotReady",),
-    "ArcMonitorBudgetLow": ("GitHubBudget",),
+OF_FINDINGS = {
+    alert: tuple(sorted(rule.code for rule in RULES if rule.alert == alert))
+    for alert in dict.fromkeys(rule.alert for rule in RULES if rule.alert != OTHER)
 }
 """Codes by alert. All others belong to ``ArcMonitorFinding``."""
 

@@ -138,4 +138,4 @@ def test_a_cluster_with_room_for_few_runners_has_one_steady_finding():
         seconds: of_east(walk(seconds, running=2, online=2, busy=lambda passed: (passed // 180,)), "RunnersPending")
         for seconds in (480.0, 525.0, 540.0, 630.0, 705.0)
     }
-    assert all("can't start enough runners" in one.sentence for one in found.values())
+    assert all(one.impact and "20 runners wanted, 2 running" in one.sentence for one in found.values())

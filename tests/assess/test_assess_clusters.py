@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 from assess.values import (
     CONNECTION,
+    NAMESPACE,
     POLL,
     START,
     Daemon,
@@ -192,9 +193,6 @@ class TestControlPlaneOverloaded:
         seen = story(lost, DARK + 615.0, daemon, DARK + 615.0)
         assert found(seen, "RegionDark", "east").reaction is Reaction.SWITCH_CLUSTER
         assert seen.member("linux@east").health is Health.FAILED
-        # A person was asked until now; to move without one, what asks for it must have lasted itself.
-        assert not seen.member("linux@east").urgent
-        assert story(lost, DARK + 615.0 + 120.0, daemon, DARK + 630.0).member("linux@east").urgent
 
     def test_it_is_left_once_its_last_runner_has_ended(self) -> None:
         def finished(at: float) -> Snapshot:
@@ -243,7 +241,8 @@ class TestClusterUnreachable:
         def make(at: float) -> Snapshot:
             number = int(at - START) // 30
             east = counts("east", online=2, busy=(number, number + 1))
-            return dark_east(at, runners=runners(east), queue=waiting(at, 2, 400.0))
+            started = {group_name("east"): at - 30.0}
+            return dark_east(at, runners=runners(east), queue=waiting(at, 2, 400.0), overtaken=started)
 
         seen = story(make, DARK + 3600.0)
         finding = found(seen, "ClusterUnreachable", "east")
@@ -365,7 +364,6 @@ class TestControllerDown:
     def test_without_demand_there_is_no_impact_yet(self) -> None:
         finding = found(story(self.east, START + 600.0), "ControllerDown", "east")
         assert not finding.impact
-        assert "no job waits for it yet" in finding.sentence
 
     def test_a_lost_node_is_named_first(self) -> None:
         lost = pod(listener(scale_set("east")), node="node-7", node_lost=True)
@@ -374,10 +372,12 @@ class TestControllerDown:
         assert "kubectl --context east get nodes" in finding.hints
         assert not any("restart" in hint for hint in finding.hints)
 
-    def test_a_second_controller_that_works_makes_it_an_alert(self) -> None:
-        two = (controller(ready=0), controller(name="other"))
-        seen = Daemon().walk(snapshot(START, cluster_obs("east", START, controllers=two)))
-        assert found(seen, "ControllerDown").reaction is Reaction.ALERT
+    def test_a_second_controller_that_works_only_helps_in_its_own_namespace(self) -> None:
+        for down, ready, works in (("other", NAMESPACE, True), (NAMESPACE, "", True), (NAMESPACE, "other", False)):
+            two = (controller(ready=0, watch_namespace=down), controller(name="second", watch_namespace=ready))
+            seen = Daemon().walk(snapshot(START, cluster_obs("west", START, controllers=two)))
+            assert (("ControllerDown", "linux@west") not in codes(seen)) is works
+            assert seen.readiness["linux@west"].ready is works
 
     def test_a_controller_never_seen_is_not_missed(self) -> None:
         assert "ControllerDown" not in {

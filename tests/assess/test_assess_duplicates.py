@@ -108,7 +108,7 @@ class TestDuplicates:
 
     @pytest.mark.parametrize("hangs", [True, False], ids=["hangs", "is gone"])
     @pytest.mark.parametrize(("jobs", "severity"), [(0, Severity.TICKET), (2, Severity.PAGE)])
-    def test_runners_that_a_dead_listener_asked_for_wake_nobody_while_its_double_serves(
+    def test_dead_listener_with_a_working_double_pages_only_if_jobs_are_queued(
         self, jobs: int, severity: Severity, hangs: bool
     ) -> None:
         daemon, at, asked = misgrouped_fleet(), START, runner_set(scale_set("east"), desired=1)
@@ -118,7 +118,7 @@ class TestDuplicates:
             github = github_obs(at, queue=waiting(at, jobs, at - START))
             seen = daemon.walk(snapshot(at, east, *double(at, losing=False), github=github))
             at += POLL
-        finding = found(seen, "RunnersPending", "linux@east")
+        finding = found(seen, "ListenerSilent" if hangs else "ListenerPodMissing", "linux@east")
         assert (finding.reaction, finding.severity) == (Reaction.PROPOSE, severity)
 
     def test_a_double_that_no_longer_restarts_runs_the_jobs_of_a_dead_listener(self) -> None:
@@ -132,7 +132,7 @@ class TestDuplicates:
             east = {"listener_pods": (), "runner_sets": (asked,)} if at >= died else {}
             seen = daemon.walk(snapshot(at, cluster_obs("east", at, **east), west))
             at += POLL
-        assert found(seen, "RunnersPending", "linux@east").severity is Severity.TICKET
+        assert found(seen, "ListenerPodMissing", "linux@east").severity is Severity.TICKET
 
     def test_a_double_outside_the_configuration_is_found_too(self) -> None:
         # West's member is another scale set; the double is one that nobody configured.

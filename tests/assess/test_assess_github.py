@@ -23,7 +23,6 @@ from assess.values import (
     runner_set,
     scale_set,
     snapshot,
-    waiting,
 )
 
 from monitor.model.github import RateBudget, ServiceStatus, StatusObservation
@@ -126,12 +125,9 @@ def test_waiting_jobs_that_github_fails_to_list_are_an_alert_once_users_may_wait
     assert not any(found for after, found in reactions.items() if after < 300.0)
 
 
-@pytest.mark.parametrize(("waited", "told_after"), [(400.0, POLL), (200.0, 105.0), (0.0, 300.0), (None, 315.0)])
-def test_jobs_are_not_forgotten_when_github_no_longer_lists_them(waited: float | None, told_after: float) -> None:
-    daemon, at = Daemon(), START
-    waits = waiting(START, jobs=0 if waited is None else 2, since=waited or 0.0)
-    seen = daemon.walk(snapshot(START, github=github_obs(START, queue=waits)))
-    assert (("Unexplained", "linux@east") in codes(seen)) is (waited == 400.0)
+def test_queue_that_github_fails_to_list_is_reported_after_queue_age() -> None:
+    daemon, at, told_after = Daemon(), START, 315.0
+    daemon.walk(snapshot(START))
     gap, reported = Gap("queue", "unreadable response", UnknownCause.UNREADABLE), dict[float, bool]()
     while at < START + 360.0:
         at += POLL
@@ -139,7 +135,7 @@ def test_jobs_are_not_forgotten_when_github_no_longer_lists_them(waited: float |
         reported[at - START] = "GitHubUnwell" in github_codes(seen)
         if reported[at - START]:
             finding = found(seen, "GitHubUnwell")
-            assert (finding.reaction, "linux@east" in finding.sentence) == (Reaction.ALERT, waited is not None)
+            assert finding.reaction is Reaction.ALERT
     assert reported == {after: after >= told_after for after in reported}
     assert "GitHubUnwell" not in github_codes(daemon.walk(snapshot(at + POLL)))
 

@@ -12,7 +12,6 @@ from assess.values import (
     Daemon,
     cluster_obs,
     counts,
-    failing_github,
     fleet,
     found,
     gate,
@@ -32,8 +31,9 @@ from assess.values import (
 from monitor.model.fleet import Member, Policy, Serve
 from monitor.model.github import ScaleSetReading, ServiceScaleSet, ServiceStatistics
 from monitor.model.kubernetes import NO_ROOM, SCALING_UP, ClusterObservation, ContainerState, RunnerJobs, RunnerTrouble
-from monitor.model.signal import Answer, Path
-from monitor.model.verdict import Health, Reaction
+from monitor.model.service import Service
+from monitor.model.signal import Path
+from monitor.model.verdict import Health, Reaction, Severity
 
 
 class TestRunnersIdle:
@@ -109,7 +109,7 @@ class TestRunnersPending:
     def test_pending_runners_ask_for_a_switch(self, sick: dict[str, int]) -> None:
         finding = found(walk(self.sets(**sick), 120.0), "RunnersPending", "linux@east")
         assert (finding.reaction, finding.health, finding.impact) == (Reaction.SWITCH_MEMBER, Health.FAILED, True)
-        assert "6 jobs assigned" in finding.sentence
+        assert f"with {6 - sick.get('running', 0)} jobs queued" in finding.sentence
         assert "RunnersPending" not in names(walk(self.sets(**sick), 105.0))
 
     def test_github_agrees_on_a_path_of_its_own(self) -> None:
@@ -118,7 +118,7 @@ class TestRunnersPending:
         aged = found(walk(sick, 900.0, github=lambda at: {"queue": waiting(at, 2, at - START)}), "RunnersPending")
         unread = found(walk(sick, 300.0, github=lambda _: {"runners": None}), "RunnersPending")
         assert quiet.paths == aged.paths == {Path.KUBERNETES, Path.GITHUB}
-        assert any("2 jobs wait for linux" in fact.text for fact in aged.evidence)
+        assert any("2 jobs are queued for linux" in fact.text for fact in aged.evidence)
         assert unread.paths == {Path.KUBERNETES}
 
     def test_no_finding_while_runners_keep_starting(self) -> None:
@@ -142,8 +142,10 @@ class TestRunnersPending:
         assert "RunnersPending" not in names(walk(self.sets(desired=4, running=2, pending=2), 900.0, github=github))
 
     def test_a_cluster_that_is_full_is_an_alert(self) -> None:
-        finding = found(walk(self.sets(desired=20, running=15, pending=5), 600.0), "RunnersPending")
+        seen = walk(self.sets(desired=20, running=15, pending=5), 600.0)
+        finding = found(seen, "RunnersPending")
         assert (finding.reaction, finding.health) == (Reaction.ALERT, Health.DEGRADED)
+        assert (seen.relief["linux@east"].overflow, seen.relief["linux@east"].shed) == (True, True)
 
     @pytest.mark.parametrize("starting", [True, False])
     @pytest.mark.parametrize(
@@ -225,7 +227,7 @@ class TestRunnersPending:
         assert (finding.reaction, finding.impact) == (Reaction.ALERT, False)
 
     @pytest.mark.parametrize(
-        ("coming", "after", "awaited"), [(4, 300.0, True), (2, 300.0, True), (1, 300.0, False), (4, 720.0, False)]
+        ("coming", "after", "awaited"), [(4, 300.0, True), (2, 300.0, True), (1, 300.0, False), (4, 750.0, False)]
     )
     def test_nodes_that_are_being_added_are_awaited_for_ten_minutes(
         self, coming: int, after: float, awaited: bool
@@ -243,7 +245,7 @@ class TestRunnersPending:
 
         finding = found(walk(make, after), "RunnersPending")
         assert finding.reaction is (Reaction.ALERT if awaited else Reaction.SWITCH_MEMBER)
-        assert ("waits for new nodes" in finding.sentence) is awaited
+        assert ("Nodes are being added" in finding.sentence) is awaited
 
     def test_the_same_in_both_clusters_holds(self) -> None:
         seen = walk(self.sets(desired=6, pending=6), 600.0, both=True)
@@ -267,47 +269,29 @@ class TestRunnersPending:
             dead = pod(listener(own), f"pod-{at}", at - 2.0, phase="Failed", state=ContainerState.TERMINATED)
             return {"listener_pods": (dead,), "runner_sets": (runner_set(own, desired=12, running=4),)}
 
-        daemon, at = Daemon(), START
-        while at <= START + 600.0:
-            seen = daemon.walk(snapshot(at, cluster_obs("east", at, **make(at)), github=failing_github(at, Answer.BAD)))
-            at += POLL
-        assert found(seen, "RunnersPending").health is Health.DEGRADED, "GitHub is at fault, and not the cluster"
-        finding = found(walk(make, 600.0), "RunnersPending")
-        assert finding.health is Health.FAILED
-        assert "its listener is down. It last asked for 12 runners, of which 4 run" in finding.sentence
-        assert "assigned" not in finding.sentence
+        seen = walk(make, 600.0)
+        assert "RunnersPending" not in names(seen)
+        assert (seen.flows["linux@east"].service, seen.flows["linux@east"].waiting) == (Service.DOWN, None)
 
-    @pytest.mark.parametrize("watched", [None, {}], ids=["GitHub lists no jobs", "no watched repository has one"])
-    @pytest.mark.parametrize(("others_listen", "harmed"), [(True, False), (False, True)])
-    def test_jobs_for_a_dead_listener_only_wait_if_no_other_member_listens(
-        self, watched: dict[str, Any] | None, *, others_listen: bool, harmed: bool
+    @pytest.mark.parametrize(("others_listen", "severity"), [(True, Severity.TICKET), (False, Severity.PAGE)])
+    def test_dead_listener_of_a_busy_pool_pages_unless_another_member_listens(
+        self, severity: Severity, *, others_listen: bool
     ) -> None:
+        """No source lists the jobs that never reach the cluster."""
+
         def cluster(name: str, at: float, *, dead: bool) -> ClusterObservation:
             own = scale_set(name)
+            if at < START + 60.0 or not dead:
+                return cluster_obs(name, at, runner_sets=(runner_set(own, desired=1, running=int(at > START)),))
             lost = pod(listener(own), f"pod-{at}", at - 2.0, phase="Failed", state=ContainerState.TERMINATED)
-            changes = {"listener_pods": (lost,), "runner_sets": (runner_set(own, desired=1),)} if dead else {}
-            return cluster_obs(name, at, **changes)
+            return cluster_obs(name, at, listener_pods=(lost,), runner_sets=(runner_set(own, desired=1),))
 
         daemon, at = Daemon(fleet(pool(policy=Policy(serve=Serve.ALL))), states("east", "west")), START
-        while at <= START + 200.0:
+        while at <= START + 450.0:
             clusters = cluster("east", at, dead=True), cluster("west", at, dead=not others_listen)
-            unread = github_obs(at, ("east", "west"), queue=watched)
-            seen = daemon.walk(snapshot(at, *clusters, github=unread))
+            seen = daemon.walk(snapshot(at, *clusters, github=github_obs(at, ("east", "west"))))
             at += POLL
-        assert found(seen, "RunnersPending", "linux@east").impact is harmed
-
-    @pytest.mark.parametrize(("ran", "asked", "harmed"), [(2, 2, False), (1, 2, True), (2, 3, True)])
-    def test_runners_that_ended_after_their_listener_died_leave_no_job_behind(
-        self, ran: int, asked: int, *, harmed: bool
-    ) -> None:
-        own = scale_set("east")
-
-        def make(at: float) -> dict[str, Any]:
-            dead = pod(listener(own), f"pod-{at}", at - 2.0, phase="Failed", state=ContainerState.TERMINATED)
-            desired, running = (2, ran) if at < START + 60.0 else (asked, 0)
-            return {"listener_pods": (dead,), "runner_sets": (runner_set(own, desired=desired, running=running),)}
-
-        assert found(walk(make, 400.0), "RunnersPending").impact is harmed
+        assert found(seen, "ListenerCrashLoop", "linux@east").severity is severity
 
     @pytest.mark.parametrize("created", [0, 2])
     def test_a_listener_that_has_come_back_needs_a_moment(self, created: int) -> None:
@@ -322,6 +306,6 @@ class TestRunnersPending:
                 "runner_sets": (runner_set(own, desired=2, current=made, pending=made),),
             }
 
-        assert "RunnersPending" in names(walk(make, 390.0))
+        assert names(walk(make, 390.0)) == {"ListenerNotStarting"}
         assert "RunnersPending" not in names(walk(make, 420.0))
         assert "RunnersPending" in names(walk(make, 600.0))

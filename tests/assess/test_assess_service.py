@@ -31,7 +31,7 @@ from assess.values import (
     waiting,
 )
 
-from monitor.assess.flow import MISSING_FOR
+from monitor.assess.runner_facts import MISSING_FOR
 from monitor.model.board import ObserverObservation
 from monitor.model.fleet import GateStrategy, Member
 from monitor.model.github import ScaleSetReading, ServiceScaleSet, ServiceStatistics
@@ -180,7 +180,7 @@ class TestJobsBoundInVain:
         )
         finding = found(seen, "JobsBoundInVain", "linux@east")
         assert (finding.health, finding.reaction, finding.impact) == (Health.FAILED, reaction, True)
-        assert finding.paths == {Path.SERVICE, Path.GITHUB}
+        assert finding.paths >= {Path.SERVICE, Path.GITHUB}
 
     def test_it_is_the_second_path_for_pending_runners(self) -> None:
         def east(at: float) -> ClusterObservation:

@@ -103,7 +103,7 @@ def test_the_job_that_waits_longest_is_named_with_the_command_that_explains_it()
 
 
 def test_it_is_not_said_before_users_have_waited_longer_than_they_should() -> None:
-    assert "Unexplained" not in codes(walk(270.0))
+    assert "Unexplained" not in codes(walk(105.0))
 
 
 @pytest.mark.parametrize(("seconds", "doubted"), [(90.0, False), (150.0, True)])
@@ -148,26 +148,7 @@ def test_jobs_that_wait_too_long_while_others_start_are_told() -> None:
         at += POLL
     finding = found(seen, "Unexplained")
     assert (finding.health, finding.reaction, finding.severity) == (Health.HEALTHY, Reaction.ALERT, Severity.TICKET)
-    assert "though others start there" in finding.sentence
-
-
-@pytest.mark.parametrize(
-    ("ages", "slow"),
-    [((360.0, 270.0, 180.0, 90.0), True), ((360.0, 20.0, 10.0), False), ((), False)],
-    ids=["all wait as long", "one is lost", "the ages are not known"],
-)
-def test_jobs_start_too_slowly_if_all_wait_long_though_many_start(ages: tuple[float, ...], *, slow: bool) -> None:
-    """The jobs that start may be those of repositories that are not watched."""
-    daemon, at = Daemon(fleet(), states("east")), START
-    while at <= START + 1200.0:
-        runs = {group_name("east"): counts("east", online=1, busy=(round(at),)), group_name("west"): counts("west")}
-        waits = replace(waiting(at, 4, 360.0)["linux"], created=tuple(at - age for age in ages))
-        told = github_obs(at, ("east",), runners=runs, queue={"linux": waits})
-        seen = daemon.walk(snapshot(at, cluster_obs("east", at), cluster_obs("west", at), github=told))
-        at += POLL
-    finding = found(seen, "Unexplained")
-    assert finding.impact is slow
-    assert ("start too slowly" in finding.sentence) is slow
+    assert "may never run them" in finding.sentence
 
 
 @pytest.mark.parametrize("jobs", [1, EAST.max_runners], ids=["one", "as many as there may be"])
@@ -194,7 +175,7 @@ def test_runners_that_name_their_jobs_work_though_github_has_none_of_them_busy(
     jobs: Callable[[float], RunnerJobs],
 ) -> None:
     finding = found(walk(jobs=jobs), "Unexplained")
-    assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
+    assert finding.reaction is Reaction.ALERT
 
 
 def test_a_runner_that_was_lost_names_its_job_for_ever() -> None:
@@ -206,7 +187,7 @@ def test_the_same_in_another_cluster_moves_nothing() -> None:
     seen = walk(idle_in=("east", "west"), open_in=("east", "west"))
     several = [one for one in seen.findings if one.code == "Unexplained"]
     assert {one.subject.name for one in several} == {"linux@east", "linux@west"}
-    assert {one.reaction for one in several} == {Reaction.ALERT}
+    assert {one.reaction for one in several} == {Reaction.HOLD}
 
 
 @pytest.mark.parametrize(
@@ -226,8 +207,7 @@ def test_what_speaks_against_it(changes: dict[str, Any]) -> None:
 
 def test_it_is_an_alert_where_the_runners_were_not_read() -> None:
     finding = found(walk(github={"runners": None}), "Unexplained")
-    assert (finding.health, finding.reaction) == (Health.HEALTHY, Reaction.ALERT)
-    assert "whether others start there is not known" in finding.sentence
+    assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
 
 
 def status_page(state: ServiceStatus, answer: Answer = Answer.OK) -> StatusObservation:
@@ -257,7 +237,7 @@ def test_a_fault_with_a_name_goes_first() -> None:
 def test_a_member_whose_runners_never_get_a_job_is_not_ready() -> None:
     (check,) = [one for one in walk().readiness["linux@east"].checks if one.name == "runners"]
     assert (check.passed, "none has got one" in check.text) == (False, True)
-    (early,) = [one for one in walk(120.0).readiness["linux@east"].checks if one.name == "runners"]
+    (early,) = [one for one in walk(105.0).readiness["linux@east"].checks if one.name == "runners"]
     assert early.passed
 
 
@@ -273,7 +253,12 @@ def test_a_scale_set_that_hangs_in_its_deletion_is_not_called_missing() -> None:
     daemon.walk(snapshot(START, cluster_obs("east", START, listener_pods=(pod(own),))))
     seen = daemon.walk(snapshot(START + POLL, cluster_obs("east", START + POLL, **going)))
     finding = found(seen, "DeletionStuck")
-    assert (finding.subject.name, finding.reaction, finding.health) == ("linux@east", Reaction.ALERT, Health.FAILED)
+    assert (finding.subject.name, finding.reaction, finding.health) == (
+        "linux@east",
+        Reaction.SWITCH_MEMBER,
+        Health.FAILED,
+    )
+    assert not finding.impact
     assert "ScaleSetMissing" not in codes(seen)
     gone = daemon.walk(
         snapshot(START + 2 * POLL, cluster_obs("east", START + 2 * POLL, scale_sets=(), listeners=(), listener_pods=()))

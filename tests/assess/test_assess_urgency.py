@@ -21,7 +21,7 @@ from assess.values import (
     waiting,
 )
 
-from monitor.model.fleet import Cluster
+from monitor.model.fleet import Cluster, Overflow, Policy
 from monitor.model.flow import LATELY, ranged
 from monitor.model.github import ServiceStatus, StatusObservation
 from monitor.model.signal import Answer, Path, Signal
@@ -34,9 +34,9 @@ def page(at: float, state: ServiceStatus = ServiceStatus.OPERATIONAL) -> StatusO
     return StatusObservation(at, Signal(Path.STATUS, Answer.OK, at), {"Actions": state})
 
 
-def walk(minutes: float, *, jobs=5, since=0.0, every=0, online=5, wanted=0, running=0, status=page, elsewhere=False):
+def walk(minutes: float, *, jobs=5, since=0.0, every=0, online=5, wanted=0, running=0, elsewhere=False, **policy):
     """The last assessment. ``jobs`` wait from ``since`` on; one starts in the east at each ``every``-th poll."""
-    daemon, seen, ids = Daemon(fleet(), states("east")), None, numbers(100)
+    daemon, seen, ids = Daemon(fleet(pool(policy=Policy(**policy))), states("east")), None, numbers(100)
     own, busy = replace(runner_set(EAST), desired=wanted, current=wanted, running=running, pending=wanted - running), 0
     for poll in range(int(minutes * 60 / POLL) + 1):
         at = START + poll * POLL
@@ -49,7 +49,7 @@ def walk(minutes: float, *, jobs=5, since=0.0, every=0, online=5, wanted=0, runn
         queue = waiting(at, jobs, at - START - since) if at - START > since else waiting(at, 0, None)
         told = github_obs(at, ("east", "west") if elsewhere else ("east",), runners=runners, queue=queue)
         clusters = cluster_obs("east", at, runner_sets=(own,)), cluster_obs("west", at)
-        seen = daemon.walk(snapshot(at, *clusters, github=told, status=status(at) if status else None))
+        seen = daemon.walk(snapshot(at, *clusters, github=told, status=page(at)))
     return next((one for one in seen.findings if one.subject.name == "linux@east" and one.impact), None)
 
 
@@ -66,21 +66,11 @@ LEAVES = Health.FAILED, Reaction.SWITCH_MEMBER, Severity.PAGE
     [
         ({"minutes": 4}, None),
         ({"minutes": 8}, ("Unexplained", *ASKS, Severity.PAGE)),
-        ({"minutes": 8, "jobs": 1}, ("Unexplained", *ASKS, Severity.TICKET)),
-        ({"minutes": 16}, ("Unexplained", *LEAVES)),
-        ({"minutes": 16, "status": None}, ("Unexplained", *ASKS, Severity.PAGE)),
-        ({"minutes": 31, "status": None}, ("Unexplained", *LEAVES)),
-        ({"minutes": 8, "elsewhere": True}, ("Unexplained", *LEAVES)),
+        ({"minutes": 8, "jobs": 1}, None),
+        ({"minutes": 31}, ("Unexplained", *ASKS, Severity.PAGE)),
+        ({"minutes": 31, "elsewhere": True, "wanted": 5, "running": 5}, ("Unexplained", *LEAVES)),
     ],
-    ids=[
-        "not long",
-        "GitHub may be at fault",
-        "one job",
-        "no incident is shown",
-        "no status page",
-        "and half an hour",
-        "others start",
-    ],
+    ids=["not long", "no runner is wanted", "one job", "no runner is wanted for long", "runners get no job"],
 )
 def test_jobs_that_do_not_start_without_a_cause(case, right) -> None:
     assert told(walk(**case)) == right
@@ -90,17 +80,24 @@ def test_jobs_that_do_not_start_without_a_cause(case, right) -> None:
     ("case", "right"),
     [
         ({"jobs": 1, "every": 2}, None),
-        ({"jobs": 60, "every": 2, "elsewhere": True}, ("Unexplained", *LEAVES)),
-        ({"jobs": 60, "every": 2, "wanted": 20, "running": 3}, ("RunnersPending", *LEAVES)),
+        ({"jobs": 60, "every": 2}, None),
+        ({"jobs": 60, "every": 2, "wanted": 20, "running": 3}, ("RunnersPending", *ASKS, Severity.PAGE)),
+        ({"jobs": 60, "every": 2, "wanted": 20, "running": 3, "overflow": Overflow.NEVER}, ("RunnersPending", *LEAVES)),
         ({"jobs": 60, "every": 2, "online": 20, "wanted": 20, "running": 20}, ("Unexplained", *ASKS, Severity.PAGE)),
     ],
-    ids=["one is lost", "no cause", "the cluster is full", "runners enough"],
+    ids=["one is lost", "all are overtaken", "the cluster is full", "and can't overflow", "runners enough"],
 )
 def test_jobs_that_start_too_slowly(case, right) -> None:
     assert told(walk(12, **case)) == right
 
 
-RUNNERS = {"well": (1, 1, True), "full": (20, 3, True), "idle": (3, 3, False), "unused": (0, 0, False)}
+RUNNERS = {
+    "well": (1, 1, True),
+    "full": (20, 3, True),
+    "idle": (3, 3, False),
+    "idle2": (3, 3, False),
+    "unused": (0, 0, False),
+}
 """Kinds of clusters: the runners that are wanted, those that run, and whether jobs start."""
 
 
@@ -108,10 +105,10 @@ RUNNERS = {"well": (1, 1, True), "full": (20, 3, True), "idle": (3, 3, False), "
     ("pools", "left"),
     [
         ({"linux": "idle full well"}, ["linux-idle"]),
-        ({"linux": "idle full"}, []),
+        ({"linux": "idle idle2"}, []),
         ({"linux": "unused full well"}, []),
-        ({"linux": "full", "gpu": "idle", "arm": "well"}, ["gpu-idle", "linux-full"]),
-        ({"linux": "full", "gpu": "idle"}, []),
+        ({"linux": "full", "gpu": "idle", "arm": "well"}, ["gpu-idle"]),
+        ({"linux": "idle", "gpu": "idle"}, []),
         ({"linux": "idle", "gpu": "idle", "windows": "idle", "arm": "well"}, []),
     ],
     ids=["one pool", "none is well", "the jobs are another's", "unrelated pools", "all wait", "most wait"],

@@ -38,12 +38,6 @@ def test_each_quarter_of_a_day_keeps_its_slowest_start_and_a_week_is_kept():
     assert (times.usual, times.longest, times.quickest) == (35, 35, 5)
 
 
-def test_a_start_between_two_polls_is_quick_and_no_more_is_known_of_it():
-    times = StartTimes().within(14.0)
-    assert times == StartTimes(quickest=15)
-    assert times.add(400.0, START).within(30.0) == StartTimes(int(START // QUARTER), (400,), 15)
-
-
 @pytest.mark.parametrize(
     ("starts", "in_pool", "pending_after"),
     [
@@ -55,7 +49,8 @@ def test_a_start_between_two_polls_is_quick_and_no_more_is_known_of_it():
         ((15,) * 11, None, 120.0),  # quick for less than three days
         ((15,) * 12, None, 60.0),
         ((40,) * 12, None, 80.0),
-        ((15,) * 27 + (180,), None, 120.0),  # a node was needed once this week
+        ((15,) * 27 + (180,), None, 60.0),  # one slow start in a week
+        ((15,) * 25 + (180,) * 3, None, 120.0),  # more than a tenth are slow
         ((), 480, 960.0),  # a standby that has started none, beside a slow member
         ((), 15, 120.0),
         ((15,) * 12, 480, 60.0),  # its own record counts for more
@@ -98,6 +93,9 @@ def walk(readings, *, starts=None, pauses=()):
         ([(0, 0), (1, 0), (1, 0), (1, 0), (1, 1)], (), (45,)),
         ([(0, 0), (3, 0), (3, 1), (3, 1), (3, 3)], (), (15,)),  # the first of several; of the others none knows
         ([(2, 2), (3, 2), (3, 3), (4, 3), (4, 3), (4, 4)], (), (30,)),
+        ([(0, 0), (1, 1)], (), (15,)),  # between two polls
+        ([(0, 0), (1, 1), *[(2, 1)] * 12, (2, 2)], (), (15,)),  # an outage is not learned
+        ([(0, 0), *[(1, 0)] * 12, (1, 1)], (), (180,)),  # unless nothing else is known
         ([(1, 0), (1, 0), (1, 1)], (), ()),  # wanted since before the first reading
         ([(0, 0), (1, 0), (0, 0)], (), ()),  # its job was cancelled
         ([(3, 3), (4, 3), (3, 2), (2, 1), (2, 2)], (), (45,)),  # others end meanwhile

@@ -24,7 +24,6 @@ from monitor.model.verdict import (
     Severity,
     Subject,
     SubjectKind,
-    Track,
     Verdict,
 )
 
@@ -54,8 +53,7 @@ def fleet(*pools: Pool, regions: Mapping[str, str] | None = None) -> Fleet:
 
 
 def verdict(kind: SubjectKind, name: str, health: Health = Health.HEALTHY, **changes: object) -> Verdict:
-    urge = Track(health, NOW - 500, health, NOW - 500, 20, NOW) if health is Health.FAILED else None
-    base = Verdict(Subject(kind, name), health, NOW - 500, health, NOW - 500, 20, urge=urge)
+    base = Verdict(Subject(kind, name), health, NOW - 500, health, NOW - 500, 20)
     return replace(base, **changes)  # type: ignore[arg-type]
 
 

@@ -231,8 +231,7 @@ def asks_first(scene: Scene) -> Scene:
 def newly_urged(scene: Scene) -> Scene:
     """It has been failed for long, by something that moves nothing; what would move it has just been seen."""
     held = scene.assessment.member(SICK)
-    assert held.urge is not None
-    scene.put(replace(held, urge=replace(held.urge, held=Health.DEGRADED, seen_since=NOW - 15, readings=2)))
+    scene.put(replace(held, findings=tuple(replace(one, since=NOW - 15) for one in held.findings)))
     return scene
 
 
@@ -244,7 +243,8 @@ def newly_urged_while_asked(scene: Scene) -> Scene:
 
 
 def never_urged(scene: Scene) -> Scene:
-    scene.put(replace(scene.assessment.member(SICK), urge=None))
+    held = scene.assessment.member(SICK)
+    scene.put(replace(held, findings=tuple(replace(one, since=NOW) for one in held.findings)))
     return scene
 
 

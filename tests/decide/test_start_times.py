@@ -5,10 +5,12 @@ from dataclasses import replace
 import pytest
 from decide.scene import AP, EU, NOW, US, Scene, fault, verdict
 
+from monitor.assess import RULES
 from monitor.decide import decide
 from monitor.model.flow import StartTimes
 from monitor.model.verdict import BlockCode, DecisionKind, Health, SubjectKind
 
+TRAITS = {rule.code: rule.traits for rule in RULES}
 HOME, AWAY = f"linux@{EU}", f"linux@{US}"
 
 
@@ -31,7 +33,7 @@ HOME, AWAY = f"linux@{EU}", f"linux@{US}"
 )
 def test_slow_starts_are_judged_once_one_was_seen(codes, started, starts, kind):
     scene = Scene()
-    findings = tuple(replace(fault(HOME), code=code, since=NOW - 600.0) for code in codes)
+    findings = tuple(replace(fault(HOME), code=code, traits=TRAITS[code], since=NOW - 600.0) for code in codes)
     scene.put(verdict(SubjectKind.MEMBER, HOME, Health.FAILED, findings=findings))
     seen = replace(scene.assessment, last_job_at=started, starts=starts)
     decision = decide(scene.fleet, seen, scene.with_states(), NOW)["linux"]
@@ -41,7 +43,7 @@ def test_slow_starts_are_judged_once_one_was_seen(codes, started, starts, kind):
 
 def test_a_job_that_ran_before_monitoring_began_says_nothing_about_starts():
     scene = Scene()
-    pending = replace(fault(HOME), code="RunnersPending", since=NOW - 600.0)
+    pending = replace(fault(HOME), traits=TRAITS["RunnersPending"], since=NOW - 600.0)
     scene.put(verdict(SubjectKind.MEMBER, HOME, Health.FAILED, findings=(pending,)))
     seen = replace(scene.assessment, last_job_at={HOME: NOW - 9000.0}, found_running=frozenset({HOME}), starts={})
     assert decide(scene.fleet, seen, scene.with_states(), NOW)["linux"].kind is DecisionKind.PROPOSE

@@ -3,7 +3,6 @@
 from pathlib import Path
 
 import pytest
-from e2e.known_failures import KNOWN_FAILURES
 from e2e.play import play
 
 from monitor.assess import RULES
@@ -27,13 +26,9 @@ TELLING = {"A1", "A4", "A9", "B1", "C5", "D1", "D12", "F11", "M3", "P01", "P18",
 """The scenarios that `make test` plays; `make test-all` plays every one."""
 
 
-def marks(name: str) -> list[pytest.MarkDecorator]:
-    slow = [] if name in TELLING else [pytest.mark.full]
-    known = [pytest.mark.xfail(reason=KNOWN_FAILURES[name], raises=AssertionError)] if name in KNOWN_FAILURES else []
-    return slow + known
-
-
-@pytest.mark.parametrize("name", [pytest.param(one, marks=marks(one)) for one in sorted(library())])
+@pytest.mark.parametrize(
+    "name", [pytest.param(one, marks=() if one in TELLING else pytest.mark.full) for one in sorted(library())]
+)
 async def test_scenario(name: str, tmp_path: Path) -> None:
     scenario = named(name)
     if scenario.expect.refused:

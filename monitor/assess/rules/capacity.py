@@ -2,20 +2,19 @@
 
 from collections.abc import Iterator
 
-from monitor.assess.flow import aged, full, starved
+from monitor.assess.evidence import overdue, stalled
 from monitor.assess.rule import EXPLAIN_JOB, Rule
 from monitor.assess.view import View
 from monitor.model.fleet import Serve
 from monitor.model.kubernetes import NO_ROOM
 from monitor.model.text import count
-from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind
+from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind, Trait
 
 
 def _all_busy(view: View) -> Iterator[Finding]:
-    """Report that all runners are busy and jobs wait too long. This is plain overload, which no switch removes."""
+    """Report that all runners are busy and jobs wait too long. This is plain overload, which no failover removes."""
     for member in view.members:
-        waiting = aged(member, view.now) if full(member) and not member.shared else None
-        if waiting is None:
+        if not view.flows[member.name].at_limit or (waiting := overdue(view, member)) is None:
             continue
         busy = f"all {member.memory.max_runners} runners that {member.name} may have are busy"
         others = [one.member.cluster for one in view.pools[member.pool.name] if not one.expected and one.fence is None]
@@ -23,7 +22,7 @@ def _all_busy(view: View) -> Iterator[Finding]:
         yield ALL_BUSY.finding(
             member.name,
             f"Jobs wait because {busy}: {waiting.text}. Raise maxRunners{more}.",
-            (member.github_fact(busy), waiting),
+            (member.cluster_fact(busy) if member.readable else member.github_fact(busy), waiting),
             health=Health.HEALTHY,
             names=member.names,
         )
@@ -36,16 +35,19 @@ ALL_BUSY = Rule(
     looks_for="as many busy runners as maxRunners allows, and a job that has waited for longer than queue_age",
     evidence_against="a free runner, or no job that waits too long",
     reaction=Reaction.ALERT,
-    severity=Severity.TICKET,
+    severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_all_busy,
     hints=(
         EXPLAIN_JOB,
         "kubectl --context {context} -n {namespace} get autoscalingrunnersets",
         "Raise maxRunners in the values of the scale set's chart, as far as its nodes have room.",
+        "To use a standby whenever the pool is full, set overflow: on-load for {pool}.",
     ),
     sources=("ARC#4004",),
     runbook="all-busy",
+    alert="ArcMonitorFinding",
+    traits=Trait.SYMPTOM,
 )
 
 
@@ -59,7 +61,7 @@ def _max_runners_zero(view: View) -> Iterator[Finding]:
     """Report that a scale set with maxRunners 0 still gets jobs, because its gate was not shut."""
     for member in view.members:
         own = member.scale_set
-        if own is None or own.max_runners != 0 or (waits := starved(member, view.now)) is None:
+        if own is None or own.max_runners != 0 or (waits := stalled(view, member)) is None:
             continue
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
         leave = _MOVE if member.pool.policy.serve is Serve.ONE else _DRAIN
@@ -67,9 +69,9 @@ def _max_runners_zero(view: View) -> Iterator[Finding]:
             member.name,
             f"{member.name} takes jobs but may start no runner for them, because its maxRunners is 0: {waits.text}.",
             (member.cluster_fact(f"maxRunners of {own.name} is 0"), waits),
-            health=Health.FAILED,
+            health=Health.DEGRADED,
             names=member.names | ({"target": others[0]} if others else {}),
-            impact=True,
+            since=view.flows[member.name].since,
             hints=(*leave, _RAISE, _STRANDED),
         )
 
@@ -88,6 +90,7 @@ MAX_RUNNERS_ZERO = Rule(
     hints=(*_MOVE, *_DRAIN, _RAISE, _STRANDED),
     sources=("ARC#3446", "pytorch/ci-infra#921"),
     runbook="max-runners-zero",
+    alert="ArcMonitorMemberFailed",
 )
 
 
@@ -138,6 +141,7 @@ RUNNERS_UNBOUNDED = Rule(
     ),
     sources=("pytorch/ci-infra#496", "ARC#4004"),
     runbook="runners-unbounded",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -155,7 +159,7 @@ def _uneven_load(view: View) -> Iterator[Finding]:
             continue
         if any(view.of(member) or member.runner_sets is None for member in members):
             continue
-        running = {member.name: sum(one.running for one in member.runner_sets or ()) for member in members}
+        running = {member.name: member.running for member in members}
         total = sum(running.values())
         busiest = max(members, key=lambda member: (running[member.name], member.name))
         share = running[busiest.name] / total if total else 0.0
@@ -185,5 +189,6 @@ UNEVEN_LOAD = Rule(
         "ARC#4515",
     ),
     runbook="uneven-load",
+    alert="ArcMonitorFinding",
     second_look=True,
 )

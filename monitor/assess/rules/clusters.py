@@ -1,15 +1,15 @@
 """Rules about whole clusters: their API, and the ARC controller."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 
-from monitor.assess.checks import controller
-from monitor.assess.flow import may_wait, user_impact
+from monitor.assess.checks import controller, replicas
 from monitor.assess.outages import darkness, overload, signs_of_life, still_online
 from monitor.assess.rule import CONTROLLER_LOG, RESTART_CONTROLLER, Rule
-from monitor.assess.view import ClusterView, MemberView, View
+from monitor.assess.view import ClusterView, View
+from monitor.model.kubernetes import Controller
 from monitor.model.signal import Answer, Path, UnknownCause
-from monitor.model.text import count, name_list, span
-from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind
+from monitor.model.text import name_list, span
+from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind, Trait
 
 
 def _region_dark(view: View) -> Iterator[Finding]:
@@ -51,6 +51,8 @@ REGION_DARK = Rule(
         "pytorch/pytorch#69543",
     ),
     runbook="region-dark",
+    alert="ArcMonitorRegionFailed",
+    traits=Trait.TOTAL_LOSS,
 )
 
 
@@ -85,7 +87,7 @@ def _control_plane_overloaded(view: View) -> Iterator[Finding]:
             names=cluster.names,
             since=since,
             impact=True,
-            reaction=Reaction.PROPOSE if alive else Reaction.SWITCH_CLUSTER,
+            reaction=Reaction.PROPOSE if alive else None,
         )
 
 
@@ -95,7 +97,8 @@ CONTROL_PLANE_OVERLOADED = Rule(
     title="A cluster's control plane does not answer, and its runners keep running",
     looks_for="an API that does not answer at two polls or more, or only with errors, and jobs that wait while none "
     "has started in the runner group for a serving window, or too few start, although runners of that cluster are "
-    "still online, or were for a while and ended with their jobs; an operator decides while one is online",
+    "still online, or were for a while and ended with their jobs; while one is online an operator decides, unless "
+    "another member starts jobs",
     evidence_against="an API that answers, a job that starts; or, if the cluster has failed, runners that go offline "
     "(RegionDark)",
     reaction=Reaction.SWITCH_CLUSTER,
@@ -110,6 +113,7 @@ CONTROL_PLANE_OVERLOADED = Rule(
     ),
     sources=("KBVE/kbve#13234",),
     runbook="control-plane-overloaded",
+    alert="ArcMonitorRegionFailed",
 )
 
 
@@ -146,7 +150,7 @@ CLUSTER_UNREACHABLE = Rule(
     evidence_against="an API that answers; or, if the cluster has failed, its runners offline or jobs that wait and "
     "never start",
     reaction=Reaction.HOLD,
-    severity=Severity.TICKET,
+    severity=Severity.PAGE,
     kind=SubjectKind.CLUSTER,
     find=_cluster_unreachable,
     hints=(
@@ -159,6 +163,7 @@ CLUSTER_UNREACHABLE = Rule(
         "repmgr: primary_visibility_consensus",
     ),
     runbook="cluster-unreachable",
+    alert="ArcMonitorClusterUnreachable",
 )
 
 
@@ -211,6 +216,7 @@ CLUSTER_ACCESS_DENIED = Rule(
     ),
     sources=("VTOrc: break a tie only on positive evidence",),
     runbook="cluster-access-denied",
+    alert="ArcMonitorAccessDenied",
 )
 
 
@@ -252,6 +258,7 @@ ONE_CLUSTER_TWICE = Rule(
     ),
     sources=("Kubernetes: Object Names and IDs",),
     runbook="one-cluster-twice",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -271,23 +278,30 @@ _NODE_LOST = (
 
 
 def _controller_down(view: View) -> Iterator[Finding]:
-    """Report that the ARC controller is down while listeners still accept jobs, so they get no runners."""
+    """Report that an ARC controller is down while its listeners still accept jobs, so they get no runners.
+
+    In a cluster with several controllers, it only concerns the members in the namespace that it watches.
+    """
     for name in sorted(view.clusters):
         cluster = view.clusters[name]
         found = controller(cluster)
         if found.passed is not False:
             continue
-        if any(one.ready for one in cluster.controllers or ()):
-            yield _partly_down(cluster, f"{found.text}, another one is ready")
-        else:
-            yield _no_controller(view, cluster, found.text)
+        if not any(one.ready for one in cluster.controllers or ()):
+            yield _no_controller(cluster, name, found.text, cluster.controllers, cluster.names)
+            continue
+        for member in view.by_cluster.get(name, ()):
+            if member.controller_down and member.controllers:
+                yield _no_controller(
+                    cluster, member.name, replicas(member.controllers[0]), member.controllers, member.names
+                )
 
 
-def _controller_hints(cluster: ClusterView) -> tuple[str, ...] | None:
+def _controller_hints(cluster: ClusterView, controllers: Sequence[Controller] | None) -> tuple[str, ...] | None:
     """Return how to start a controller where a restart has no effect: scaled to 0, removed, or node lost; else None."""
-    if not cluster.controllers:
+    if not controllers:
         return _REMOVED
-    if all(one.wanted == 0 for one in cluster.controllers):
+    if all(one.wanted == 0 for one in controllers):
         return _SCALED
     return _NODE_LOST if _lost_nodes(cluster) else None
 
@@ -302,55 +316,30 @@ def _lost_nodes(cluster: ClusterView) -> str:
     return f"{'node' if few else 'nodes'} {name_list(nodes)} {'does' if few else 'do'} not answer"
 
 
-def _no_controller(view: View, cluster: ClusterView, text: str) -> Finding:
-    demand = [fact for member in view.by_cluster.get(cluster.name, ()) for fact in _demand(view, member)]
-    evidence = (Evidence(cluster.at, Path.KUBERNETES, text), *dict.fromkeys(demand))
-    felt = f"; {demand[0].text}" if demand else "; no job waits for it yet"
-    sentence = f"In cluster {cluster.name} {text}: its listeners still take jobs that can't run there{felt}."
+def _no_controller(
+    cluster: ClusterView, subject: str, text: str, controllers: Sequence[Controller] | None, names: Mapping[str, str]
+) -> Finding:
+    facts = [text]
+    sentence = f"In cluster {cluster.name} {text}: its listeners still take jobs that can't run there."
     if lost := _lost_nodes(cluster):
-        evidence = (Evidence(cluster.at, Path.KUBERNETES, lost), *evidence)
-        sentence = f"In cluster {cluster.name} {lost}, and {text}{felt}."
+        facts, sentence = [lost, text], f"In cluster {cluster.name} {lost}, and {text}."
     return CONTROLLER_DOWN.finding(
-        cluster.name,
+        subject,
         sentence,
-        evidence,
+        tuple(Evidence(cluster.at, Path.KUBERNETES, fact) for fact in facts),
         health=Health.FAILED,
-        names=cluster.names,
-        impact=bool(demand),
-        hints=_controller_hints(cluster),
+        names=names,
+        hints=_controller_hints(cluster, controllers),
+        reaction=None if subject == cluster.name else Reaction.SWITCH_MEMBER,
+        kind=SubjectKind.CLUSTER if subject == cluster.name else SubjectKind.MEMBER,
     )
-
-
-def _partly_down(cluster: ClusterView, text: str) -> Finding:
-    return CONTROLLER_DOWN.finding(
-        cluster.name,
-        f"In cluster {cluster.name} {text}.",
-        (Evidence(cluster.at, Path.KUBERNETES, text),),
-        health=Health.DEGRADED,
-        names=cluster.names,
-        reaction=Reaction.ALERT,
-        severity=Severity.TICKET,
-    )
-
-
-def _demand(view: View, member: MemberView) -> tuple[Evidence, ...]:
-    """Return evidence that jobs assigned to the member do not run, from Kubernetes and GitHub."""
-    found = user_impact(member, view.now)
-    stuck = member.memory.stuck
-    if stuck is not None and stuck.lasted > 0 and member.runner_sets:
-        gap = sum(one.desired - one.running for one in member.runner_sets)
-        if gap > 0 and (not member.listener_down or may_wait(view, member)):
-            text = f"{count(gap, 'runner')} of {member.name} wanted and not running for {span(stuck.lasted)}"
-            return (member.cluster_fact(text), *found)
-    return found
 
 
 CONTROLLER_DOWN = Rule(
     code="ControllerDown",
     catalogue=("D7",),
     title="The ARC controller is down",
-    looks_for="a controller Deployment without a ready replica; impact: runners that are wanted and do not run, or "
-    "jobs that wait",
+    looks_for="a controller Deployment without a ready replica, and no other one for the scale set's namespace",
     evidence_against="a ready replica",
     reaction=Reaction.SWITCH_CLUSTER,
     severity=Severity.PAGE,
@@ -366,4 +355,5 @@ CONTROLLER_DOWN = Rule(
     ),
     sources=("pytorch/ci-infra heal-arc category 1", "ARC#4470"),
     runbook="controller-down",
+    alert="ArcMonitorRegionFailed",
 )

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from monitor.assess.flow import user_impact
 from monitor.assess.listener_memory import dying_of, last_words, restarts
 from monitor.assess.outages import common_faults
 from monitor.assess.rule import RESTART_LISTENER, Rule, filled
@@ -11,7 +10,7 @@ from monitor.assess.view import MemberView, View
 from monitor.model.kubernetes import LOGIN_REFUSED, ExitCause
 from monitor.model.text import listed
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind
+from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind, Trait
 
 _CONFIG = (
     "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} "
@@ -146,16 +145,14 @@ def _credentials_rejected(view: View) -> Iterator[Finding]:
         listener = member.listener
         if death is None or listener is None:
             continue
-        impact = user_impact(member, view.now)
         refusal = REFUSALS.get(death.cause, OUTDATED)
         reason = refusal.why.format_map(member.names)
         yield CREDENTIALS_REJECTED.finding(
             member.name,
             f"GitHub refuses the login of {member.name}'s listener: {reason}.",
-            (last_words(member, death), restarts(member, listener), *impact),
+            (last_words(member, death), restarts(member, listener)),
             health=Health.FAILED,
             names=member.names,
-            impact=bool(impact),
             hints=(*_hints_for(member, refusal), *(RESTART_LISTENER if refusal.renewed else ())),
         )
 
@@ -184,6 +181,8 @@ CREDENTIALS_REJECTED = Rule(
         "joryirving/home-ops#9382",
     ),
     runbook="credentials-rejected",
+    alert="ArcMonitorMemberFailed",
+    family="credentials",
 )
 
 
@@ -198,8 +197,8 @@ _RENEW = (
 def _credentials_rejected_everywhere(view: View) -> Iterator[Finding]:
     """Report that GitHub refuses the login of a pool's listeners in all clusters at once."""
     for pool in sorted(view.pools):
-        for common in common_faults(view, pool, frozenset()):
-            if common.kind != "credentials":
+        for common in common_faults(view, pool):
+            if common.family != CREDENTIALS_REJECTED.family:
                 continue
             deaths = [member.listener.death for member in common.members if member.listener is not None]
             causes = {death.cause for death in deaths if death is not None}
@@ -243,5 +242,7 @@ CREDENTIALS_REJECTED_EVERYWHERE = Rule(
     ),
     sources=("ARC#3269", "ARC#1376", "ARC PR#4492"),
     runbook="credentials-rejected-everywhere",
+    alert="ArcMonitorSameFaultEverywhere",
+    traits=Trait.COMMON,
     second_look=True,
 )

@@ -9,7 +9,7 @@ from monitor.model.fleet import GateStrategy, Serve
 from monitor.model.signal import Path
 from monitor.model.switch import Fence
 from monitor.model.text import listed, span
-from monitor.model.verdict import Evidence, Finding, GateState, Health, Reaction, Severity, SubjectKind
+from monitor.model.verdict import Evidence, Finding, GateState, Health, Reaction, Severity, SubjectKind, Trait
 
 
 def _runner_group_missing(view: View) -> Iterator[Finding]:
@@ -42,6 +42,7 @@ RUNNER_GROUP_MISSING = Rule(
     ),
     sources=("CloudSnorkel/cdk-github-runners#971",),
     runbook="runner-group-missing",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -93,6 +94,7 @@ GATE_OUT_OF_PLACE = Rule(
     hints=(_EXPLAIN, _GROUPS, _VARIABLES, _NEEDS),
     sources=("actions/scaleset",),
     runbook="gate-out-of-place",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -165,6 +167,8 @@ GATE_NOT_AS_DESIRED = Rule(
         "ARC#3877",
     ),
     runbook="gate-not-as-desired",
+    alert="ArcMonitorGateNotAsWanted",
+    traits=Trait.LOCAL,
 )
 
 
@@ -212,6 +216,7 @@ BOTH_OPEN = Rule(
     ),
     sources=("ARC#4004",),
     runbook="both-open",
+    alert="ArcMonitorGateNotAsWanted",
 )
 
 
@@ -289,5 +294,7 @@ FENCED_MEMBER_SERVING = Rule(
     hints=(*_LOOK_AT_FENCE, "arc-monitor switchover --back {intent}"),
     sources=("ARC#3351",),
     runbook="fenced-member-serving",
+    alert="ArcMonitorGateNotAsWanted",
+    traits=Trait.LOCAL,
     second_look=True,
 )

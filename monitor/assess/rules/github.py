@@ -4,7 +4,6 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 
 from monitor.assess.conflict import hard_kill, lonely
-from monitor.assess.flow import late_unless_started
 from monitor.assess.rule import Rule
 from monitor.assess.view import GitHubView, MemberView, View
 from monitor.model.github import ServiceStatus
@@ -57,22 +56,11 @@ def _github_unwell(view: View) -> Iterator[Finding]:
 
 
 def _unlisted(view: View, github: GitHubView) -> Iterator[Finding]:
-    """Yield a finding if GitHub has failed to list waiting jobs for so long that long waits may go unnoticed.
-
-    That is when a job that it listed before has waited for too long, unless it has started since, and at the latest
-    after ``queue_age``.
-    """
+    """Yield a finding if GitHub has failed to list queued jobs for ``queue_age``; only the clusters show waits then."""
     spell, seen = view.memory.unlisted.get(github.name), github.observation
-    if seen is None or spell is None or spell.last < seen.at:
+    if seen is None or spell is None or spell.last < seen.at or spell.lasted < view.thresholds.queue_age:
         return
-    late = [one.name for one in view.by_connection.get(github.name, ()) if late_unless_started(one, view.now)]
-    if spell.lasted < view.thresholds.queue_age and not late:
-        return
-    sentence = (
-        f"GitHub fails to list the jobs that wait; unless they have started, those of {listed(late)} wait for too long."
-        if late
-        else f"GitHub has failed to list the jobs that wait for {span(spell.lasted)}, so long waits may go unnoticed."
-    )
+    sentence = f"GitHub has failed to list queued jobs for {span(spell.lasted)}, so long waits may go unnoticed."
     yield GITHUB_UNWELL.finding(
         github.name,
         sentence,
@@ -178,6 +166,7 @@ GITHUB_UNWELL = Rule(
         "ARC#4370",
     ),
     runbook="github-unwell",
+    alert="ArcMonitorGitHubUnwell",
 )
 
 
@@ -223,6 +212,7 @@ GITHUB_ACCESS_DENIED = Rule(
     hints=(_EXPLAIN, *_ACCESS_HINTS),
     sources=("docs.github.com: REST API troubleshooting (404 for private resources)",),
     runbook="github-access-denied",
+    alert="ArcMonitorAccessDenied",
 )
 
 
@@ -232,10 +222,26 @@ def _github_budget(view: View) -> Iterator[Finding]:
         github = view.github[name]
         text = _spent(view, github)
         if not text:
+            yield from _running_low(view, github)
             continue
         sentence = f"GitHub's rate limit for connection {name} is used up ({text}), so GitHub's state is unknown."
         evidence = (Evidence(github.signal.at, Path.GITHUB, text),)
         yield GITHUB_BUDGET.finding(name, sentence, evidence, health=Health.BLIND, names={"connection": name})
+
+
+def _running_low(view: View, github: GitHubView) -> Iterator[Finding]:
+    """Yield a finding while only the reserve for switches is left, so that runners and queued jobs are not read."""
+    budget = github.observation.budget if github.observation else None
+    if budget is not None and budget.remaining < budget.reserve and budget.reset_at > view.now:
+        yield GITHUB_BUDGET.finding(
+            github.name,
+            f"GitHub's rate limit for connection {github.name} is nearly used up: {budget.used_by}. Runners and queued "
+            "jobs are not read until it resets; switches still work.",
+            (Evidence(github.signal.at, Path.GITHUB, f"{budget.remaining} of {budget.limit} requests left"),),
+            health=Health.HEALTHY,
+            names={"connection": github.name},
+            reaction=Reaction.ALERT,
+        )
 
 
 def _spent(view: View, github: GitHubView) -> str:
@@ -247,7 +253,7 @@ def _spent(view: View, github: GitHubView) -> str:
         return ""
     budget = observation.budget
     if budget is not None and budget.remaining <= 0 and budget.reset_at > view.now:
-        return f"0 of {budget.limit} requests left, more in {span(budget.reset_at - view.now)}"
+        return f"0 of {budget.limit} requests left, more in {span(budget.reset_at - view.now)}; {budget.used_by}"
     limited = [gap for gap in observation.gaps if gap.cause is UnknownCause.RATE_LIMITED]
     return f"{limited[0].part}: {limited[0].reason}" if limited else ""
 
@@ -269,4 +275,5 @@ GITHUB_BUDGET = Rule(
     ),
     sources=("cpanato/github_actions_exporter#14",),
     runbook="github-budget",
+    alert="ArcMonitorBudgetLow",
 )

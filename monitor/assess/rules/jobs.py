@@ -2,58 +2,33 @@
 
 import math
 from collections.abc import Iterator
-from itertools import islice
 
-from monitor.assess.flow import (
-    aged,
-    bound_in_vain,
-    ended,
-    idle_in_vain,
-    lost_jobs,
-    serves,
-    starved,
-    tally_of,
-    user_impact,
-)
+from monitor.assess.evidence import queued, waiting
 from monitor.assess.rule import EXPLAIN_JOB, REINSTALL, REMOVE_IDLE, Rule
-from monitor.assess.urgency import connected, delayed, github_well
+from monitor.assess.runner_facts import bound_in_vain, ended, lost_jobs, tally_of
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import WINDOW, JobCounts
-from monitor.model.kubernetes import ScaleSet
+from monitor.model.service import Service
 from monitor.model.text import count, span
-from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind
+from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind, Trait
 
 
 def _jobs_bound_in_vain(view: View) -> Iterator[Finding]:
     """Report that jobs are assigned to a scale set that has had no runner for longer than a start takes."""
     for member in view.members:
         reported = bound_in_vain(member)
-        stuck = member.memory.stuck
-        if reported is None or (stuck is not None and member.awaits_nodes(stuck.lasted)):
+        flow = view.flows[member.name]
+        if reported is None or flow.progressing:
             continue
-        impact = user_impact(member, view.now)
-        more = f", and {impact[0].text}" if impact else "; no other source confirms it, and this count can be wrong"
+        alone = "" if flow.backlog else "; no other source confirms it, and this count can be wrong"
         yield JOBS_BOUND_IN_VAIN.finding(
             member.name,
-            f"GitHub has {reported.text}: jobs for {member.name} wait where no runner can take them{more}.",
-            (reported, *impact),
-            health=Health.FAILED if impact else Health.DEGRADED,
+            f"GitHub has {reported.text}: jobs for {member.name} wait where no runner can take them{alone}.",
+            (reported,),
+            health=Health.DEGRADED,
             names=member.names,
             since=member.served.starved.since if member.served.starved else None,
-            impact=bool(impact),
-            reaction=_reaction_to_bound(member) if impact else Reaction.ALERT,
         )
-
-
-def _reaction_to_bound(member: MemberView) -> Reaction:
-    """Return the reaction: a proposal if ARC has room and requests no runner, else a switch.
-
-    Without a request, GitHub may not have sent the jobs to ARC, so an operator decides.
-    """
-    own, sets = member.scale_set, member.runner_sets
-    if own is None or sets is None or own.max_runners == 0 or sum(one.desired for one in sets) > 0:
-        return Reaction.SWITCH_MEMBER
-    return Reaction.PROPOSE
 
 
 JOBS_BOUND_IN_VAIN = Rule(
@@ -80,6 +55,8 @@ JOBS_BOUND_IN_VAIN = Rule(
     ),
     sources=("ARC#3420", "ARC#4397", "ARC#4602", "pytorch/ci-infra#921"),
     runbook="jobs-bound-in-vain",
+    alert="ArcMonitorFinding",
+    traits=Trait.SYMPTOM | Trait.MAYBE_GITHUB,
 )
 
 
@@ -98,7 +75,6 @@ def _jobs_not_scaled(view: View) -> Iterator[Finding]:
             continue
         jobs = count(reported.assigned or 0, "job")
         why = "maxRunners is 0" if own.max_runners == 0 else "it asks for no more runners"
-        impact = user_impact(member, view.now)
         sentence = (
             f"The listener of {member.name} has {jobs} assigned and {reported.running} running for "
             f"{span(spell.last - since)}, and {why}: the others wait where no runner will take them."
@@ -106,18 +82,11 @@ def _jobs_not_scaled(view: View) -> Iterator[Finding]:
         yield JOBS_NOT_SCALED.finding(
             member.name,
             sentence,
-            (member.cluster_fact(f"the listener's metrics: {jobs} assigned, {reported.running} running"), *impact),
-            health=Health.FAILED if impact else Health.DEGRADED,
+            (member.cluster_fact(f"the listener's metrics: {jobs} assigned, {reported.running} running"),),
+            health=Health.DEGRADED,
             names=member.names,
             since=since,
-            impact=bool(impact),
-            reaction=_reaction_to_unscaled(own) if impact else Reaction.ALERT,
         )
-
-
-def _reaction_to_unscaled(own: ScaleSet) -> Reaction:
-    """Return a switch if maxRunners is 0, else a proposal, because GitHub may be at fault."""
-    return Reaction.SWITCH_MEMBER if own.max_runners == 0 else Reaction.PROPOSE
 
 
 JOBS_NOT_SCALED = Rule(
@@ -146,6 +115,8 @@ JOBS_NOT_SCALED = Rule(
     ),
     sources=("ARC#3446", "ARC#3420", "ARC#3953", "pytorch/ci-infra#921"),
     runbook="jobs-not-scaled",
+    alert="ArcMonitorFinding",
+    traits=Trait.SYMPTOM | Trait.MAYBE_GITHUB,
 )
 
 
@@ -199,14 +170,16 @@ def _jobs_fail(view: View) -> Iterator[Finding]:
             continue
         elsewhere = _well_elsewhere(view, member)
         text = _failures(jobs, window)
+        one_repository = not elsewhere and jobs.failed_alike >= SHARE * jobs.failed
+        where = " They belong to one repository, whose workflow is the likely cause." if one_repository else ""
         yield JOBS_FAIL.finding(
             member.name,
-            f"The jobs of {member.name} start and fail at once: {text}.",
+            f"The jobs of {member.name} start and fail at once: {text}.{where}",
             (_counted_fact(member, text), *elsewhere),
             health=Health.FAILED if elsewhere else Health.DEGRADED,
             names=member.names,
             impact=True,
-            reaction=Reaction.PROPOSE if elsewhere else Reaction.ALERT,
+            severity=Severity.TICKET if one_repository else None,
         )
 
 
@@ -333,92 +306,53 @@ JOBS_FAIL = Rule(
     ),
     sources=("runner-container-hooks#173", "ARC#3647"),
     runbook="jobs-fail",
+    alert="ArcMonitorFinding",
 )
 
 
-_MOST_NAMED = 3
-"""Most members of other clusters that are named as evidence that jobs start there."""
-
-
 def _unexplained(view: View) -> Iterator[Finding]:
-    """Report that jobs wait at one member, and no known fault explains it.
-
-    Any fault with a rule of its own takes precedence. Whether a switch helps follows in ``urgency``.
-    """
-    suspects = [(member, late) for member in view.members if (late := aged(member, view.now)) is not None]
-    known = connected(view) if suspects else {}
-    for member, late in suspects:
-        if _explained(view, member):
+    """Report that jobs wait at one member, and no known cause explains it."""
+    for member in view.members:
+        flow, queue = view.flows[member.name], member.queue
+        stopped = flow.overdue or flow.stalled_for >= member.thresholds.pending_after
+        old = queue is not None and view.now - (queue.oldest_at or view.now) >= member.thresholds.queue_age
+        if not member.expected or not (stopped or old) or _explained(view, member):
             continue
-        waits = delayed(view, member) if github_well(view, member) else None
-        if waits is None:
-            of_github = view.findings.get(member.github.subject, ()) if member.github else ()
-            if all(one.reaction is Reaction.NONE for one in (*view.of(member), *of_github)):
-                yield _slow(member, late)
-            continue
-        idle, around = idle_in_vain(member), known[member.member.gate.connection]
-        what = f"{idle.text}; {waits.text}" if idle else waits.text
-        do = "do not start" if starved(member, view.now) else "start too slowly"
-        where = (
-            "while GitHub is well and no other cluster's jobs wait"
-            if around.alone(member)
-            else ("and jobs of other clusters wait as well")
-        )
-        yield UNEXPLAINED.finding(
-            member.name,
-            f"The jobs of {member.name} {do}, {where}; no known fault explains it: {what}.",
-            (waits, *((idle,) if idle else ()), *map(_serving, islice(around.others(member), _MOST_NAMED))),
-            health=Health.DEGRADED,
-            names=member.names,
-            impact=True,
-            reaction=Reaction.ALERT,
-            severity=Severity.TICKET if member.queue and member.queue.count == 1 else None,
-        )
-
-
-def _slow(member: MemberView, late: Evidence) -> Finding:
-    """Return the finding about a member where jobs wait too long although others start, or where that is unknown."""
-    others = "though others start there" if serves(member) else "and whether others start there is not known"
-    return UNEXPLAINED.finding(
-        member.name,
-        f"Jobs of {member.name} wait for long, {others}; no fault that we know explains it: {late.text}.",
-        (late,),
-        health=Health.HEALTHY,
-        names=member.names,
-        reaction=Reaction.ALERT,
-        severity=Severity.TICKET,
-    )
+        if stopped:
+            facts = waiting(view, member)
+            seen = [fact.text for fact in facts[:2]]
+            how = "aren't starting" if view.service[member.name] is Service.STALLED else "are starting too slowly"
+            sentence = f"Jobs of {member.name} {how}, and the cause is unknown: {'; '.join(seen)}."
+            yield UNEXPLAINED.finding(
+                member.name, sentence, facts, health=Health.DEGRADED, names=member.names, since=flow.since
+            )
+        elif queue is not None and not any(view.flows[one.name].backlog for one in view.pools[member.pool.name]):
+            fact = member.github_fact(queued(queue, member, view.now))
+            sentence = f"GitHub lists jobs that {member.name} is not asked to run, and may never run them: {fact.text}."
+            yield UNEXPLAINED.finding(
+                member.name, sentence, (fact,), health=Health.HEALTHY, names=member.names, reaction=Reaction.ALERT
+            )
 
 
 def _explained(view: View, member: MemberView) -> bool:
-    """Return whether another finding about the member, its cluster or its pool explains the waiting jobs.
+    """Return whether another finding about the member, its cluster or GitHub explains the waiting jobs.
 
-    A fault of another pool that may have the jobs explains them too, because GitHub does not report which pool has
+    A problem of another pool that may have the jobs explains them too, because GitHub does not report which pool has
     them.
     """
     others = (other for pool in member.competing_pools for other in view.pools[pool])
-    return any(
-        finding.impact or finding.reaction is Reaction.HOLD or finding.health in {Health.FAILED, Health.BLIND}
-        for one in (member, *others)
-        for finding in (*view.of(one), *view.findings.get(Subject(SubjectKind.POOL, one.pool.name), ()))
-    )
-
-
-def _serving(member: MemberView) -> Evidence:
-    group = member.member.gate.group
-    return member.github_fact(f"jobs keep starting in runner group {group}", member.saw.started_at)
+    findings = [finding for one in (member, *others) for finding in view.of(one)]
+    findings += view.findings.get(member.github.subject, ()) if member.github else ()
+    return any(one.health is not Health.HEALTHY or Trait.SYMPTOM in one.traits for one in findings)
 
 
 UNEXPLAINED = Rule(
     code="Unexplained",
     catalogue=("E2",),
     title="Jobs wait in one cluster, and no known fault explains it",
-    looks_for="jobs that wait for longer than queue_age; GitHub's API answers; no finding that explains it. A switch "
-    "needs jobs that do not start or start too slowly, no such wait in most other clusters, and runners that run for "
-    "assigned jobs and get none, jobs that start in another cluster, or 15 minutes without an incident on GitHub's "
-    "status page (30 if it can't be read)",
-    evidence_against="a job that starts in its runner group, runners that name new jobs of theirs, a known fault, a "
-    "fault at GitHub, or the same in most other clusters",
+    looks_for="jobs that wait for queue_age, or for pending_after while none starts, and no finding that explains it; "
+    "GitHub's list of queued jobs alone leads to no switch",
+    evidence_against="a job that starts, a known cause, a problem at GitHub, or the same in most other clusters",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -437,6 +371,8 @@ UNEXPLAINED = Rule(
     ),
     sources=("ARC#4396", "ARC#3595"),
     runbook="unexplained",
+    alert="ArcMonitorFinding",
+    traits=Trait.SYMPTOM | Trait.MAYBE_GITHUB,
     mended=True,
     second_look=True,
 )

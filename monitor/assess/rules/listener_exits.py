@@ -6,18 +6,14 @@ from dataclasses import dataclass
 from statistics import median
 
 from monitor.assess.conflict import duplicates, loses, same_id, unwatched_double
-from monitor.assess.flow import user_impact
 from monitor.assess.listener_memory import last_words, restarts
 from monitor.assess.rule import RESTART_LISTENER, Rule
 from monitor.assess.view import ListenerView, MemberView, View, steady_after
 from monitor.model.kubernetes import LOGIN_REFUSED, ExitCause, ListenerExit
 from monitor.model.text import count, span
-from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind
+from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind, Trait
 
 _NAMED = frozenset({ExitCause.CONFLICT, ExitCause.NOT_FOUND}) | LOGIN_REFUSED
-
-_GITHUBS = frozenset({ExitCause.RATE_LIMIT, ExitCause.GITHUB_ERROR})
-"""Causes that no cluster is to blame for: other listeners use the same GitHub, often with the same credentials."""
 
 _PATCHED = re.compile(r'Patch "https://(\[[\w:.]+\]|[\w.-]+)')
 
@@ -125,27 +121,22 @@ def _listener_crash_loop(view: View) -> Iterator[Finding]:
             continue
         if loses(member) and unwatched_double(view, member):
             continue
-        yield _loop_finding(member, listener, cause, view.now)
+        yield _loop_finding(member, listener, cause)
 
 
-def _loop_finding(member: MemberView, listener: ListenerView, cause: ExitCause, now: float) -> Finding:
-    impact = user_impact(member, now)
+def _loop_finding(member: MemberView, listener: ListenerView, cause: ExitCause) -> Finding:
     death = listener.death
     window = span(member.thresholds.churn_window)
     times = count(listener.starts, "time")
-    sentence = (
-        f"The listener of {member.name} started {times} within {window}: {_why(member, cause, death)}"
-        f"{'; ' + impact[0].text if impact else ''}."
-    )
-    serious = bool(impact) and cause not in _GITHUBS
+    sentence = f"The listener of {member.name} started {times} within {window}: {_why(member, cause, death)}."
     return LISTENER_CRASH_LOOP.finding(
         member.name,
         sentence,
-        (restarts(member, listener), *((last_words(member, death),) if death else ()), *impact),
-        health=Health.FAILED if serious else Health.DEGRADED,
+        (restarts(member, listener), *((last_words(member, death),) if death else ())),
+        health=Health.DEGRADED,
         names=member.names | {"api_address": _api_address(death)},
-        impact=bool(impact),
-        reaction=Reaction.SWITCH_MEMBER if serious else Reaction.ALERT,
+        # Listeners of other clusters often use the same credentials, and so share the rate limit.
+        reaction=Reaction.HOLD if cause is ExitCause.RATE_LIMIT else None,
         hints=_CAUSES[cause][1] if cause in _CAUSES else (*_LOOK, *_GITOPS),
     )
 
@@ -201,6 +192,8 @@ LISTENER_CRASH_LOOP = Rule(
         "ARC#2633",
     ),
     runbook="listener-crash-loop",
+    alert="ArcMonitorListenerCrashLoop",
+    traits=Trait.MAYBE_GITHUB,
 )
 
 
@@ -325,4 +318,5 @@ LISTENER_RESTARTS = Rule(
     ),
     sources=("ARC#4488", "ARC#4470", "ARC#4356", "actions/scaleset#123"),
     runbook="listener-restarts",
+    alert="ArcMonitorFinding",
 )

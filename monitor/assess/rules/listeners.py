@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from monitor.assess.flow import user_impact
+from monitor.assess.evidence import stalled
 from monitor.assess.matching import Matched, stray
 from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_CONTROLLER, RESTART_LISTENER, Rule
 from monitor.assess.view import ListenerView, MemberView, View
@@ -50,20 +50,18 @@ def _listener_pod_missing(view: View) -> Iterator[Finding]:
             continue
         since, text = found
         lasted = member.at - since
-        if lasted < view.thresholds.listener_absent:
+        if lasted < view.thresholds.listener_absent and stalled(view, member) is None:
             continue
-        impact = user_impact(member, view.now)
         blame = "the controller does not create it again" if listener else "the controller has not created one"
         if _node_lost(listener):
             blame = "ARC creates no other one until that pod is deleted"
         yield LISTENER_POD_MISSING.finding(
             member.name,
             f"{member.name} has had no working listener for {span(lasted)}: {text}; {blame}.",
-            (member.cluster_fact(f"{text}, for {span(lasted)}"), *impact),
+            (member.cluster_fact(f"{text}, for {span(lasted)}"),),
             health=Health.FAILED,
             names=member.names,
             since=since,
-            impact=bool(impact),
             hints=_missing_hints(member),
         )
 
@@ -124,6 +122,7 @@ LISTENER_POD_MISSING = Rule(
     hints=(*_POD, *_NODE_LOST, *_NONE, *_UNREGISTERED),
     sources=("ARC#4331", "ARC#4432", "ARC#4200", "ARC#4469"),
     runbook="listener-pod-missing",
+    alert="ArcMonitorMemberFailed",
     mended=True,
 )
 
@@ -139,15 +138,13 @@ def _listener_not_starting(view: View) -> Iterator[Finding]:
         if not _stuck_starting(pod) or waited < view.thresholds.listener_absent:
             continue
         why = pod.unschedulable or pod.waiting_reason or "its container has no state yet"
-        impact = user_impact(member, view.now)
         yield LISTENER_NOT_STARTING.finding(
             member.name,
             f"The listener of {member.name} has not started for {span(waited)} ({why}); the cause is in the cluster.",
-            (member.cluster_fact(f"pod {pod.name} has been {pod.phase} for {span(waited)}: {why}"), *impact),
+            (member.cluster_fact(f"pod {pod.name} has been {pod.phase} for {span(waited)}: {why}"),),
             health=Health.FAILED,
             names=member.names,
             since=pod.created_at,
-            impact=bool(impact),
         )
 
 
@@ -177,6 +174,7 @@ LISTENER_NOT_STARTING = Rule(
     ),
     sources=("ARC#3867",),
     runbook="listener-not-starting",
+    alert="ArcMonitorMemberFailed",
 )
 
 
@@ -187,16 +185,14 @@ def _listener_silent(view: View) -> Iterator[Finding]:
         if listener is None or listener.pod is None or not listener.hangs:
             continue
         pod, silent = listener.pod, listener.silent_for or 0.0
-        impact = user_impact(member, view.now)
         yield LISTENER_SILENT.finding(
             member.name,
             f"The listener of {member.name} runs and has logged nothing for {span(silent)}: it hangs, or cluster "
             f"{member.member.cluster} can't reach GitHub.",
-            (member.cluster_fact(f"newest log line of pod {pod.name} is {span(silent)} old", pod.last_log_at), *impact),
+            (member.cluster_fact(f"newest log line of pod {pod.name} is {span(silent)} old", pod.last_log_at),),
             health=Health.FAILED,
             names=member.names,
             since=member.at - silent,
-            impact=bool(impact),
         )
 
 
@@ -217,6 +213,7 @@ LISTENER_SILENT = Rule(
     ),
     sources=("ARC#3005", "ARC#3100", "ARC#3204"),
     runbook="listener-silent",
+    alert="ArcMonitorMemberFailed",
     mended=True,
 )
 
@@ -231,17 +228,14 @@ def _listener_astray(view: View) -> Iterator[Finding]:
         text = stray(Matched(scale_sets=member.scale_sets, listeners=listeners, runner_sets=member.runner_sets))
         if not text:
             continue
-        impact = user_impact(member, view.now)
         yield LISTENER_ASTRAY.finding(
             member.name,
             f"The listener of {member.name} has been out of date for {span(spell.lasted)}: {text}. ARC has not "
             "recreated it.",
-            (member.cluster_fact(f"AutoscalingListener {listener.listener.name}: {text}"), *impact),
-            health=Health.FAILED if impact else Health.DEGRADED,
+            (member.cluster_fact(f"AutoscalingListener {listener.listener.name}: {text}"),),
+            health=Health.DEGRADED,
             names=member.names,
             since=spell.since,
-            impact=bool(impact),
-            reaction=Reaction.SWITCH_MEMBER if impact else Reaction.ALERT,
         )
 
 
@@ -264,4 +258,5 @@ LISTENER_ASTRAY = Rule(
     ),
     sources=("ARC#4561", "ARC#4489", "ARC#4629"),
     runbook="listener-astray",
+    alert="ArcMonitorFinding",
 )

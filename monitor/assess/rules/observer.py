@@ -78,6 +78,7 @@ OBSERVER_BLIND = Rule(
         "Redis Sentinel: TILT",
     ),
     runbook="observer-blind",
+    alert="ArcMonitorObserverBlind",
 )
 
 
@@ -105,6 +106,7 @@ STORE_UNWRITABLE = Rule(
     hints=("Free space on the disk of the store, or correct its permissions.", "arc-monitor explain arc-monitor"),
     sources=("docs/concepts.md: an intent is stored before any request is sent",),
     runbook="store-unwritable",
+    alert="ArcMonitorStoreUnwritable",
 )
 
 
@@ -138,4 +140,5 @@ STORE_SLOW = Rule(
     ),
     sources=("docs/concepts.md: an intent is stored before any request is sent",),
     runbook="store-slow",
+    alert="ArcMonitorFinding",
 )

@@ -3,9 +3,9 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from monitor.assess.checks import FENCE, fit
-from monitor.assess.flow import serves
 from monitor.assess.outages import common_faults
 from monitor.assess.rule import Rule
+from monitor.assess.runner_facts import serves
 from monitor.assess.runner_versions import runner_version
 from monitor.assess.verdicts import relapses, worst
 from monitor.assess.view import MemberView, View
@@ -15,33 +15,18 @@ from monitor.model.runner_versions import NEWEST, oldest_accepted
 from monitor.model.signal import Path
 from monitor.model.switch import SwitchKind
 from monitor.model.text import DAY, count, listed, span
-from monitor.model.verdict import Check, Evidence, Finding, GateState, Health, Reaction, Severity, SubjectKind
-
-_WITH_OWN_RULE = frozenset({"conflict", "credentials"})
-
-_NEVER_COMMON = frozenset(
-    {
-        "DuplicateScaleSet",
-        "SharedScaleSetId",
-        "OrphanListener",
-        "FencedMemberServing",
-        "GateNotAsDesired",
-        "ReturnedMember",
-        "StandbyNotReady",
-    }
-)
-"""Codes whose cause is always in one member, even if several members have them."""
+from monitor.model.verdict import Check, Evidence, Finding, GateState, Health, Reaction, Severity, SubjectKind, Trait
 
 
 def _same_fault_everywhere(view: View) -> Iterator[Finding]:
     """Report that most members of a pool got the same fault at about the same time."""
     for pool in sorted(view.pools):
-        for common in common_faults(view, pool, _NEVER_COMMON):
-            if common.kind in _WITH_OWN_RULE:
+        for common in common_faults(view, pool):
+            if common.family:  # these have a rule of their own
                 continue
             sentence = (
-                f"{common.kind} began in {listed(common.clusters)} at about the same time. The members of {pool} "
-                "probably share the cause (GitHub, an image, a policy, a key), so moving jobs would not help."
+                f"{common.findings[0].code} began in {listed(common.clusters)} at about the same time. The members "
+                f"of {pool} probably share the cause (GitHub, an image, a policy, a key), so a switch would not help."
             )
             yield SAME_FAULT_EVERYWHERE.finding(
                 pool,
@@ -59,7 +44,7 @@ SAME_FAULT_EVERYWHERE = Rule(
     catalogue=("B6", "B8", "D3", "D4", "D6", "E1"),
     title="The same fault in most members of a pool",
     looks_for="one code in all of two, or half of three or more, members, begun within the correlation window",
-    evidence_against="the fault ends in all members but one, or its beginnings lie further apart",
+    evidence_against="the fault ends in all members but one, jobs start in another, or it began at other times",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.POOL,
@@ -70,6 +55,8 @@ SAME_FAULT_EVERYWHERE = Rule(
     ),
     sources=("ARC#4601", "ARC#4654"),
     runbook="same-fault-everywhere",
+    alert="ArcMonitorSameFaultEverywhere",
+    traits=Trait.COMMON,
     second_look=True,
 )
 
@@ -128,6 +115,7 @@ NO_HEALTHY_MEMBER = Rule(
     ),
     sources=("Redis Sentinel: no-good-slave",),
     runbook="no-healthy-member",
+    alert="ArcMonitorSameFaultEverywhere",
     second_look=True,
 )
 
@@ -177,7 +165,7 @@ def _without_standby(view: View, members: Sequence[MemberView]) -> Mapping[str, 
             return {}
         failed = next((check for check in ready.checks if check.passed is False and check.name != FENCE), None)
         if member.fence is not None and member.gate is GateState.SHUT and fit(ready):
-            why = member.cluster_fact("it is healthy again, but stays shut until an operator switches back")
+            why = member.cluster_fact("it shows no problem now, but stays closed until an operator switches back")
         elif member.fence is None and failed is not None:
             why = _check_evidence(member, failed, failed.text)
         else:
@@ -222,6 +210,8 @@ STANDBY_NOT_READY = Rule(
     ),
     sources=("ARC#3205",),
     runbook="standby-not-ready",
+    alert="ArcMonitorStandbyNotReady",
+    traits=Trait.LOCAL,
 )
 
 
@@ -288,7 +278,7 @@ STANDBY_UNTESTED = Rule(
     catalogue=("F6", "D6"),
     title="A standby was never tested",
     looks_for="a ready standby of a pool in mode propose or auto, in which no runner has started for 30 days, or never "
-    "since arc-monitor watches it",
+    "since arc-monitor watches it; or a fenced member that has had no work since it stalled",
     evidence_against="a runner that starts there, as in a drill",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
@@ -304,6 +294,7 @@ STANDBY_UNTESTED = Rule(
     ),
     sources=("actions/runner#3768", "KBVE/kbve#12304"),
     runbook="standby-untested",
+    alert="ArcMonitorFinding",
     second_look=True,
 )
 
@@ -372,6 +363,7 @@ FLAPPING = Rule(
     ),
     sources=("ARC#3922", "ARC#4488"),
     runbook="flapping",
+    alert="ArcMonitorFinding",
     second_look=True,
 )
 
@@ -394,23 +386,22 @@ def _returned_member(view: View) -> Iterator[Finding]:
             continue
         if worst(view.of(member)) is not Health.HEALTHY:
             continue
-        sentence = (
-            f"{member.name}, fenced {span(view.now - fence.since)} ago ({fence.reason}), is healthy again. It stays "
-            "shut until an operator resumes it, and the other members keep serving."
-        )
+        fenced = f"{member.name}, fenced {span(view.now - fence.since)} ago ({fence.reason}),"
+        names, hints = member.names | {"intent": fence.intent}, _RESUME if member.resumable else RETURNED_MEMBER.hints
+        if view.memory.flows[member.name].stalled_at > (member.last_job_at or 0.0):
+            fact = member.cluster_fact("it has no jobs now, and none has started since it stalled")
+            sentence = f"{fenced} is not tested: it shows no problem, but has had no work since."
+            yield STANDBY_UNTESTED.finding(
+                member.name, sentence, (fact,), health=Health.HEALTHY, names=names, hints=hints, severity=Severity.INFO
+            )
+            continue
+        sentence = f"{fenced} is healthy again. It stays closed until an operator resumes it."
         passed = count(sum(1 for check in ready.checks if check.passed), "readiness check")
         evidence = (
             member.cluster_fact(f"{passed} of {member.name} passed, all but the fence"),
             member.github_fact(f"{member.member.gate.control} is shut"),
         )
-        yield RETURNED_MEMBER.finding(
-            member.name,
-            sentence,
-            evidence,
-            health=Health.HEALTHY,
-            names=member.names | {"intent": fence.intent},
-            hints=_RESUME if member.resumable else None,
-        )
+        yield RETURNED_MEMBER.finding(member.name, sentence, evidence, health=Health.HEALTHY, names=names, hints=hints)
 
 
 RETURNED_MEMBER = Rule(
@@ -433,5 +424,7 @@ RETURNED_MEMBER = Rule(
         "AWS ARC: postRecovery is an action of its own",
     ),
     runbook="returned-member",
+    alert="ArcMonitorFinding",
+    traits=Trait.LOCAL,
     second_look=True,
 )

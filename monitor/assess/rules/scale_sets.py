@@ -3,12 +3,12 @@
 from collections.abc import Iterator
 
 from monitor.assess.checks import registered
-from monitor.assess.flow import aged, unknown_to_github, user_impact
 from monitor.assess.listener_memory import dying_of, last_words, restarts
 from monitor.assess.matching import in_group, place, same_name
 from monitor.assess.memory import Spell
 from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_LISTENER, Rule
 from monitor.assess.rules.sessions import DELETE_ORPHAN, left_behind
+from monitor.assess.runner_facts import busy_runners, unknown_to_github
 from monitor.assess.view import MemberView, View
 from monitor.model.kubernetes import ExitCause, Listener, ScaleSet, listener_names
 from monitor.model.signal import Path
@@ -25,7 +25,6 @@ def _scale_set_missing(view: View) -> Iterator[Finding]:
         if member.scale_sets is None or member.scale_sets or _being_deleted(member) is not None:
             continue
         text = registered(member).text
-        impact = user_impact(member, view.now)
         gone = member.memory.registered and not member.elsewhere
         blame = "an operator or the controller deleted it" if gone else "installation and configuration differ"
         orphans = left_behind(member)[1:]
@@ -34,10 +33,9 @@ def _scale_set_missing(view: View) -> Iterator[Finding]:
         yield SCALE_SET_MISSING.finding(
             member.name,
             f"In cluster {member.member.cluster} {text}; {blame}.",
-            (member.cluster_fact(text), *impact),
+            (member.cluster_fact(text),),
             health=Health.FAILED,
             names=member.names,
-            impact=bool(impact),
             reaction=Reaction.SWITCH_MEMBER if gone else Reaction.ALERT,
             hints=(DELETE_ORPHAN, *(_DELETE_LISTENER.format(one=one) for one in orphans), *SCALE_SET_MISSING.hints)
             if orphans
@@ -65,6 +63,7 @@ SCALE_SET_MISSING = Rule(
         "ARC#4422",
     ),
     runbook="scale-set-missing",
+    alert="ArcMonitorMemberFailed",
 )
 
 
@@ -134,6 +133,7 @@ NAME_TAKEN = Rule(
     ),
     sources=("ARC#3587", "ARC#3207", "ARC#4035", "ARC PR#4299"),
     runbook="name-taken",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -144,7 +144,6 @@ def _deletion_stuck(view: View) -> Iterator[Finding]:
         if own is None:
             continue
         since = view.memory.sightings.get((member.subject, DELETION_STUCK.code), view.now)
-        impact = user_impact(member, view.now)
         text = (
             f"the deletion of AutoscalingRunnerSet {own.namespace}/{own.name} has not finished for "
             f"{span(view.now - since)}"
@@ -153,10 +152,8 @@ def _deletion_stuck(view: View) -> Iterator[Finding]:
             member.name,
             f"In cluster {member.member.cluster} {text}: its GitHub secret was probably deleted first, which its "
             "finalizer needs; its scale set stays at GitHub.",
-            (member.cluster_fact(text), *impact),
+            (member.cluster_fact(text),),
             health=Health.FAILED,
-            impact=bool(impact),
-            reaction=Reaction.SWITCH_MEMBER if impact else Reaction.ALERT,
             names=member.names | {"scale_set": own.name, "namespace": own.namespace},
         )
 
@@ -190,6 +187,7 @@ DELETION_STUCK = Rule(
     ),
     sources=("ARC#4655", "ARC#2941"),
     runbook="deletion-stuck",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -216,7 +214,7 @@ def _scale_set_rollout(view: View) -> Iterator[Finding]:
         spell, own = member.memory.rollout, member.scale_set
         if spell is None or own is None or not member.runner_sets:
             continue
-        late, idle = aged(member, view.now), _idle_runners(member, own, member.at - spell.since)
+        idle = _idle_runners(member, own, member.at - spell.since)
         number = sum(one.running + one.pending for one in member.runner_sets)
         left = count(number, "runner")
         sentence = (
@@ -227,17 +225,12 @@ def _scale_set_rollout(view: View) -> Iterator[Finding]:
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
         yield SCALE_SET_ROLLOUT.finding(
             member.name,
-            f"{sentence}; {late.text}." if late else f"{sentence}.",
-            (
-                member.cluster_fact(f"{own.name} has no AutoscalingListener, and {left} left"),
-                *((late,) if late else ()),
-            ),
-            health=Health.FAILED if late else Health.DEGRADED,
+            f"{sentence}.",
+            (member.cluster_fact(f"{own.name} has no AutoscalingListener, and {left} left"),),
+            health=Health.DEGRADED,
             names=member.names | ({"target": others[0]} if others else {}),
             since=spell.since,
-            impact=late is not None,
-            reaction=Reaction.SWITCH_MEMBER if late else Reaction.ALERT,
-            severity=Severity.PAGE if late else Severity.TICKET if idle else Severity.INFO,
+            severity=Severity.TICKET if idle else Severity.INFO,
             hints=(*_IDLE, *_JOBS) if idle else _JOBS,
         )
 
@@ -250,10 +243,8 @@ def _idle_runners(member: MemberView, own: ScaleSet, lasted: float) -> int:
     """
     sets = member.runner_sets or ()
     hanging = sum(one.pending for one in sets) if lasted > member.thresholds.pending_after else 0
-    if member.counts is not None and not member.shared:
-        busy = member.counts.working >= sum(one.running + one.pending for one in sets)
-        return 0 if busy else max(own.min_runners, hanging)
-    return max(own.min_runners, hanging)
+    all_busy = (busy_runners(member) or 0) >= sum(one.running + one.pending for one in sets)
+    return 0 if all_busy else max(own.min_runners, hanging)
 
 
 def _outlook(member: MemberView, spell: Spell, idle: int) -> str:
@@ -271,7 +262,7 @@ SCALE_SET_ROLLOUT = Rule(
     catalogue=("B2",),
     title="A rollout delays the listener",
     looks_for="no AutoscalingListener while runners are left, phase Pending (before ARC 0.14.0 no phase), and a "
-    "controller whose update strategy is not immediate; a switch needs jobs that wait for longer than queue_age",
+    "controller whose update strategy is not immediate; a switch needs jobs that wait",
     evidence_against="an AutoscalingListener; without runners and without a listener it is ListenerPodMissing",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
@@ -280,6 +271,7 @@ SCALE_SET_ROLLOUT = Rule(
     hints=(*_JOBS, *_IDLE),
     sources=("ARC autoscalingrunnerset_controller.go: drainingJobs", "ARC#4432", "ARC#4563", "ARC#4200"),
     runbook="scale-set-rollout",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -290,7 +282,6 @@ def _scale_set_gone(view: View) -> Iterator[Finding]:
         dying = _dying(member)
         if not dying and (reported is None or not _no_steady_listener(member)):
             continue
-        impact = user_impact(member, view.now)
         known = str(member.scale_set.scale_set_id) if member.scale_set else member.member.scale_set
         sentence = (
             f"GitHub has no scale set {known} any more: {member.name} was removed there for inactivity or in an "
@@ -299,10 +290,9 @@ def _scale_set_gone(view: View) -> Iterator[Finding]:
         yield SCALE_SET_GONE.finding(
             member.name,
             sentence,
-            (*dying, *((reported,) if reported else ()), *impact),
+            (*dying, *((reported,) if reported else ())),
             health=Health.FAILED,
             names=member.names,
-            impact=bool(impact),
         )
 
 
@@ -345,6 +335,7 @@ SCALE_SET_GONE = Rule(
     ),
     sources=("ARC#3205", "ARC#3935", "ARC#4370", "cloudbase/garm#493"),
     runbook="scale-set-gone",
+    alert="ArcMonitorMemberFailed",
     mended=True,
 )
 
@@ -355,16 +346,14 @@ def _scale_set_moved(view: View) -> Iterator[Finding]:
         reported = None if member.moving else _in_other_group(member)
         if reported is None:
             continue
-        impact = user_impact(member, view.now)
         names = member.names
         yield SCALE_SET_MOVED.finding(
             member.name,
             f"Scale set {member.member.scale_set} of {member.name} is not in runner group {member.member.gate.group} "
             f"({reported.text}), so repositories with access to that group do not reach it.",
-            (reported, *impact),
+            (reported,),
             health=Health.DEGRADED,
             names=names,
-            impact=bool(impact),
         )
 
 
@@ -399,4 +388,5 @@ SCALE_SET_MOVED = Rule(
     ),
     sources=("actions/actions-runner-controller: autoscalingrunnerset_controller.go", "ARC#4285"),
     runbook="scale-set-moved",
+    alert="ArcMonitorFinding",
 )

@@ -19,7 +19,6 @@ from monitor.assess.conflict import (
     unwatched_double,
     watched,
 )
-from monitor.assess.flow import aged, user_impact
 from monitor.assess.listener_memory import last_words, restarts
 from monitor.assess.matching import Holder, group_of, identity, in_order
 from monitor.assess.outages import common_faults
@@ -28,7 +27,7 @@ from monitor.assess.view import ListenerView, MemberView, View
 from monitor.model.kubernetes import ExitCause, Listener
 from monitor.model.session import listening_since
 from monitor.model.text import listed, span
-from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind
+from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind, Trait
 
 
 def _duplicate_scale_set(view: View) -> Iterator[Finding]:
@@ -218,6 +217,8 @@ DUPLICATE_SCALE_SET = Rule(
         "ARC#2905",
     ),
     runbook="duplicate-scale-set",
+    alert="ArcMonitorSessionConflict",
+    traits=Trait.LOCAL,
 )
 
 
@@ -265,6 +266,8 @@ SHARED_SCALE_SET_ID = Rule(
     ),
     sources=("ARC#3382",),
     runbook="shared-scale-set-id",
+    alert="ArcMonitorSessionConflict",
+    traits=Trait.LOCAL,
 )
 
 
@@ -365,6 +368,8 @@ ORPHAN_LISTENER = Rule(
         "ARC PR#4657",
     ),
     runbook="orphan-listener",
+    alert="ArcMonitorSessionConflict",
+    traits=Trait.LOCAL,
 )
 
 
@@ -386,10 +391,10 @@ def _stale_session(view: View) -> Iterator[Finding]:
         yield STALE_SESSION.finding(
             member.name,
             sentence,
-            (*_refusals(member, listener), *user_impact(member, view.now)),
+            tuple(_refusals(member, listener)),
             health=Health.DEGRADED,
             # Another exit begins the wait anew, and users have waited through all of it.
-            reaction=Reaction.ALERT if aged(member, view.now) else None,
+            reaction=Reaction.ALERT if view.flows[member.name].overdue else None,
             names=member.names,
             since=since,
         )
@@ -435,6 +440,8 @@ STALE_SESSION = Rule(
         "cloudbase/garm#700",
     ),
     runbook="stale-session",
+    alert="ArcMonitorSessionConflict",
+    family="conflict",
 )
 
 
@@ -445,9 +452,8 @@ def _session_stuck(view: View) -> Iterator[Finding]:
         listener = member.listener
         if since is None or listener is None or member.at - since < view.thresholds.session_grace:
             continue
-        served, impact = served_without_session(member), user_impact(member, view.now)
         # With a single watched cluster nothing rules out that an unwatched one runs the jobs.
-        certain = bool(impact) or (served is None and len(view.clusters) > 1)
+        certain = served_without_session(member) is None and len(view.clusters) > 1
         sentence = (
             f"GitHub has refused {member.name}'s listener a session for {span(member.at - since)}. A session that was "
             f"left behind should have expired within {span(view.thresholds.session_grace)}. Either a cluster that is "
@@ -456,12 +462,10 @@ def _session_stuck(view: View) -> Iterator[Finding]:
         yield SESSION_STUCK.finding(
             member.name,
             sentence,
-            (*_refusals(member, listener), *impact),
+            tuple(_refusals(member, listener)),
             health=Health.FAILED if certain else Health.DEGRADED,
-            reaction=None if certain else Reaction.ALERT,
             names=member.names,
             since=since,
-            impact=bool(impact),
         )
 
 
@@ -493,6 +497,9 @@ SESSION_STUCK = Rule(
     ),
     sources=("ARC#4285", "ARC#3210"),
     runbook="session-stuck",
+    alert="ArcMonitorSessionConflict",
+    traits=Trait.MAYBE_GITHUB,
+    family="conflict",
     mended=True,
 )
 
@@ -500,8 +507,8 @@ SESSION_STUCK = Rule(
 def _conflict_everywhere(view: View) -> Iterator[Finding]:
     """Report session conflicts in all clusters at once, without a second installation or listener."""
     for pool in sorted(view.pools):
-        for common in common_faults(view, pool, frozenset()):
-            if common.kind != "conflict":
+        for common in common_faults(view, pool):
+            if common.family != SESSION_STUCK.family:
                 continue
             sentence = (
                 f"The listeners of {pool} are refused a session in {listed(common.clusters)} at about the same time. "
@@ -541,5 +548,7 @@ CONFLICT_EVERYWHERE = Rule(
     ),
     sources=("ARC#3922",),
     runbook="conflict-everywhere",
+    alert="ArcMonitorSameFaultEverywhere",
+    traits=Trait.COMMON,
     second_look=True,
 )

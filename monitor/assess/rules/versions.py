@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator
 
-from monitor.assess.flow import user_impact
 from monitor.assess.matching import release
 from monitor.assess.rule import REINSTALL, Rule
 from monitor.assess.runner_versions import CODE, OUTDATED, RunnerVersion, judged, refused_since
@@ -24,7 +23,6 @@ def _scale_set_outdated(view: View) -> Iterator[Finding]:
         scale_set = member.scale_set
         if scale_set is None or scale_set.phase != OUTDATED or _has_pod(member):
             continue
-        impact = user_impact(member, view.now)
         sentence = (
             f"{scale_set.name} in cluster {member.member.cluster} is Outdated and has no working listener: "
             f"{_why_refused(view, member)}."
@@ -36,11 +34,9 @@ def _scale_set_outdated(view: View) -> Iterator[Finding]:
                 member.cluster_fact(f"{scale_set.namespace}/{scale_set.name} has phase Outdated"),
                 *_image_evidence(view, member),
                 *_deprecated(member),
-                *impact,
             ),
             health=Health.FAILED,
             names=member.names,
-            impact=bool(impact),
         )
 
 
@@ -94,6 +90,7 @@ SCALE_SET_OUTDATED = Rule(
     ),
     sources=("ARC#4595", "ARC#4601", "ARC#4660", "ARC PR#4404"),
     runbook="scale-set-outdated",
+    alert="ArcMonitorMemberFailed",
     mended=True,
 )
 
@@ -164,6 +161,7 @@ RUNNER_VERSION_ENDING = Rule(
     ),
     sources=("actions/runner#4305", "actions/runner#4392", "ARC#4601"),
     runbook="runner-version-ending",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -227,6 +225,7 @@ VERSION_MISMATCH = Rule(
     ),
     sources=("ARC#4080", "ARC#3233", "ARC autoscalingrunnerset_controller.go: version check"),
     runbook="version-mismatch",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -267,6 +266,7 @@ VERSION_SKEW = Rule(
     ),
     sources=("ARC#4629", "ARC#4080"),
     runbook="version-skew",
+    alert="ArcMonitorFinding",
 )
 
 
@@ -307,4 +307,5 @@ UNTESTED_RELEASE = Rule(
     ),
     sources=("ARC#4646",),
     runbook="untested-release",
+    alert="ArcMonitorFinding",
 )

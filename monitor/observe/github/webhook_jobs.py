@@ -148,6 +148,7 @@ class WorkflowJobs:
         self._running: OrderedDict[int, str] = OrderedDict()
         self._starts: OrderedDict[int, _Started] = OrderedDict()
         self._counted: OrderedDict[int, JobCounts] = OrderedDict()
+        self._failed_in: OrderedDict[int, str] = OrderedDict()
         self._skew = 0.0
         self._feed = JobFeed()
         self._steady_since = 0.0
@@ -328,7 +329,7 @@ class WorkflowJobs:
             if rank < self._past.get(job.id, 0):
                 return
             if rank == _RANKS["completed"] and self._past.get(job.id) != rank:
-                self._note_end(job)
+                self._note_end(job, repository)
             self._waiting.pop(job.id, None)
             self._running.pop(job.id, None)
             if rank == _RANKS["in_progress"] and self._routing.candidates(job.labels).fit:
@@ -392,7 +393,7 @@ class WorkflowJobs:
         self._counted[group] = self._counted.get(group, JobCounts()) + JobCounts(started=1, waits=waits)
         _shorten(self._counted, _MAX_GROUPS)
 
-    def _note_end(self, job: WorkflowJobShape) -> None:
+    def _note_end(self, job: WorkflowJobShape, repository: str) -> None:
         """Count a job for the runner group that served it to its end."""
         group = job.runner_group_id
         if not job.runner_id or not group or job.started_at is None or job.completed_at is None:
@@ -408,7 +409,10 @@ class WorkflowJobs:
                     counted,
                     failed=counted.failed + 1,
                     failed_seconds=counted.failed_seconds + max(0.0, ran),
+                    failed_alike=counted.failed_alike + (self._failed_in.get(group, repository) == repository),
                 )
+                self._failed_in[group] = repository
+                _shorten(self._failed_in, _MAX_GROUPS)
 
     def _ours_at(self, timestamp: datetime | None) -> float | None:
         """Return a GitHub timestamp in our clock's time."""

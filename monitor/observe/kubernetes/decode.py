@@ -33,6 +33,7 @@ SCALE_SET_LABEL = "actions.github.com/scale-set-name"
 _SCALE_SET_NAMESPACE_LABEL = "actions.github.com/scale-set-namespace"
 _SCALE_SET_ID = "runner-scale-set-id"
 _GROUP_ANNOTATION = "actions.github.com/runner-group-name"
+_NAMESPACE_FLAG = "--watch-single-namespace"
 _ENDPOINT_FLAG = "--listener-metrics-endpoint"
 _STRATEGY_FLAG = "--update-strategy"
 
@@ -242,6 +243,7 @@ def _controller(source: api_types.Deployment, _: float) -> Controller:
         ready=(source.status.ready_replicas if source.status else 0) or 0,
         listener_endpoint=_flag(spec, _ENDPOINT_FLAG) or LISTENER_ENDPOINT,
         update_strategy=_flag(spec, _STRATEGY_FLAG),
+        watch_namespace=_flag(spec, _NAMESPACE_FLAG),
     )
 
 

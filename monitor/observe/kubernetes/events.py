@@ -1,8 +1,8 @@
-"""Read Events about pods: when listeners were started, and for which pods an autoscaler adds a node.
+"""Read Events about pods: when listeners were started, and for which pods a node is added or an image is pulled.
 
 Events exist for about an hour. They are the most expensive list for the API server: they come from etcd, all of a
-namespace whatever the selector. While every listener has a running pod, they are rarely read, and scale-ups only for
-namespaces with pods that no node has room for. Cluster Autoscaler records ``TriggeredScaleUp`` and Karpenter
+namespace whatever the selector. While every listener has a running pod, they are rarely read, and the others only for
+namespaces with pods that wait. Cluster Autoscaler records ``TriggeredScaleUp`` and Karpenter
 ``Nominated``, both about the pod (``eventing_scale_up_processor.go``, ``scheduling/events.go``).
 """
 
@@ -95,7 +95,8 @@ def _running(listeners: Part[Listener], pods: Part[ListenerPod], now: float) -> 
     return frozenset((pod.uid, pod.restart_count) for pod in pods.items)
 
 
-REASONS = ("TriggeredScaleUp", "Nominated")
+SCALE_UP = ("TriggeredScaleUp", "Nominated")
+IMAGE_PULL = ("Pulling",)
 
 
 def _pod_name(source: api_types.Event, _: float) -> str:
@@ -107,10 +108,10 @@ def _pod_name(source: api_types.Event, _: float) -> str:
 _PODS = decode.decoder(api_types.Event, _pod_name)
 
 
-async def awaited_pods(reader: Reader, namespace: str) -> frozenset[str]:
-    """Return the names of the pods in a namespace for which nodes were requested; none if Events can't be read."""
+async def pods_with(reader: Reader, namespace: str, reasons: Sequence[str]) -> frozenset[str]:
+    """Return the names of the pods in a namespace with an Event of these reasons; none if Events can't be read."""
     found = frozenset[str]()
-    for reason in REASONS:
+    for reason in reasons:
         selector = {"fieldSelector": f"reason={reason},involvedObject.kind=Pod"}
         events = await reader.part(Query("runner_troubles", list_reader.EVENTS, _PODS, selector), (namespace,))
         found |= frozenset(events.items or ())

@@ -36,6 +36,8 @@ _PREFIXES: Final = (_STARTUPS, *(name + end for name in _NAMES for end in (b"{",
 _SAMPLE: Final = re.compile(rb"(\w+)(\{.*\})? (\S+)(?: -?\d+)?\s*")
 # Quotes within a label's value are escaped, so that no job's name can look like a label of its own.
 _RESULT: Final = re.compile(rb'[{,]job_result="(\w*)"')
+_REPOSITORY: Final = re.compile(rb'[{,]repository="([^"]{1,100})"')
+_MOST_REPOSITORIES: Final = 10_000
 _LARGEST: Final = 2.0**53
 """Above this, a float can't count."""
 
@@ -55,6 +57,7 @@ class ListenerTotals:
         self.size = 0
         self._gauges: defaultdict[str, int] = defaultdict(int)
         self._counters: defaultdict[str, float] = defaultdict(float)
+        self._failed_in: defaultdict[bytes, int] = defaultdict(int)
         self._within = [0] * len(WAITS)
 
     def add(self, line: bytes) -> None:
@@ -79,6 +82,8 @@ class ListenerTotals:
         if field := _COUNTERS.get((name, result[1] if result else b"")):
             # ARC before 0.15 subtracts timestamps that GitHub may omit, so a sum of durations can be negative.
             self._counters[field] += max(0.0, _number(name, value, signed=field == "failed_seconds"))
+        if field == "failed" and len(self._failed_in) < _MOST_REPOSITORIES and (found := _REPOSITORY.search(labels)):
+            self._failed_in[found[1]] += int(_number(name, value))
 
     def gauges(self, listener: str) -> ListenerGauges:
         """Return the totals; metrics that the page lacks are None."""
@@ -93,6 +98,7 @@ class ListenerTotals:
             failed=int(self._counters["failed"]),
             failed_seconds=self._counters["failed_seconds"],
             waits=self._waits(),
+            failed_alike=max(self._failed_in.values(), default=0),
         )
 
     def _waits(self) -> tuple[int, ...]:

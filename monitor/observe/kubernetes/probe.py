@@ -100,6 +100,7 @@ def by_our_clock(seen: ClusterObservation, skew: float | None) -> ClusterObserva
         listeners=_moved(seen.listeners, by, "created_at"),
         listener_pods=None if pods is None else tuple(_with_exits(pod, by) for pod in pods),
         listener_starts=_moved(seen.listener_starts, by, "at"),
+        runner_sets=_moved(seen.runner_sets, by, "queued_since"),
         runner_troubles=_moved(seen.runner_troubles, by, "since"),
         runner_jobs=_moved(seen.runner_jobs, by, "started_at"),
     )

@@ -6,13 +6,23 @@ of them is in memory at a time.
 """
 
 import asyncio
+import heapq
 import math
 from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 
 from monitor.model.fleet import Timing
-from monitor.model.kubernetes import NO_POD, NO_ROOM, POD_FAILED, SCALING_UP, RunnerSet, RunnerTrouble
+from monitor.model.kubernetes import (
+    CREATING,
+    NO_POD,
+    NO_ROOM,
+    POD_FAILED,
+    PULLING,
+    SCALING_UP,
+    RunnerSet,
+    RunnerTrouble,
+)
 from monitor.model.signal import Gap
 from monitor.observe.kubernetes import api_types, decode, events, list_reader
 from monitor.observe.kubernetes.failures import Failure
@@ -164,6 +174,7 @@ class RunnerTally:
         unsettled: runners that run for less than ``SETTLED`` seconds and have no job.
         waiting: names of the pending ones that are old enough to have a pod; its name is the same.
         starting: reason by name of the pods that wait for a node, or for their images there.
+        created: when each runner that has not finished was created.
     """
 
     def __init__(self) -> None:
@@ -173,29 +184,41 @@ class RunnerTally:
         self.unsettled = 0
         self.waiting: set[str] = set()
         self.starting: dict[str, str] = {}
+        self.created: list[float] = []
 
     def take(self, page: decode.Page[Runner]) -> None:
         """Count one page."""
         for runner in page.items:
             self.phases[runner.phase] += 1
+            if runner.phase != "Succeeded":
+                self.created.append(runner.created_at)
             self.crashed += runner.crashed
             self.unsettled += runner.phase == "Running" and runner.steady_for < SETTLED
             if runner.phase == "Pending" and not runner.crashed and runner.steady_for >= SHORT:
                 self.waiting.add(runner.name)
             if runner.phase in {"Running", "Succeeded"}:
                 continue
-            if runner.reason in {NO_ROOM, "ContainerCreating"}:
+            if runner.reason in {NO_ROOM, CREATING}:
                 self.starting[runner.name] = runner.reason
             key = (runner.phase, runner.reason)
             if key not in self.counts and len(self.counts) >= _MOST_REASONS:
                 key = (runner.phase, "other reasons")
             self.counts.setdefault(key, _Count()).add(runner)
 
-    def await_nodes(self, pods: Collection[str]) -> None:
-        """Count those of these pods that do not run yet as waiting for a node that is being added."""
+    def queued_since(self) -> float | None:
+        """Return when the oldest job without a running runner arrived; None if all runners run.
+
+        ARC creates a runner for each job, and GitHub gives the oldest job to whichever runner starts first. So the jobs
+        that wait are the newest ones, whichever runners are stuck.
+        """
+        missing = len(self.created) - self.phases["Running"]
+        return heapq.nlargest(missing, self.created)[-1] if missing > 0 else None
+
+    def on_their_way(self, pods: Collection[str], progress: str) -> None:
+        """Count those of these pods that do not run yet under the reason ``progress``."""
         coming = sorted(name for name in self.starting if name in pods)
         found = _Count(examples=coming[:EXAMPLES])
-        for reason, number in Counter(self.starting[name] for name in coming).items():
+        for reason, number in Counter(self.starting.pop(name) for name in coming).items():
             waiting = self.counts.get(("Pending", reason))
             if waiting is None:  # counted with other reasons
                 continue
@@ -206,7 +229,7 @@ class RunnerTally:
             if not waiting.count:
                 del self.counts["Pending", reason]
         if found.count:
-            self.counts["Pending", SCALING_UP] = found
+            self.counts["Pending", progress] = found
 
     def troubles(self, one: RunnerSet) -> list[RunnerTrouble]:
         """Return the counts, largest first."""
@@ -247,7 +270,7 @@ class _Known:
         flicker_since: the same, but runners may have been complete in between for up to ``FLICKER`` seconds.
         missing_at: newest poll in which runners were missing.
         read_at: when its runners were read last, also in vain.
-        tally: its runners then; None if they could not be read.
+        tally: its runners then; None if they could not be read. ``queued_since`` follows from them.
         crashed_at: when one of them had crashed; ``crashing_since`` is when the first of those runners was created. ARC
             replaces a runner after its sixth failure, and the new one has none at first.
         explained_at: when ``troubles`` were determined; ``explained`` is how many runners were missing then, and
@@ -260,6 +283,7 @@ class _Known:
     missing_at: float = -math.inf
     read_at: float = -math.inf
     tally: RunnerTally | None = None
+    queued_since: float | None = None
     crashed_at: float = -math.inf
     crashing_since: float = math.inf
     explained_at: float = -math.inf
@@ -296,7 +320,7 @@ class _Known:
 
     def count(self, tally: RunnerTally, now: float) -> None:
         """Add a new count of its runners."""
-        self.tally = tally
+        self.tally, self.queued_since = tally, tally.queued_since()
         if tally.crashed:
             found = tally.counts.get(("Pending", POD_FAILED)) or _Count()  # none if it was counted with other reasons
             found.since = min(found.since, self.crashing_since if self.crashes(now) else math.inf)
@@ -320,6 +344,12 @@ class _Known:
         pending, running, failed = phases["Pending"] + fresh, phases["Running"] - fresh, phases["Failed"]
         total = pending + running + failed
         return replace(one, current=total, pending=pending, running=running, failed=failed, counted=True)
+
+    def aged(self, one: RunnerSet) -> RunnerSet:
+        """Return the set with the arrival of its oldest waiting job, if it was read since runners are missing."""
+        if self.tally is None or self.missing_since is None or self.read_at <= self.missing_since:
+            return one
+        return replace(one, queued_since=self.queued_since, counted_at=self.read_at)
 
 
 class RunnerReader:
@@ -363,6 +393,7 @@ class RunnerReader:
             gaps.setdefault(gap.reason, gap)
         found = [known.troubles for _, known in sorted(self._known.items()) if known.troubles is not None]
         troubles = tuple(each for one in found for each in one) if found else None
+        counted = {key: self._known[key].aged(one) for key, one in counted.items()}
         items = sets.items and tuple(counted.get(_key(one), one) for one in every)
         return replace(sets, items=items), troubles, tuple(gaps.values())
 
@@ -420,8 +451,11 @@ class RunnerReader:
                     gaps.append(pods.gap(PART))
                     continue
                 if NO_ROOM in pods.starting.values():
-                    known.awaiting = await events.awaited_pods(reader, one.namespace)
-                pods.await_nodes(known.awaiting)
+                    known.awaiting = await events.pods_with(reader, one.namespace, events.SCALE_UP)
+                pods.on_their_way(known.awaiting, SCALING_UP)
+                if creating := {name for name, reason in pods.starting.items() if reason == CREATING}:
+                    pulling = await events.pods_with(reader, one.namespace, events.IMAGE_PULL)
+                    pods.on_their_way(creating & pulling, PULLING)
                 _add_pods(tally, pods)
             known.troubles = tuple(tally.troubles(one))
         return tuple(gaps)

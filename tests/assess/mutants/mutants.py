@@ -16,7 +16,7 @@ from assess.test_assess_sessions import TestRecognition
 from assess.values import START, Daemon, cluster_obs, observer, snapshot
 from decide.scene import EU, NOW, US, Scene, pool, verdict
 
-from monitor.assess import checks, matching, memory_update, outages, verdicts, view_builder
+from monitor.assess import checks, github_memory, grading, matching, memory_update, outages, verdicts, view_builder
 from monitor.assess.memory import extend
 from monitor.assess.registry import RULES
 from monitor.assess.rule import Rule
@@ -117,15 +117,15 @@ def _impact_anyhow(rule: Rule) -> Patch:
 
 
 def _zero_is_bad(patch: pytest.MonkeyPatch) -> None:
-    whole = memory_update._fold_member
+    whole = memory_update.fold_member
 
-    def fold(was: Any, matched: Any, observation: Any, max_gap: float) -> Any:
-        found = whole(was, matched, observation, max_gap)
+    def fold(was: Any, matched: Any, observation: Any, fleet: Any) -> Any:
+        found = whole(was, matched, observation, fleet)
         if found.running:
             return found
-        return replace(found, stuck=extend(was.stuck, observation.at, max_gap))
+        return replace(found, stuck=extend(was.stuck, observation.at, fleet.timing.freshness))
 
-    patch.setattr(memory_update, "_fold_member", fold)
+    patch.setattr(memory_update, "fold_member", fold)
 
 
 def _unknown_is_bad(patch: pytest.MonkeyPatch) -> None:
@@ -165,12 +165,12 @@ def a_reading_too_old_says_nothing() -> None:
 
 def _offline_is_gone(patch: pytest.MonkeyPatch) -> None:
     """Whoever is offline was online once."""
-    whole = memory_update._fold_group
+    whole = github_memory._fold_group
 
     def fold(was: Any, counts: Any, at: float, max_gap: float) -> Any:
         return whole(was, replace(counts, online_ids=counts.online_ids | frozenset(range(100))), at, max_gap)
 
-    patch.setattr(memory_update, "_fold_group", fold)
+    patch.setattr(github_memory, "_fold_group", fold)
 
 
 def _page_ignored(patch: pytest.MonkeyPatch) -> None:
@@ -395,7 +395,7 @@ MUTANTS = (
     Mutant(
         "a member that lets no jobs in is not left",
         "a sick standby asks for a switch",
-        lambda patch: patch.setattr(WALK, "soften", lambda _, finding, __: finding),
+        lambda patch: patch.setattr(grading, "_graded", lambda *arguments: arguments[3]),
         case=a_dark_standby_is_an_alert,
     ),
     Mutant(
@@ -419,7 +419,7 @@ MUTANTS = (
     Mutant(
         "what moves a member has lasted itself",
         "the member has been failed for long, by whatever",
-        _set("monitor.model.verdict.Verdict.urgent", property(lambda _: True)),
+        _set("monitor.decide.blocks._lasted", lambda *_: True),
         "E5b",
     ),
     Mutant(
@@ -443,7 +443,7 @@ MUTANTS = (
     Mutant(
         "a double that may serve is not left",
         "nobody looks for one",
-        _set("monitor.assess.urgency.stood_in_for", lambda *_: False),
+        _set("monitor.assess.grading.doubled", lambda *_: False),
         case=for_a_double_that_may_serve_a_person_is_asked,
     ),
 )

@@ -10,7 +10,7 @@ expect:
     - {code: StaleSession, subject: linux@eu-west, within: 1m}
     - {code: SessionStuck, subject: linux@eu-west, within: 6m30s}
   switches:
-    - {kind: failover, source: [eu-west], target: [us-east], outcome: done, within: 5m30s}
+    - {kind: failover, source: [eu-west], target: [us-east], outcome: done, within: 6m}
   open: [us-east]
 never: {}
 sources: [ARC#4285, ARC#3210]

@@ -10,9 +10,9 @@ timeline:
 lasts: 16m
 expect:
   found:
-    - {code: Unexplained, subject: linux@eu-west, reaction: alert, within: 6m30s}
+    - {code: Unexplained, subject: linux@eu-west, reaction: hold, within: 6m30s}
   decided:
-    - {pool: linux, kind: alert, code: Unexplained}
+    - {pool: linux, kind: hold, code: Unexplained}
   open: [eu-west, us-east]
 never:
   write: true

@@ -9,10 +9,10 @@ timeline:
 lasts: 20m
 expect:
   found:
-    - {code: RunnersPending, subject: linux@eu-west, reaction: switch-member, within: 11m}
+    - {code: RunnersPending, subject: linux@eu-west, reaction: alert, within: 11m}
   switches:
-    - {kind: failover, source: [eu-west], target: [us-east], outcome: done, within: 13m}
-  open: [us-east]
+    - {kind: overflow, target: [us-east], outcome: done, within: 11m}
 never:
   codes: [GitHubUnwell, Unexplained, AllBusy]
-sources: ["design: users who wait are moved whatever the cause is"]
+  fenced: [eu-west]
+sources: ["design: a member that still runs jobs gets help, and is not fenced"]

@@ -1,6 +1,6 @@
 id: E5c
 title: A listener polls, and GitHub never gives it a job
-why: Nothing is wrong in the cluster or at GitHub's API. As the status page shows no incident for a quarter of an hour, the fault is taken to be the region's.
+why: GitHub's list of queued jobs alone proves nothing against a cluster. The standby opens and takes the jobs, and the cluster is not fenced.
 catalogue: [E5]
 timeline:
   - {at: 0s, fault: jobs_not_offered, cluster: eu-west}
@@ -8,10 +8,10 @@ lasts: 22m
 expect:
   found:
     - {code: Unexplained, subject: linux@eu-west, reaction: alert, within: 6m}
-    - {code: Unexplained, subject: linux@eu-west, reaction: switch-member, within: 16m}
   switches:
-    - {kind: failover, source: [eu-west], target: [us-east], outcome: done, within: 19m}
-  open: [us-east]
+    - {kind: overflow, target: [us-east], outcome: done, within: 6m}
+  open: [eu-west, us-east]
 never:
   codes: [GitHubUnwell]
+  fenced: [eu-west]
 sources: [ARC#4443, actions/scaleset#75]

@@ -1,0 +1,102 @@
+"""The flow of a member's jobs as evidence, as text, and as the value that reports show."""
+
+from monitor.assess.runner_facts import bound_in_vain, busy_runners, idle_in_vain, last_worked, tally_of
+from monitor.assess.view import MemberView, View
+from monitor.model.flow import Flow, FlowState
+from monitor.model.github import QueuedJobs
+from monitor.model.service import Service
+from monitor.model.signal import Path
+from monitor.model.text import count, span
+from monitor.model.verdict import Evidence, Health
+
+
+def queued(queue: QueuedJobs, member: MemberView, now: float) -> str:
+    """Return how many jobs GitHub lists as queued and for how long, with the address of the oldest if it is known."""
+    same_oldest = member.queue is not None and member.queue.oldest_at == queue.oldest_at
+    address = f" ({queue.urls[0]})" if queue.urls and same_oldest else ""
+    oldest = f", the oldest for {span(now - queue.oldest_at)}{address}" if queue.oldest_at is not None else ""
+    return f"{count(queue.count, 'job')} {'is' if queue.count == 1 else 'are'} queued for {queue.label}{oldest}"
+
+
+def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
+    """Return evidence of the member's backlog from each source that shows it, the most telling first."""
+    backlog, queue = view.flows[member.name].backlog, view.queues.get(member.name)
+    if backlog is None:
+        return ()
+    facts = []
+    stalled = backlog.stalled_for >= member.starts_within
+    if queue is not None and queue.count:
+        quiet = f", and none has started for {span(backlog.stalled_for)}" if stalled else ""
+        facts.append(member.github_fact(queued(queue, member, view.now) + quiet))
+    if backlog.source is Path.KUBERNETES:
+        jobs = f"{count(backlog.count, 'job')} {'has' if backlog.count == 1 else 'have'} no runner"
+        facts.append(member.cluster_fact(f"{jobs}, the oldest for at least {span(backlog.waited)}"))
+    facts += filter(None, (idle_in_vain(member), bound_in_vain(member), _group_quiet(member) if stalled else None))
+    return tuple(facts)
+
+
+def _group_quiet(member: MemberView) -> Evidence | None:
+    """Return evidence that GitHub has seen no job start for as long as one takes, without gaps in the readings."""
+    watched, window = member.saw.watched, member.starts_within
+    if member.counts is None or watched is None or watched.last - max(watched.since, last_worked(member) or 0) < window:
+        return None
+    where = member.name if member.spread else f"runner group {member.member.gate.group}"
+    return member.github_fact(f"no job has started in {where} for at least {span(window)}")
+
+
+def overdue(view: View, member: MemberView) -> Evidence | None:
+    """Return evidence that a job has waited for ``queue_age`` for a member that should get jobs."""
+    return waiting(view, member)[0] if member.expected and view.flows[member.name].overdue else None
+
+
+def stalled(view: View, member: MemberView) -> Evidence | None:
+    """Return evidence that jobs wait for a member that should get jobs, and none has started in the usual time."""
+    stopped = member.expected and view.flows[member.name].stalled_for >= member.starts_within
+    return waiting(view, member)[0] if stopped else None
+
+
+def describe(view: View, member: MemberView) -> str:
+    """Return the member's service state with its reason, as a sentence without the full stop."""
+    state, facts = view.service[member.name], waiting(view, member)
+    reasons = [fact.text for fact in facts[:1]]
+    if state is Service.DOWN:
+        gone = "its controller is down" if member.controller_down else "its listener is down"
+        reasons.insert(0, "the cluster is unreachable" if member.cluster.silent else gone)
+    elif state is Service.FULL:
+        reasons.insert(0, f"it has reached maxRunners {member.memory.max_runners}")
+    return f"{member.pool.name} is {state} in {member.member.cluster}: {'; '.join(reasons)}"
+
+
+def reported_flow(view: View, member: MemberView) -> Flow:
+    """Return the member's flow for reports and decisions; needs the findings of all rules."""
+    flow, queue, jobs = view.flows[member.name], view.queues.get(member.name), tally_of(member)
+    counts = [one.count for one in (queue, flow.backlog) if one is not None]
+    waits = [flow.backlog.waited] if flow.backlog else []
+    if queue is not None and queue.count and queue.oldest_at is not None:
+        waits.append(max(0.0, view.now - queue.oldest_at))
+    return Flow(
+        state=_coarse(view, member),
+        waiting=max(counts, default=None),
+        oldest=max(waits, default=None),
+        running=busy_runners(member),
+        started_at=member.last_job_at,
+        ended=jobs.recent(view.now),
+        jobs=jobs,
+        listed=member.saw.begun,
+        window=jobs.window(view.now),
+        service=view.service[member.name],
+        limit=member.memory.max_runners,
+        peak=member.memory.peak.high if member.memory.peak else 0,
+        kept_up_since=view.memory.flows[member.name].kept_up_since,
+    )
+
+
+def _coarse(view: View, member: MemberView) -> FlowState:
+    flow, harmed = view.flows[member.name], [one.health for one in view.of(member) if one.impact]
+    if member.expected and (Health.FAILED in harmed or flow.stalled_for >= member.starts_within):
+        return FlowState.STOPPED
+    if member.expected and (harmed or flow.overdue):
+        return FlowState.PARTLY
+    if flow.working:
+        return FlowState.SERVES
+    return FlowState.IDLE if flow.readable else FlowState.UNKNOWN

@@ -1,0 +1,207 @@
+"""Facts about a member's runners that need both its cluster and GitHub: which are real, busy, idle or lost.
+
+GitHub's sources take precedence over the cluster's: webhooks over the listener's own metrics, and runners that GitHub
+lists over those that ARC reports. A count of a runner group belongs to a member only if it has the group to itself.
+
+The Actions service is the third source. Its counters can be stale, and have stayed too high after incidents (ARC#4397;
+tart-runner-fleet ADR 0056): they support or contradict the other sources, and prove nothing by themselves. A count
+that stays too high makes ARC start a runner, which then registers; so the reliable sign is jobs that are assigned while
+no runner is registered.
+"""
+
+from collections import Counter
+
+from monitor.assess.matching import in_group, same_name
+from monitor.assess.view import MemberView, View
+from monitor.model.fleet import GateStrategy
+from monitor.model.flow import WINDOW, JobCounts, Tally
+from monitor.model.kubernetes import owners_of
+from monitor.model.signal import Path
+from monitor.model.text import count, span
+from monitor.model.verdict import Evidence
+
+SEVERAL = 3
+"""Fewest minutes in which jobs have lost their runner, so that it was no single event."""
+
+MISSING_FOR = 60.0
+"""Seconds that the service must report a scale set as missing before it counts. It is polled about twice a minute."""
+
+
+def busy_runners(member: MemberView) -> int | None:
+    """Return how many jobs run in the member's own scale set; None if no source counts them."""
+    if member.counts is not None and not member.shared:
+        return member.counts.working
+    gauges = member.gauges
+    return gauges.running if gauges else None
+
+
+def bound_in_vain(member: MemberView) -> Evidence | None:
+    """Return evidence that jobs are assigned to a scale set without runners, for longer than runners take to start."""
+    spell, reading = member.served.starved, member.service
+    if spell is None or reading is None or reading.found is None or spell.lasted < member.thresholds.pending_after:
+        return None
+    jobs = count(reading.found.statistics.assigned or 0, "job")
+    text = f"{jobs} bound to scale set {reading.name}, and no runner of it has been registered for {span(spell.lasted)}"
+    return member.github_fact(text, path=Path.SERVICE)
+
+
+def unknown_to_github(member: MemberView) -> Evidence | None:
+    """Return evidence that the service has had no such scale set in the runner group for a minute (two polls)."""
+    spell = member.served.missing
+    if spell is None or member.service is None or spell.lasted < MISSING_FOR:
+        return None
+    text = f"the Actions service has no scale set {member.service.name} in runner group {member.service.group}"
+    return member.github_fact(text, path=Path.SERVICE)
+
+
+def last_worked(member: MemberView) -> float | None:
+    """Return when a job last started in the member's runner group.
+
+    In a group that several clusters share, jobs of the others prove nothing about this one. There it is the time when
+    the member's own runners were last online, if GitHub names the runners of the group, or when they last got a job if
+    they report that none has one now.
+    """
+    owners = member.saw.owners
+    if not member.spread or not owners:
+        return member.saw.started_at
+    if jobless(member):
+        return member.memory.started_at
+    installed = (holder.scale_set for holder in member.cluster.memory.inventory)
+    own = {one.name.casefold() for one in installed if same_name(one, member.member) and in_group(one, member.member)}
+    own = own or {member.member.scale_set.casefold()}
+    return max((at for name, at in owners.items() if not own.isdisjoint(owners_of(name))), default=None)
+
+
+def jobless(member: MemberView) -> bool:
+    """Return whether the member's runners run and were read recently, and none of them had a job."""
+    read_at = member.memory.jobless_at
+    return read_at is not None and member.at - read_at < member.starts_within
+
+
+def serves(member: MemberView, window: float | None = None) -> bool:
+    """Return whether a job started in the member's runner group within the window, by default the serving window."""
+    observation = member.github.observation if member.github else None
+    started = member.saw.started_at
+    if observation is None or started is None:
+        return False
+    return observation.at - started < (member.thresholds.serving_window if window is None else window)
+
+
+def idle_for(member: MemberView) -> float:
+    """Return how many seconds runners have run for assigned jobs without, according to GitHub, getting one."""
+    counts, manned, watched = member.counts, member.memory.manned, member.saw.watched
+    if manned is not None and member.shared and jobless(member):
+        return manned.lasted
+    if counts is None or manned is None or watched is None or counts.working:
+        return 0.0
+    return max(0.0, min(manned.last, watched.last) - max(manned.since, watched.since, member.saw.started_at or 0.0))
+
+
+def idle_in_vain(member: MemberView) -> Evidence | None:
+    """Return evidence that runners run for assigned jobs and none of them has got one for ``pending_after``.
+
+    ARC counts a runner as running whether it has a job or not, so GitHub's list decides whether one is busy. As GitHub
+    may report this late, the runners themselves are read before it counts.
+    """
+    own, lasted = member.scale_set, idle_for(member)
+    if own is None or member.runner_sets is None or lasted < member.thresholds.pending_after:
+        return None
+    running, bound = member.running, member.wanted - own.min_runners
+    runs = f"{count(running, 'runner')} {'runs' if running == 1 else 'run'}"
+    return member.cluster_fact(f"{runs} for {count(bound, 'assigned job')}, and for {span(lasted)} none has got one")
+
+
+def unregistered(member: MemberView) -> Evidence | None:
+    """Return evidence that runners run according to the cluster, and GitHub has had none of them for ``queue_age``.
+
+    Either their pods are gone and ARC did not notice (ARC#4148), or they run and never reach GitHub. GitHub's own list
+    takes precedence over the cluster's count; the Actions service has one for each scale set, while jobs are assigned
+    to it.
+    """
+    alive, running = member.memory.alive, member.running
+    if alive is None or not running:
+        return None
+    watched, counts, bound = member.saw.watched, member.counts, member.served.starved
+    if _claimed(member) and counts is not None:
+        if counts.online or watched is None:
+            return None
+        lasted = min(alive.last, watched.last) - max(alive.since, watched.since, _worked_at(member))
+        text, path = "GitHub has listed none of them as online", Path.GITHUB
+    elif bound is not None and bound_in_vain(member) is not None:
+        lasted = min(alive.last, bound.last) - max(alive.since, bound.since)
+        text, path = "none of them has been registered at GitHub", Path.SERVICE
+    else:
+        return None
+    if lasted < member.thresholds.queue_age:
+        return None
+    runners = f"{count(running, 'runner')} {'runs' if running == 1 else 'run'}"
+    return member.github_fact(f"for {span(lasted)} {text}, although {runners} in the cluster", path=path)
+
+
+def left_over(member: MemberView) -> Evidence | None:
+    """Return evidence that runners in the cluster keep slots that jobs need, and have not been at GitHub for minutes.
+
+    Runners start and end between two readings, so the fewest in the cluster are compared with the most at GitHub. Some
+    are enough to explain why jobs wait if the scale set is at its limit; otherwise it must be half of them.
+    """
+    counts, ran, online, watched = member.counts, member.memory.ran, member.saw.online, member.saw.watched
+    if counts is None or ran is None or online is None or watched is None or not _claimed(member):
+        return None
+    if not (least := ran.low):
+        return None
+    lost, limit = least - online.high, member.memory.max_runners
+    if not few_online(member) and (lost <= 0 or (2 * lost < least and (limit is None or least < limit))):
+        return None
+    if not online.high and watched.last - _worked_at(member) < member.thresholds.queue_age:
+        return None
+    running, listed = (least, f"at most {online.high}") if lost > 0 else (_claimed(member), f"{counts.online}")
+    return member.github_fact(f"the cluster reports {count(running, 'running runner')}, and GitHub has {listed} online")
+
+
+def few_online(member: MemberView) -> bool:
+    """Return whether GitHub's newest list has fewer than half of the runners that run according to the cluster."""
+    return member.counts is not None and 2 * member.counts.online < _claimed(member)
+
+
+def _worked_at(member: MemberView) -> float:
+    """Return when GitHub last listed a runner of the group as online, or when an offline one ended; 0.0 if never."""
+    return max(member.saw.online_at or 0.0, member.saw.ended_at or 0.0)
+
+
+def _claimed(member: MemberView) -> int:
+    """Return how many runners run according to the cluster, if GitHub counts those of the member alone; else 0.
+
+    A scale set that moves between groups may leave runners behind in the other one.
+    """
+    own_group = not member.shared and member.member.gate.strategy is not GateStrategy.SCALE_SET_GROUP
+    return member.running if own_group else 0
+
+
+def ended(member: MemberView, now: float, window: float = WINDOW) -> JobCounts | None:
+    """Return the jobs of the last ``window`` seconds by how they ended; None if no source counts them."""
+    return tally_of(member).recent(now, window)
+
+
+def lost_jobs(view: View, member: MemberView) -> int:
+    """Return how many jobs have recently lost their runner, one after the other, in a cluster that answers.
+
+    GitHub may list a runner as offline that works (actions/runner#3448), so the clusters must have fewer runners than
+    GitHub lists in the group. A node or region that fails takes its runners at once, and has findings of its own.
+    """
+    counts, own = member.counts, {one.name for one in member.runner_sets or ()}
+    if counts is None or own.isdisjoint(member.saw.lost) or member.member.gate.strategy is GateStrategy.SCALE_SET_GROUP:
+        return 0
+    found = [cluster.runner_sets_in(member.member.gate.group) for cluster in view.clusters.values()]
+    known = [one for sets in found for one in sets or ()]
+    if None in found or counts.online + counts.busy - counts.working <= sum(one.running for one in known):
+        return 0
+    # ARC 0.15 gives the sets of one pool the same name in every cluster, which tells nothing in a common group.
+    names = Counter(one.name for one in known)
+    times = [at for name in own if names[name] == 1 for at in member.saw.lost.get(name, ()) if view.now - at <= WINDOW]
+    return len(times) if len({at // 60 for at in times}) >= SEVERAL else 0
+
+
+def tally_of(member: MemberView) -> Tally:
+    """Return GitHub's count if webhooks report the member's own runner group, else its listener's."""
+    from_github = not member.shared and member.saw.jobs.read is not None
+    return member.saw.jobs if from_github else member.memory.jobs

@@ -1,0 +1,106 @@
+"""The flow record of a scale set, and the service state that follows from it."""
+
+from dataclasses import dataclass
+
+from monitor.model.fleet import Thresholds
+from monitor.model.service import Service
+from monitor.model.signal import Path
+
+
+@dataclass(frozen=True, slots=True)
+class Backlog:
+    """Jobs that wait for a scale set. All numbers are lower bounds, and times are seconds.
+
+    Attributes:
+        source: who has shown them: the cluster, as runners that it wants and lacks, or GitHub's list of queued jobs.
+        waited: queue time of the oldest.
+        stalled_since: since when none has started and no pod has made progress; ``stalled_for`` is until the reading.
+        progressing: most of the missing runners are on their way: a node is being added or an image is being pulled.
+        requested: False if the listener works, has room, and asks for no runner for them.
+    """
+
+    source: Path
+    count: int
+    waited: float
+    stalled_since: float
+    stalled_for: float
+    progressing: bool = False
+    requested: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class JobFlow:
+    """What is known about the jobs of one scale set. Times are seconds.
+
+    Attributes:
+        readable: whether the cluster or GitHub could be read well enough to notice work.
+        working: whether a job runs, or one started within the serving window; ``started_at`` is when one last did.
+        at_limit: whether all runners up to ``maxRunners`` are in use.
+        backlog: the jobs that wait for it; None if no source shows any.
+        overdue: whether a job has waited for ``queue_age``; it stays so until the longest wait has halved.
+        down_since: since when its cluster, controller or listener is gone and no job has started; None if all are
+            there. ``down_for`` is until the reading.
+        holding: whether most of the wanted runners run and none was lost, so that it has only run out of room.
+    """
+
+    readable: bool = False
+    working: bool = False
+    started_at: float | None = None
+    at_limit: bool = False
+    backlog: Backlog | None = None
+    overdue: bool = False
+    down_since: float | None = None
+    down_for: float = 0.0
+    holding: bool = False
+
+    @property
+    def waited(self) -> float:
+        """Queue time of the oldest job; 0.0 if none is known to wait."""
+        return self.backlog.waited if self.backlog else 0.0
+
+    @property
+    def stalled_for(self) -> float:
+        """How long jobs have waited without a start or progress; 0.0 if none is known to wait."""
+        return self.backlog.stalled_for if self.backlog else 0.0
+
+    @property
+    def progressing(self) -> bool:
+        """Whether the runners for the waiting jobs are on their way."""
+        return self.backlog is not None and self.backlog.progressing
+
+    @property
+    def since(self) -> float | None:
+        """When it went down, or else when it stalled; None if it is neither down nor has waiting jobs."""
+        return self.down_since or (self.backlog.stalled_since if self.backlog else None)
+
+
+def usual_wait(limits: Thresholds) -> float:
+    """Return the seconds within which a job usually starts; ``pending_after`` is twice that."""
+    return limits.pending_after / 2
+
+
+def service(flow: JobFlow, limits: Thresholds) -> Service:
+    """Return the service state; the first condition that holds decides."""
+    if flow.down_since is not None:
+        return Service.DOWN
+    if flow.stalled_for >= usual_wait(limits):
+        return Service.STALLED
+    if flow.at_limit:
+        return Service.FULL
+    if flow.waited >= usual_wait(limits):
+        return Service.SLOW
+    if flow.working or flow.backlog is not None:
+        return Service.SERVING
+    return Service.IDLE if flow.readable else Service.UNKNOWN
+
+
+STATES = {
+    Service.DOWN: "its cluster, controller or listener is gone, and no job starts",
+    Service.STALLED: "jobs are queued, and for the usual start time none has started and no pod has made progress",
+    Service.FULL: "all runners up to `maxRunners` are in use",
+    Service.SLOW: "jobs are queued for longer than the usual start time, but some start or pods make progress",
+    Service.SERVING: "jobs run, and start within the usual time",
+    Service.IDLE: "there is no work",
+    Service.UNKNOWN: "too little could be read",
+}
+"""The meaning of each state, for the manual."""
