@@ -7,6 +7,7 @@ from typing import Final
 
 import msgspec
 
+from monitor.model.errors import Unauthorised
 from monitor.model.github import GitHubObservation, RunnerGroup
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.observe.clock import by_our_clock
@@ -90,10 +91,7 @@ async def _runs(client: GitHubClient, repository: str, now: float, poll: float) 
     ended = (await client.get(path, {**params, "status": "completed"}, shape=RunsShape)).data.workflow_runs
     known = ended or listed
     chosen = known[:: -max(1, len(known) // SAMPLE)][:SAMPLE]
-    replies = await gather_all(
-        client.get(f"{path}/{run.id}/jobs", {"per_page": PER_PAGE}, shape=_Jobs) for run in chosen
-    )
-    runs = [reply.data.jobs for reply in replies]
+    runs = [jobs for jobs in await gather_all(_jobs(client, f"{path}/{run.id}") for run in chosen) if jobs] or [[]]
     durations = [
         (job.completed_at - job.started_at).total_seconds()
         for jobs in runs
@@ -103,6 +101,14 @@ async def _runs(client: GitHubClient, repository: str, now: float, poll: float) 
     # The last change ends the run, which is not read again.
     changes = fmean(max(0, len(_changes(jobs, poll)) - bool(ended)) for jobs in runs)
     return Runs(len(ages) * HOUR / window, changes, fmean(min(1.0, _wait(jobs) / poll) for jobs in runs)), durations
+
+
+async def _jobs(client: GitHubClient, run: str) -> list[_Job]:
+    """Return a run's jobs; none if it has been deleted meanwhile."""
+    try:
+        return (await client.get(f"{run}/jobs", {"per_page": PER_PAGE}, shape=_Jobs)).data.jobs
+    except Unauthorised:
+        return []
 
 
 def _changes(jobs: Sequence[_Job], poll: float) -> set[float]:
