@@ -14,6 +14,7 @@ from benchmarks import (
     github_at_rest,
     judging,
     large_fleet,
+    large_organisation,
     outages,
     page,
     poll_cycle,
@@ -33,12 +34,14 @@ BENCHMARKS = {
     "cycle_cost": cycle_cost.run,
     "judging": judging.run,
     "large_fleet": large_fleet.run,
+    "large_organisation": large_organisation.run,
 }
 QUICK = {
     "poll_cycle": partial(poll_cycle.run, quick=True),
     "fault_to_gate": partial(fault_to_gate.run, quick=True),
     "page": partial(page.run, quick=True),
     "large_fleet": partial(large_fleet.run, quick=True),
+    "large_organisation": partial(large_organisation.run, quick=True),
 }
 
 

@@ -13,6 +13,7 @@ from monitor.sim.rest.reading import (
     ORG,
     RUNNERS,
     Row,
+    Shaped,
     account,
     base,
     fields,
@@ -186,9 +187,11 @@ def list_access(ask: Ask) -> Reply:
     chosen = sorted(_access(owner, group)) if group.visibility == "selected" else []
     if owner.is_enterprise:
         members = {one.id: one for one in github.members(owner)}
-        shown = [shapes.organization(ask.api, members[one]) for one in chosen if one in members]
+        known = [one for one in chosen if one in members]
+        shown = Shaped(known, lambda one: shapes.organization(ask.api, members[one]))
     else:
-        shown = [shapes.repository(ask.api, github.repositories[one]) for one in chosen if github.visible(one)]
+        visible = [one for one in chosen if github.visible(one)]
+        shown = Shaped(visible, lambda one: shapes.repository(ask.api, github.repositories[one]))
     return replace(page(ask, "organizations" if owner.is_enterprise else "repositories", shown), headers={})
 
 
@@ -233,7 +236,7 @@ def list_group_runners(ask: Ask) -> Reply:
         for one in github.runners.values()
         if one.group_id == group.id and not one.repository_id and github.owner(one) is (owner or account(ask))
     ]
-    return page(ask, "runners", [shapes.runner(github, one) for one in found])
+    return page(ask, "runners", Shaped(found, lambda one: shapes.runner(github, one)))
 
 
 def _runners(ask: Ask, owner: Account, body: Json) -> tuple[Runner, ...]:

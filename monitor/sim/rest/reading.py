@@ -1,7 +1,8 @@
 """Shared code of the REST handlers: route table rows, the account and repository of a request, fields and pages."""
 
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final, TypeVar
+from typing import Any, Final, Generic, TypeVar
 from urllib.parse import urlencode
 
 from monitor.sim.accounts import Account
@@ -128,7 +129,26 @@ def repository_ids(github: GitHub, owner: Account) -> frozenset[int]:
     return frozenset(one.id for one in github.repositories_of(owner) if github.visible(one.id))
 
 
-def page(ask: Ask, key: str, items: list[Json], *, size: int = 30, most: int = 100, total: int | None = None) -> Reply:
+@dataclass(frozen=True, slots=True)
+class Shaped(Generic[T]):
+    """A long list of which only the requested page is turned into JSON."""
+
+    items: Sequence[T]
+    shape: Callable[[T], Json]
+
+    def __len__(self) -> int:
+        return len(self.items)
+
+    def __iter__(self) -> Iterator[Json]:
+        return map(self.shape, self.items)
+
+    def __getitem__(self, part: slice) -> list[Json]:
+        return [self.shape(one) for one in self.items[part]]
+
+
+def page(
+    ask: Ask, key: str, items: list[Json] | Shaped[Any], *, size: int = 30, most: int = 100, total: int | None = None
+) -> Reply:
     """Return one page of a list with its ``Link`` header; in an object below ``key``, or bare if ``key`` is empty.
 
     ``total`` is the real number of items if ``items`` is truncated.

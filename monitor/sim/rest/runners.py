@@ -16,6 +16,7 @@ from monitor.sim.rest.reading import (
     REPO,
     RUNNERS,
     Row,
+    Shaped,
     account,
     fields,
     missing,
@@ -49,7 +50,8 @@ def _runner(ask: Ask) -> Runner:
 def list_runners(ask: Ask) -> Reply:
     """List the runners, optionally filtered by ``name``."""
     github, name = ask.world.github, ask.query.get("name", "")
-    return page(ask, "runners", [shapes.runner(github, one) for one in _here(ask) if name in {"", one.name}])
+    found = [one for one in _here(ask) if name in {"", one.name}]
+    return page(ask, "runners", Shaped(found, lambda one: shapes.runner(github, one)))
 
 
 def get_runner(ask: Ask) -> Reply:

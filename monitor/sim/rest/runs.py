@@ -7,7 +7,7 @@ from typing import Final
 from monitor.sim import shapes
 from monitor.sim.jobs import UNFINISHED, Job, JobState, Repository, Run
 from monitor.sim.middleware import Ask, Json, Reply, refused
-from monitor.sim.rest.reading import ORG, REPO, Row, account, fields, invalid, missing, page, repository, value
+from monitor.sim.rest.reading import ORG, REPO, Row, Shaped, account, fields, invalid, missing, page, repository, value
 
 ACTIONS: Final = "actions"
 METADATA: Final = "metadata"
@@ -54,7 +54,7 @@ def list_runs(ask: Ask) -> Reply:
     until = ask.query.get("created", "").removeprefix("<=")
     if until:
         found = [one for one in found if one.created_at < datetime.fromisoformat(until).timestamp() + 1.0]
-    listed = [shapes.run(ask.api, one) for one in found[:_MOST_RUNS]]
+    listed = Shaped(found[:_MOST_RUNS], lambda one: shapes.run(ask.api, one))
     return page(ask, "workflow_runs", listed, total=len(found))
 
 
