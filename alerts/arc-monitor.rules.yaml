@@ -415,7 +415,7 @@ groups:
           runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-proposed.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorSwitchRunning
-        expr: max by (pool, kind) (arc_monitor_switch_running) == 1
+        expr: max by (pool, kind) (arc_monitor_switch_running{kind!~"(overflow|shed)(-end)?"}) == 1
         for: 0m
         labels:
           severity: info
@@ -429,7 +429,7 @@ groups:
         expr: time() - max by (pool, kind) (arc_monitor_switch_start_timestamp_seconds) > 1800
         for: 1m
         labels:
-          severity: '{{ if match "^(drill|overflow|overflow-end)$" $labels.kind }}ticket{{ else }}page{{ end }}'
+          severity: '{{ if match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: '{{ $labels.kind }} of {{ $labels.pool }} has been running for {{ $value | humanizeDuration }}'
           description: >-
@@ -440,8 +440,8 @@ groups:
         expr: time() - max by (pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
         for: 0m
         labels:
-          # A ticket for drills and overflows, and for a planned move that no job followed.
-          severity: '{{ if or (match "^(drill|overflow|overflow-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
+          # A ticket for drills and routine switches, and for a planned move that no job followed.
+          severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
         annotations:
           summary: '{{ $labels.kind }} of {{ $labels.pool }} ended {{ $labels.outcome }}'
           description: >-

@@ -20,6 +20,7 @@ from monitor.decide.manual import (
 )
 from monitor.decide.moves import Effect, Move, effect_of, plan_move
 from monitor.decide.overflow_moves import requested_end, requested_overflow, routine_move
+from monitor.decide.restore import closed_by_others
 from monitor.decide.returns import refuse_short_stay
 from monitor.decide.situation import DAY, Situation
 from monitor.model.errors import Refused
@@ -28,7 +29,7 @@ from monitor.model.ports import Clock, Store
 from monitor.model.request import PREMISE, REHEARSED, Request, RequestState, Verb, with_times_moved
 from monitor.model.switch import Course, Intent, Outcome, Phase, Routine, SwitchKind
 from monitor.model.text import listed
-from monitor.model.verdict import Assessment, BlockCode, Decision
+from monitor.model.verdict import Assessment, BlockCode, Decision, GateState
 
 AHEAD = 366 * 86_400.0
 """Longest time in seconds that a request may lie ahead; a later time is probably a mistake."""
@@ -272,7 +273,8 @@ class CommandPlanner:
                 refuse_short_stay(pool, latest.assessment, situation, now)
             return planned(self._fleet, pool, to, latest.assessment, situation, source=source, force=force)
 
-        return [PlannedSwitch(one, cause) for one in self._each(request, situation, wanted)]
+        sources = self._sources(request, situation, latest.assessment.gates)
+        return [PlannedSwitch(one, cause) for one in self._each(sources, wanted)]
 
     async def _failback(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         intent = await self._ended(request.target)
@@ -291,7 +293,7 @@ class CommandPlanner:
         to, now = request.arguments.get("to", ""), self._clock.now()
         switches, stuck = list[PlannedSwitch](), list[PlannedSwitch]()
         covered: set[str] = set()
-        for pool, source in self._sources(request, situation):
+        for pool, source in self._sources(request, situation, latest.assessment.gates):
             if pool.name in covered:
                 continue
             try:
@@ -334,7 +336,7 @@ class CommandPlanner:
             if state_of(situation, member.pool).fence(member.cluster) is not None
         ]
         if not members:
-            return self._taken_up(request, situation)
+            return self._restored(request, latest.assessment, situation) or self._taken_up(request, situation)
         cause, force = _cause(request, SwitchKind.RESUME, "resume"), request.arguments.get("force") == "true"
         switches: list[PlannedSwitch] = []
         for member in members:
@@ -344,6 +346,17 @@ class CommandPlanner:
             if any({*switch.move.pools} & {*other.move.pools} for other in switches):
                 raise Refused("one-at-a-time", f"{member.pool} is fenced in several clusters; resume one at a time")
             switches.append(switch)
+        return switches
+
+    def _restored(self, request: Request, assessment: Assessment, situation: Situation) -> list[PlannedSwitch]:
+        """Restore the gates of the named members that should be open and were closed by others."""
+        switches, force = list[PlannedSwitch](), request.arguments.get("force") == "true"
+        for member in members_named(self._fleet, request.target):
+            pool, state = self._fleet.pools[member.pool], state_of(situation, member.pool)
+            covered = any(pool.name in switch.move.pools for switch in switches)
+            if not covered and member in closed_by_others(pool, state, assessment):
+                wanted = planned(self._fleet, pool, member.cluster, assessment, situation, force=force)
+                switches.append(PlannedSwitch(wanted, _cause(request, SwitchKind.RESUME, "resume")))
         return switches
 
     def _taken_up(self, request: Request, situation: Situation) -> list[PlannedSwitch]:
@@ -378,16 +391,18 @@ class CommandPlanner:
         wanted = drilling(self._fleet, pool, to, latest.assessment, situation, self._clock.now())
         return [PlannedSwitch(wanted, _cause(request, SwitchKind.DRILL, "drill"))]
 
-    def _each(self, request: Request, situation: Situation, wanted: Callable[[Pool, str], Move]) -> Iterable[Move]:
+    def _each(self, sources: Iterable[tuple[Pool, str]], wanted: Callable[[Pool, str], Move]) -> Iterable[Move]:
         """Yield the move of each pool that a name means; a pool that moves with another one is skipped."""
         covered: set[str] = set()
-        for pool, source in self._sources(request, situation):
+        for pool, source in sources:
             if pool.name not in covered:
                 move = wanted(pool, source)
                 covered.update(move.pools)
                 yield move
 
-    def _sources(self, request: Request, situation: Situation) -> list[tuple[Pool, str]]:
+    def _sources(
+        self, request: Request, situation: Situation, gates: Mapping[str, GateState]
+    ) -> list[tuple[Pool, str]]:
         """Return the pools that a name means, each with the cluster to leave; empty if the pool's state decides."""
         name, source = request.target, request.arguments.get("from", "")
         if name in self._fleet.pools:
@@ -396,7 +411,8 @@ class CommandPlanner:
         open_here = [
             member
             for member in members
-            if (state := situation.pools.get(member.pool)) is not None and member.cluster in (*state.open, *state.shed)
+            if (state := situation.pools.get(member.pool)) is not None
+            if member.cluster in (*state.open, *state.shed) or gates.get(member.name) is GateState.OPEN
         ]
         if not open_here:
             raise Refused("nothing-to-do", f"no pool is open in {name}")

@@ -2,10 +2,11 @@
 
 Another program may open a fenced group again: an administrator, Terraform, a repeated request. GitHub may also carry
 out a request long after its sender has given up, when its switch is over and rolled back. Both are corrected a few
-times; after that an operator must decide. A gate that others have shut is reported and not changed.
+times; after that an operator must decide. A gate that others have shut is only opened again if the pool
+has no working gate left; see ``decide.restore``.
 """
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 import structlog
@@ -129,6 +130,21 @@ class Enforcer:
                 await self._correct(item)
             except MonitorError as error:
                 log.warning("gate not corrected", member=item.member.name, reason=str(error))
+
+    async def gives_up(self, states: Sequence[PoolState]) -> bool:
+        """Return whether these pools' gates were restored too often; they are then marked for an operator.
+
+        Raises:
+            MonitorError: the store can't be written.
+        """
+        if all(state.reverts < MAX_REVERTS for state in states):
+            return False
+        for state in states:
+            after = replace(state, reverts=state.reverts + 1, phase=move(state.phase, Event.REVERTED))
+            await self._store.save_pool(after, expected_epoch=state.epoch)
+            sentence = f"another user or program changed its gates again ({after.reverts} times since the switch)"
+            await self._store.record(HistoryEntry(self._clock.now(), state.pool, "gate given up", sentence))
+        return True
 
     async def _correct(self, item: NotAsDesired) -> None:
         epochs = {item.state.pool: item.state.epoch}

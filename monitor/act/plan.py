@@ -5,6 +5,7 @@ from dataclasses import dataclass, fields, replace
 
 from monitor.decide.moves import Move
 from monitor.decide.phases import Event, course_of, move
+from monitor.decide.restore import RESTORE
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, GateRef, Order
 from monitor.model.github import Repository, Visibility
@@ -116,9 +117,16 @@ def desired(intent: Intent, state: PoolState, back_to: PoolState | None = None) 
         fences=fences,
         phase=intent.phase,
         intent=intent.id,
-        reverts=state.reverts if intent.kind.routine else 0,
+        reverts=_reverts(intent, state),
     )
     return after.with_roles(overflow, shed)
+
+
+def _reverts(intent: Intent, state: PoolState) -> int:
+    """Return the number of corrections: a switch resets it, unless it is routine or a correction itself."""
+    if intent.code == RESTORE:
+        return state.reverts + 1
+    return state.reverts if intent.kind.routine else 0
 
 
 def ended(intent: Intent, state: PoolState) -> PoolState:

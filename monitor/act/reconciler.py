@@ -18,12 +18,14 @@ from monitor.decide.drains import due
 from monitor.decide.manual import losses
 from monitor.decide.moves import Move
 from monitor.decide.pace import Impact, in_order
+from monitor.decide.restore import RESTORE, due_restores
 from monitor.decide.returns import Rejoin, rejoins
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError, Refused
 from monitor.model.fleet import Fleet
 from monitor.model.ports import Clock, Store
 from monitor.model.switch import PoolState, Proposal, SwitchKind
+from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, DecisionKind, Health, Subject, SubjectKind
 from monitor.observe.concurrency import gather_all
 from monitor.store.situation import read_situation
@@ -138,9 +140,13 @@ class Reconciler:
         await gather_all(self._begin(wanted, cause) for wanted, cause in switches)
 
     async def _begin_what_is_due(self, assessment: Assessment) -> None:
-        """Lift expired fences, and start a drill that is due."""
+        """Restore the gates of pools that have no working one, lift expired fences, and start a drill that is due."""
         now = self._clock.now()
         situation = await self._recall()
+        for wanted in due_restores(self._fleet, assessment, situation, now):
+            if not await self._enforcer.gives_up(wanted.back_to):
+                reason = f"another process closed {listed(wanted.target)}, and no open cluster can run the jobs"
+                await self._begin(wanted, Cause(SwitchKind.SWITCHOVER, "arc-monitor", reason, RESTORE, automatic=True))
         for item in rejoins(self._fleet, assessment, situation, now):
             await self._rejoin(item, assessment, situation)
         drill = due(self._fleet, assessment, await self._recall(), now)

@@ -43,9 +43,17 @@ async def served(
     if wanted.granted is not None:
         return plan.merged((wanted.granted, let_in(fleet, (one for one in carried if one.gate not in wanted.shuts))))
     access = let_in(fleet, (*carried, *await _ousted(fleet, store, wanted, states)))
-    if carried and access.visibility is Visibility.SELECTED and not access.repositories:
-        raise Refused("nothing-to-serve", "no gate of the pool serves any repository, so there is nothing to move")
-    return access
+    if not carried or _serves(access):
+        return access
+    # Others have closed every gate. What should be open gets the access that the last switch carried.
+    for switch in () if wanted.shuts else reversed(await store.intents(since=0.0)):
+        if wanted.pools[0] in switch.pools and _serves(switch.access):
+            return switch.access
+    raise Refused("nothing-to-serve", "no gate of the pool serves any repository; add them to a runner group by hand")
+
+
+def _serves(access: Access) -> bool:
+    return access.visibility is not Visibility.SELECTED or bool(access.repositories)
 
 
 def let_in(fleet: Fleet, images: Iterable[GateImage]) -> Access:

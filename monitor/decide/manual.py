@@ -10,6 +10,7 @@ from functools import partial
 
 from monitor.assess.checks import FENCE, fit
 from monitor.decide.moves import Move, candidates, choose_target, effect_of, last_resort, plan_move
+from monitor.decide.restore import closed_by_others, restoring
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Pool
@@ -161,7 +162,9 @@ def planned(
     refuse_running((pool.name,), situation)
     state = state_of(situation, pool.name)
     goal = _target(fleet, pool, state, target, source, assessment)
-    wanted = plan_move(fleet, situation.pools, pool, _source(pool, state, goal, source), goal, assessment)
+    wanted = _restoring(fleet, pool, goal, assessment, situation) or plan_move(
+        fleet, situation.pools, pool, _source(pool, state, goal, source), goal, assessment
+    )
     refuse_impossible(wanted)
     refuse_running(wanted.pools, situation)
     refuse_unread(fleet, wanted.opens, assessment)
@@ -190,8 +193,12 @@ def forced(
     """
     refuse_running((pool.name,), situation)
     state = state_of(situation, pool.name)
-    if target:
-        goal = _target(fleet, pool, state, target, source, assessment)
+    goal = _target(fleet, pool, state, target, source, assessment) if target else ""
+    if (goal or source not in state.open) and (restore := _restoring(fleet, pool, goal, assessment, situation)):
+        refuse_running(restore.pools, situation)
+        refuse_stopped(situation)
+        return restore
+    if goal:
         leaving = _source(pool, state, goal, source)
     else:
         leaving = _source(pool, state, "", source)
@@ -240,6 +247,18 @@ def overruled(fleet: Fleet, wanted: Move, assessment: Assessment, situation: Sit
     return tuple(dict.fromkeys(found))
 
 
+def _restoring(fleet: Fleet, pool: Pool, goal: str, assessment: Assessment, situation: Situation) -> Move | None:
+    """Return the move that restores the desired gates, if that is what a request for ``goal`` means; else None.
+
+    It means that if ``goal`` is active and closed at GitHub, or is the only active cluster and others are open too.
+    Without a goal, every active member must be closed.
+    """
+    state = state_of(situation, pool.name)
+    closed = {member.cluster for member in closed_by_others(pool, state, assessment)}
+    meant = goal in closed or state.open == (goal,) if goal else bool(closed) and closed >= {*state.open}
+    return restoring(fleet, pool, assessment, situation) if meant and not state.shed else None
+
+
 def _target(fleet: Fleet, pool: Pool, state: PoolState, target: str, source: str, assessment: Assessment) -> str:
     """Return the target cluster; for a region, the most preferred one that is ready."""
     named = [member for member in pool.places if member.cluster == target]
@@ -270,7 +289,8 @@ def _refuse_unready(fleet: Fleet, wanted: Move, assessment: Assessment) -> None:
     for name, check in unready(arriving, assessment):
         what = f"{name} is not ready" if check.passed is False else f"it is not known whether {name} is ready"
         raise Refused(BlockCode.NO_READY_TARGET, f"{what}: {check.text}")
-    for member in arriving:
+    # A member whose gate is restored counts as failed because that gate is closed.
+    for member in () if wanted.back_to else arriving:
         if member in assessment.readiness and assessment.member(member).seen in {Health.FAILED, Health.BLIND}:
             raise Refused(BlockCode.NO_READY_TARGET, f"{member} is {assessment.member(member).seen.word}")
 

@@ -70,6 +70,7 @@ def taken_back(situation: Situation, pool: str, source: str, target: str, now: f
         if pool in one.pools
         and one.kind is not SwitchKind.DRILL
         and not one.kind.routine
+        and not (one.automatic and one.kind is SwitchKind.SWITCHOVER)
         and one.outcome not in {Outcome.ROLLED_BACK, Outcome.ABANDONED}
     ]
     newest = max(moves, key=lambda one: one.created_at, default=None)

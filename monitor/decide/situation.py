@@ -57,13 +57,14 @@ class Situation:
     def automatic(self, pool: str, now: float) -> tuple[Intent, ...]:
         """Return the automatic switches of the pool in the last 24 hours, oldest first, including rolled back ones.
 
-        Drills and routine switches do not count: they move nothing, and must not delay a failover.
+        Drills, routine switches and restored gates (the only automatic switchovers) do not count: they move nothing,
+        and must not delay a failover.
         """
         return tuple(
             intent
             for intent in self._by_pool.get(pool, ())
             if intent.automatic and intent.kind is not SwitchKind.DRILL and intent.created_at > now - DAY
-            if not intent.kind.routine
+            if not intent.kind.routine and intent.kind is not SwitchKind.SWITCHOVER
         )
 
     def pause(self, pool: str, now: float) -> Pause | None:

@@ -1,7 +1,8 @@
 """Replay a recording under another policy, and simulate faults that have not happened. Pure.
 
 The recorded data does not react to switches that only the replay makes. Such a switch counts as done at once, for the
-cool-down and the budget, and the observations stay as recorded. A replay can't show what would have happened to the
+cool-down and the budget, and the observations stay as recorded. An overflow that only the replay opens is shown for as
+long as it is wanted. A replay can't show what would have happened to the
 jobs.
 
 A simulation repeats the latest recorded observations poll by poll, changed only where the fault would be visible. If a
@@ -120,7 +121,7 @@ def _judged(held: Held, frame: Frame, fleet: Fleet) -> tuple[Held, ReplayedCycle
 
 def _all_well(cycle: ReplayedCycle) -> bool:
     return all(verdict.health is Health.HEALTHY for verdict in cycle.assessment.verdicts.values()) and all(
-        decision.kind is DecisionKind.NONE for decision in cycle.decided.values()
+        decision.kind is DecisionKind.NONE and decision.relief is None for decision in cycle.decided.values()
     )
 
 
@@ -138,7 +139,8 @@ def changes(walked: Iterable[ReplayedCycle]) -> Iterator[DecisionChange]:
 
 def _gist(decision: Decision) -> tuple[object, ...]:
     blocks: tuple[BlockCode, ...] = tuple(block.code for block in decision.blocks)
-    return decision.kind, decision.code, decision.source, decision.target, blocks
+    relief = decision.relief and _gist(decision.relief)
+    return decision.kind, decision.code, decision.source, decision.target, blocks, relief
 
 
 def _with(held: Situation, imagined: tuple[Intent, ...]) -> Situation:
@@ -148,7 +150,8 @@ def _with(held: Situation, imagined: tuple[Intent, ...]) -> Situation:
 def _switches(decision: Decision, frame: Frame) -> bool:
     """Return whether a switch starts in this cycle, in the recording or in the replay."""
     recorded = frame.decided.get(decision.pool)
-    return DecisionKind.SWITCH in {decision.kind, recorded.kind if recorded else None}
+    steps = (decision, decision.relief, recorded, recorded.relief if recorded else None)
+    return any(step is not None and step.kind is DecisionKind.SWITCH for step in steps)
 
 
 def _only_here(decision: Decision, frame: Frame) -> bool:

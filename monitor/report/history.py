@@ -11,7 +11,7 @@ import msgspec
 from monitor.model.fleet import Fleet
 from monitor.model.flow import NO_LEDGER, FlowState, Ledger, StartTimes
 from monitor.model.status import Service, Status, Stretch, SwitchEnd, SwitchTotals
-from monitor.model.switch import HistoryEntry, Intent, PoolState
+from monitor.model.switch import HistoryEntry, Intent, Outcome, PoolState
 from monitor.model.verdict import Assessment, Block, DecisionKind, Finding, Health, Subject, SubjectKind, Verdict
 
 
@@ -35,10 +35,15 @@ def with_ended(before: SwitchTotals, intents: Iterable[Intent], started_at: floa
     if not fresh:
         return before
     newest = dict(before.newest)
-    # A routine switch must not hide how the last failover ended.
-    for end in (end for end in fresh if not end.kind.routine):
-        newest |= {pool: end for pool in end.pools if pool not in newest or newest[pool].at <= end.at}
+    for end in fresh:
+        newest |= {pool: end for pool in end.pools if pool not in newest or _replaces(end, newest[pool])}
     return SwitchTotals((*before.counted, *(end for end in fresh if end.at >= started_at)), newest)
+
+
+def _replaces(end: SwitchEnd, last: SwitchEnd) -> bool:
+    """Return whether a switch counts as its pool's newest. A routine one does not end the alert about another kind."""
+    alerting = last.outcome is not Outcome.DONE and not last.kind.routine and end.at - last.at < 3600.0
+    return last.at <= end.at and not (end.kind.routine and alerting)
 
 
 def first_sentences(

@@ -33,7 +33,7 @@ def replay_table(changes: Sequence[DecisionChange], *, seconds: float, cycles: i
             Text(plain(change.pool)),
             _short(change.recorded),
             Text("the same", style="dim") if not change.differs else _short(change.decided),
-            Text(plain(change.decided.sentence)),
+            Text("\n".join(plain(step.sentence) for step in _steps_of(change.decided))),
         )
     return Group(head, Text(), listing, Text(), *(Text(line) for line in _tally(changes)))
 
@@ -60,13 +60,27 @@ def _data(decision: Decision) -> dict[str, Any]:
         "source": list(decision.source),
         "target": list(decision.target),
         "blocks": [{"code": str(block.code), "sentence": block.sentence} for block in decision.blocks],
+        "relief": _data(decision.relief) if decision.relief else None,
     }
+
+
+def _steps_of(decision: Decision) -> tuple[Decision, ...]:
+    """Return the decision and its routine switch; only the latter if there is nothing else to do."""
+    if decision.relief is None:
+        return (decision,)
+    return (decision.relief,) if decision.kind is DecisionKind.NONE else (decision, decision.relief)
 
 
 def _short(decision: Decision | None) -> Text:
     if decision is None:
         return Text("not watched", style="dim")
+    return Text("\n").join(_step(step, routine=step is decision.relief) for step in _steps_of(decision))
+
+
+def _step(decision: Decision, *, routine: bool) -> Text:
     route = f" {', '.join(decision.source)} > {', '.join(decision.target) or 'nowhere'}" if decision.wanted else ""
+    if routine:
+        route = f" {', '.join((*decision.source, *decision.target))}"
     blocks = f" ({', '.join(str(block.code) for block in decision.blocks)})" if decision.blocks else ""
     return Text(plain(f"{decision.kind.word} {decision.code}{route}{blocks}"), style=_STYLES.get(decision.kind, ""))
 
@@ -112,6 +126,7 @@ def steps(walked: Iterable[ReplayedCycle], began: float, pools: Sequence[str]) -
                 decision.source,
                 decision.target,
                 *(block.code for block in decision.blocks),
+                decision.relief and (decision.relief.kind, decision.relief.target),
             )
             if newest.get(pool) != now:
                 newest[pool] = now
@@ -129,9 +144,10 @@ def imagined_text(
     listing = Listing("After", "Pool", "Decision", "In words")
     for step in changes:
         decision = step.decision
-        words = [decision.sentence, *(f"blocked by {block.code}: {block.sentence}" for block in decision.blocks)]
-        cells = (duration(step.after), step.pool, f"{decision.kind.word} {decision.code}", "\n".join(words))
-        listing.add(*(Text(plain(cell)) for cell in cells))
+        for part in _steps_of(decision):
+            words = [part.sentence, *(f"blocked by {block.code}: {block.sentence}" for block in part.blocks)]
+            cells = (duration(step.after), step.pool, f"{part.kind.word} {part.code}", "\n".join(words))
+            listing.add(*(Text(plain(cell)) for cell in cells))
     last = {step.pool: step.decision for step in changes}
     ends = [Text(f"{plain(pool)}: {_end(decision, horizon)}") for pool, decision in last.items()]
     foot = Text(f"Based on the recording of {ago(seen_at, now)}; nothing was changed.", style="dim")
@@ -140,19 +156,7 @@ def imagined_text(
 
 def imagined_data(changes: Sequence[Step]) -> list[dict[str, Any]]:
     """Return the steps as plain data."""
-    return [
-        {
-            "pool": step.pool,
-            "after": step.after,
-            "kind": step.decision.kind.word,
-            "code": step.decision.code,
-            "sentence": step.decision.sentence,
-            "source": list(step.decision.source),
-            "target": list(step.decision.target),
-            "blocks": [{"code": str(block.code), "sentence": block.sentence} for block in step.decision.blocks],
-        }
-        for step in changes
-    ]
+    return [{"pool": step.pool, "after": step.after, **_data(step.decision)} for step in changes]
 
 
 def _end(decision: Decision, horizon: float) -> str:

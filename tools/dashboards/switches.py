@@ -38,6 +38,16 @@ def _now() -> list[Panel]:
             alarm=1800,
         ),
         Panel(
+            "Overflow and load shedding",
+            "Standbys that are open next to the active member, and active members that are closed to shed load.",
+            "state-timeline",
+            {
+                "{{pool}} overflows to {{cluster}}": 'max by (pool, cluster) (arc_monitor_overflow{pool=~"$pool"})',
+                "{{pool}} sheds {{cluster}}": 'max by (pool, cluster) (arc_monitor_shed{pool=~"$pool"})',
+            },
+            mapping=RUNNING,
+        ),
+        Panel(
             "Decision",
             "What is decided for each pool, over time.",
             "state-timeline",

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from monitor.assess.checks import hindrance
 from monitor.assess.rule import Rule
 from monitor.assess.verdicts import worst
 from monitor.assess.view import MemberView, View
@@ -124,9 +125,12 @@ def _differs(view: View, member: MemberView, *, wanted: GateState) -> Finding:
     control = member.member.gate.control
     others = [one for one in view.pools[member.pool.name] if one.name != member.name]
     lost = wanted is GateState.OPEN and member.gate is GateState.SHUT
-    alone = lost and not any(one.gate in {GateState.OPEN, GateState.PARTIAL} for one in others)
+    ajar = [one for one in others if one.gate in {GateState.OPEN, GateState.PARTIAL}]
+    alone = lost and all(hindrance(view.readiness.get(one.name), certain=True) for one in ajar)
     end = "; no other member of the pool is open, so jobs have nowhere to go" if alone else ""
-    if alone and member.pool.last_resort is not None:  # a variable that names no member is unknown, not shut
+    if alone and ajar:
+        end = f"; jobs go to {listed([one.member.cluster for one in ajar])}, which can't run them"
+    elif alone and member.pool.last_resort is not None:  # a variable that names no member is unknown, not shut
         alone, end = False, f"; new jobs go to {member.pool.hosted}"
     partly = member.gate is GateState.PARTIAL and wanted is GateState.OPEN
     why = (
@@ -134,14 +138,15 @@ def _differs(view: View, member: MemberView, *, wanted: GateState) -> Finding:
         if partly
         else f"{control} was changed, or the configuration"
     )
-    serving = [one.member.cluster for one in others if one.expected and one.gate is GateState.OPEN]
+    serving = [] if alone else [one.member.cluster for one in others if one.gate is GateState.OPEN]
+    names = {"target": serving[0]} if serving and wanted is GateState.OPEN else {}
     sentence = f"The gate of {member.name} is {member.gate.value} and should be {wanted.value}: {why}{end}."
     return GATE_NOT_AS_DESIRED.finding(
         member.name,
         sentence,
         (member.github_fact(f"{control} is {member.gate.value}"),),
         health=Health.FAILED if alone else Health.DEGRADED,
-        names=member.names | ({"target": serving[0]} if serving and wanted is GateState.OPEN else {}),
+        names=member.names | names | ({"active": member.member.cluster} if wanted is GateState.OPEN else {}),
         impact=alone,
     )
 
@@ -157,6 +162,8 @@ GATE_NOT_AS_DESIRED = Rule(
     kind=SubjectKind.MEMBER,
     find=_gate_not_as_desired,
     hints=(
+        "To restore the gates, which reopens {active}:",
+        "arc-monitor switchover {pool} --to {active}",
         "arc-monitor explain {pool}",
         "{gh_api}/actions/runner-groups --jq '.runner_groups[] | select(.name==\"{group}\")'",
         "If {pool} should be served by {target} alone, make that the desired state:",
@@ -243,9 +250,11 @@ def _fenced_member_serving(view: View) -> Iterator[Finding]:
         facts = _signs_of_serving(member, fence)
         if not facts:
             continue
+        opened = any(one.gate is not GateState.SHUT for one in view.pools[member.pool.name] if one is not member)
+        others = "The other members keep serving" if opened else "No other member is open"
         sentence = (
             f"{member.name} was fenced {span(view.now - fence.since)} ago ({fence.reason}) and serves again: "
-            f"{facts[0].text}. The other members keep serving, and this one should be shut."
+            f"{facts[0].text}. {others}, and this one should be shut."
         )
         yield FENCED_MEMBER_SERVING.finding(
             member.name,

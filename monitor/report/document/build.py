@@ -177,9 +177,16 @@ def _frame(status: Status) -> StatusDocument:
 
 
 def _shown_switches(ended: Sequence[Intent]) -> list[Intent]:
-    """Return the newest ended switches, and the newest older ones that left jobs behind which are still stranded."""
-    newest, before = ended[-RECENT_SWITCHES:], ended[:-RECENT_SWITCHES]
-    return [*[one for one in before if one.stranded and one.stranded.standing][-RECENT_SWITCHES:], *newest]
+    """Return the newest ended switches, and the newest older ones that left jobs behind which are still stranded.
+
+    Routine switches are counted apart, so that they do not displace a failover.
+    """
+    routine = [one for one in ended if one.kind.routine][-RECENT_SWITCHES:]
+    others = [one for one in ended if not one.kind.routine][-RECENT_SWITCHES:]
+    shown = {one.id for one in (*routine, *others)}
+    stranding = [one for one in ended if one.id not in shown and one.stranded and one.stranded.standing]
+    shown.update(one.id for one in stranding[-RECENT_SWITCHES:])
+    return [one for one in ended if one.id in shown]
 
 
 def _observer(status: Status) -> ObserverDoc:

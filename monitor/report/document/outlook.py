@@ -6,8 +6,8 @@ from monitor.decide.drains import next_drill
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Phase, PoolState, SwitchKind
-from monitor.model.text import name_list
-from monitor.model.verdict import BlockCode, Decision, DecisionKind, Health
+from monitor.model.text import name_list, quoted
+from monitor.model.verdict import BlockCode, Decision, DecisionKind, GateState, Health
 from monitor.report.document.schema import MemberDoc, OutlookDoc
 
 
@@ -18,19 +18,56 @@ def outlook(status: Status, pool: Pool, members: Sequence[MemberDoc]) -> Outlook
         return _of_switch(intent)
     state = status.pools.get(pool.name)
     if state is not None and state.phase is Phase.NEEDS_HUMAN:
-        return OutlookDoc(stopped_because(state), None)
+        closed = _of_closed(pool, members)
+        return OutlookDoc(f"{stopped_because(state)} {closed.sentence}" if closed else stopped_because(state), None)
     decision = status.decisions.get(pool.name)
     if decision is not None and decision.kind is DecisionKind.PROPOSE and decision.proposal:
         return _of_proposal(status, decision)
+    if decision is not None and decision.relief is not None and decision.relief.proposal:
+        return _of_proposal(status, decision.relief)
     if decision is not None and decision.wanted:
-        return _of_wanted(decision)
+        found = _of_wanted(decision)
+        opened = f"{name_list(state.overflow)} is open as an overflow. " if state and state.overflow else ""
+        return OutlookDoc(opened + found.sentence, found.at)
     return (
-        _on_last_resort(pool, state)
+        _of_closed(pool, members)
+        or _of_relief(pool, state, decision)
+        or _on_last_resort(pool, state)
         or _of_readings(pool, members)
         or _planned(status, pool, members)
         or _after_failover(members)
         or OutlookDoc(_at_rest(status, pool, decision), None)
     )
+
+
+def _of_closed(pool: Pool, members: Sequence[MemberDoc]) -> OutlookDoc | None:
+    """Return how to restore an active member that another process has closed; None if there is none."""
+    closed = next((one for one in members if one.role == "active" and one.actual == GateState.SHUT), None)
+    if closed is None:
+        return None
+    command = f"`arc-monitor switchover {quoted(pool.name)} --to {quoted(closed.cluster)}`"
+    return OutlookDoc(f"{closed.cluster} should be open, but is closed at GitHub. To restore it: {command}.", None)
+
+
+def _of_relief(pool: Pool, state: PoolState | None, decision: Decision | None) -> OutlookDoc | None:
+    """Return the state of an overflow or of load shedding, or what blocks one; None if there is neither."""
+    relief = decision.relief if decision else None
+    if relief is not None and relief.blocks and pool.policy.mode is not Mode.OBSERVE:
+        times = [block.clears_at for block in relief.blocks if block.clears_at is not None]
+        sentence = f"{relief.sentence[0].upper()}{relief.sentence[1:].rstrip('.')}."
+        return OutlookDoc(sentence, max(times) if len(times) == len(relief.blocks) else None)
+    if state is None or not (state.shed or state.overflow):
+        return None
+    if state.shed:
+        sentence = f"{name_list(state.shed)} is closed to shed load, and reopens once its backlog is gone."
+    else:
+        active = name_list(state.active)
+        sentence = f"{name_list(state.overflow)} is open as an overflow until {active} has kept up for a while."
+    if pool.policy.mode is Mode.OBSERVE:
+        sentence += (
+            f" In mode observe an operator ends it: `arc-monitor switchover {quoted(pool.name)} --end-overflow`."
+        )
+    return OutlookDoc(sentence, None)
 
 
 def _on_last_resort(pool: Pool, state: PoolState | None) -> OutlookDoc | None:
@@ -80,7 +117,8 @@ def _of_proposal(status: Status, decision: Decision) -> OutlookDoc:
     proposal = next((item for item in status.proposals if item.id == decision.proposal), None)
     until = proposal.expires_at if proposal else None
     approve, deny = (f"`arc-monitor {verb} {decision.proposal}`" for verb in ("approve", "deny"))
-    return OutlookDoc(f"Switches {_of(decision)} after approval: {approve} or {deny}. The proposal expires.", until)
+    step = f"Switches {_of(decision)}" if decision.source else f"Opens {name_list(decision.target)} as an overflow"
+    return OutlookDoc(f"{step} after approval: {approve} or {deny}. The proposal expires.", until)
 
 
 def _of_wanted(decision: Decision) -> OutlookDoc:

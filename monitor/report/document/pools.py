@@ -97,7 +97,11 @@ def _queues(assessment: Assessment, pool: Pool, state: PoolState | None) -> tupl
     found: dict[tuple[str, bool], Flow] = {}
     for one in pool.members:
         flow, fenced = assessment.flows.get(one.name), state is not None and one.cluster in state.fenced
-        opened = assessment.gates.get(one.name) is GateState.OPEN if state is None else one.cluster in state.open
+        opened = (
+            assessment.gates.get(one.name) is GateState.OPEN
+            if state is None
+            else one.cluster in (*state.open, *state.shed)
+        )
         key = one.scale_set, fenced
         if flow is not None and (opened or (fenced and flow.waiting)):
             found[key] = max(flow, found.get(key, flow), key=lambda each: each.waiting or 0)
@@ -269,6 +273,8 @@ class _Cluster:
 
 ACTIVE = "active"
 STANDBY = "standby"
+OVERFLOW = "overflow"
+SHED = "shed"
 FENCED = "fenced"
 NEVER = "never"
 DAY = 86400.0
@@ -307,6 +313,7 @@ def pool_doc(status: Status, pool: Pool, capacity: Capacity) -> PoolDoc:
         last_resort=_last_resort(pool, state),
         takeover=takeover_doc(status.takeovers.get(pool.name)),
         flow=pool_flow_doc(status.assessment, pool, state),
+        relief=decision_doc(decision.relief) if decision and decision.relief else None,
     )
 
 
@@ -321,7 +328,9 @@ def takeover_doc(found: Takeover | None) -> TakeoverDoc | None:
     """Return what happens if the region that serves a pool fails; None if that is not known."""
     if found is None:
         return None
-    return TakeoverDoc(found.fails, found.outcome, found.sentence, list(found.target), found.after, found.remedy)
+    return TakeoverDoc(
+        found.fails, found.outcome, found.sentence, list(found.target), found.after, found.remedy, found.failover_after
+    )
 
 
 def decision_doc(decision: Decision) -> DecisionDoc:
@@ -398,6 +407,8 @@ def role(member: Member, state: PoolState | None, actual: GateState) -> str:
     """Return the role of a member. Without a stored desired state, an open gate makes it active."""
     if state is not None and member.cluster in state.fenced:
         return FENCED
+    if state is not None and member.cluster in (*state.overflow, *state.shed):
+        return OVERFLOW if member.cluster in state.overflow else SHED
     active = actual is GateState.OPEN if state is None else member.cluster in state.open
     if active:
         return ACTIVE

@@ -355,7 +355,10 @@ class StartsDoc(Struct, frozen=True):
 class MemberDoc(Struct, frozen=True):
     """A pool in a cluster, with the desired and the actual state of its gate.
 
-    ``role`` is ``active``, ``standby``, ``fenced`` or ``never`` (never a switch's target). ``wanted`` is the desired
+    ``role`` is ``active``, ``standby``, ``overflow`` (a standby that is open next to the active member), ``shed``
+    (active, and closed while it works off its backlog), ``fenced`` or ``never`` (never a switch's target).
+
+    ``wanted`` is the desired
     state, ``open`` or ``shut``, null if there is none yet; ``actual`` is ``open``, ``shut``, ``partial`` or
     ``unknown``. ``differs`` is true if both are known and not equal, ``moving`` if a running switch has yet to change
     the gate. ``ready`` is null if it is unknown whether the member could take over: no check failed, but some have no
@@ -477,7 +480,7 @@ class TakeoverDoc(Struct, frozen=True):
     approves), ``others`` (clusters that are open already run the jobs), ``manual`` (an operator has to switch, because
     of the mode, a pause or a drain), ``alone`` (the pool has no other cluster), ``none`` (no standby is ready) or
     ``unknown``. ``target`` are the clusters that get the jobs, ``after`` the seconds until then; null if an operator
-    decides.
+    decides. With an overflow, ``after`` is the time until it opens, and ``failover_after`` the time until the failover.
     """
 
     fails: str
@@ -486,6 +489,7 @@ class TakeoverDoc(Struct, frozen=True):
     target: list[str] = []
     after: float | None = None
     remedy: str = ""
+    failover_after: float | None = None
 
 
 class PoolDoc(Struct, frozen=True):
@@ -493,7 +497,8 @@ class PoolDoc(Struct, frozen=True):
 
     ``last_day`` is how it was served in the last 24 hours, oldest first. ``last_resort`` is null if it has none; while
     it is used, ``open`` contains ``github-hosted``. ``takeover`` is null while its cluster has failed or a switch runs,
-    and until it is known. ``flow`` is null before the first assessment.
+    and until it is known. ``flow`` is null before the first assessment. ``relief`` is the decision on starting or
+    ending an overflow or load shedding; null if none is needed.
     """
 
     name: str
@@ -519,6 +524,7 @@ class PoolDoc(Struct, frozen=True):
     last_resort: LastResortDoc | None = None
     takeover: TakeoverDoc | None = None
     flow: PoolFlowDoc | None = None
+    relief: DecisionDoc | None = None
 
 
 SCHEMA = 1

@@ -123,6 +123,8 @@ def decided(pool: PoolDoc, now: float, printed: Collection[str] = ()) -> Iterato
         yield Line("none yet: the first cycle has not ended", indent=2)
     else:
         yield from _decision(pool.decision, pool, now, printed)
+    if pool.relief is not None:
+        yield from _decision(pool.relief, pool, now, printed)
     yield from _next(pool.outlook, now)
     if pool.takeover is not None and pool.takeover.sentence != pool.outlook.sentence:
         lead, _, answer = pool.takeover.sentence.partition(": ")

@@ -4,7 +4,7 @@ from collections import defaultdict
 
 from monitor.model.fleet import HOSTED, Pool
 from monitor.model.status import Status
-from monitor.model.verdict import DecisionKind
+from monitor.model.verdict import Decision, DecisionKind
 from monitor.report.document.pools import cooldown_until, pool_flow_doc
 from monitor.report.metrics.exposition import Samples, gauge
 
@@ -17,6 +17,14 @@ LAST_RESORT = gauge(
     "last_resort",
     "1 while the pool's new jobs go to GitHub-hosted runners, else 0; absent where no last resort is configured.",
     "pool",
+)
+OVERFLOW = gauge("overflow", "1 for each standby that is open next to the active member.", "pool", "cluster")
+SHED = gauge("shed", "1 for each active member that is closed while it works off its backlog.", "pool", "cluster")
+OVERFLOW_BLOCK = gauge(
+    "overflow_block",
+    "1 for each condition that keeps an overflow or load shedding from starting or ending.",
+    "pool",
+    "code",
 )
 DECISION = gauge("decision", f"What is decided for the pool now: {VALUES}.", "pool")
 WANTED = gauge(
@@ -91,17 +99,27 @@ def samples(status: Status) -> Samples:
         yield POOL_PHASE(state.pool, state.phase, value=1)
         yield EPOCH(state.pool, value=state.epoch)
         yield REVERTS(state.pool, value=state.reverts)
+        yield from (OVERFLOW(state.pool, cluster, value=1) for cluster in state.overflow)
+        yield from (SHED(state.pool, cluster, value=1) for cluster in state.shed)
         if state.drilled_at is not None:
             yield DRILL_ATTEMPT(state.pool, value=state.drilled_at)
         if state.drill_passed_at is not None:
             yield DRILL_SUCCESS(state.pool, value=state.drill_passed_at)
     for decision in status.decisions.values():
-        yield DECISION(decision.pool, value=decision.kind)
-        yield WANTED(decision.pool, ",".join(decision.source), value=decision.wanted)
-        for code in dict.fromkeys(block.code for block in decision.blocks):
-            yield BLOCK(decision.pool, code, value=1)
+        yield from _decided(decision)
     yield from (TAKEOVER(name, one.fails, one.outcome, value=1) for name, one in status.takeovers.items())
     yield from _waiting(status)
+
+
+def _decided(decision: Decision) -> Samples:
+    yield DECISION(decision.pool, value=decision.kind)
+    yield WANTED(decision.pool, ",".join(decision.source), value=decision.wanted)
+    for metric, blocks in (
+        (BLOCK, decision.blocks),
+        (OVERFLOW_BLOCK, decision.relief.blocks if decision.relief else ()),
+    ):
+        for code in dict.fromkeys(block.code for block in blocks):
+            yield metric(decision.pool, code, value=1)
 
 
 def _starts(status: Status, pool: Pool) -> Samples:

@@ -19,7 +19,7 @@ export function memberJobs(member) {
 
 /** The same for a pool, of the members that should serve it; null where none does, or nothing is said. */
 export function poolJobs(pool) {
-  const states = new Set(pool.members.filter((item) => item.role === "active" && item.flow).map((item) => item.flow.state));
+  const states = new Set(pool.members.filter((item) => ["active", "overflow", "shed"].includes(item.role) && item.flow).map((item) => item.flow.state));
   if (!states.size) return null;
   const bad = TROUBLE.filter((state) => states.has(state));
   if (bad.length) return WORDS[bad[0] === "does not serve" && states.size === 1 ? bad[0] : "serves less than asked"];

@@ -9,7 +9,7 @@ import { when } from "./time.js";
 const SHOWN = 200;
 const MANY = 8;
 const FEW = 3;
-const ROLES = { active: "serves", fenced: "kept shut", never: "no target" };
+const ROLES = { active: "serves", shed: "sheds load", fenced: "kept shut", never: "no target" };
 const TONES = { none: "ok", alert: "warn", hold: "warn", propose: "busy", switch: "busy" };
 
 /** The pools that match: first those that need a look, grouped by decision, then one line for the healthy ones. */
@@ -207,7 +207,7 @@ function gate(item) {
 }
 
 function ready(item) {
-  if (item.role === "active") return h("span", { class: "quiet" }, "serves");
+  if (["active", "overflow", "shed"].includes(item.role)) return h("span", { class: "quiet" }, "serves");
   if (item.role === "fenced" && item.verdict.health === "healthy" && item.checks.every((check) => check.passed || check.name === "fence")) return h("span", { class: "quiet", title: "every check passes but the fence" }, "once resumed");
   if (item.ready === null) return h("span", { class: "unknown", title: "no check failed, and some have no answer yet; no switch goes there until then" }, "not known");
   return item.ready ? state("yes", "ok") : state("no", "bad");
