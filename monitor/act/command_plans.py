@@ -27,7 +27,7 @@ from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, Member, Pool
 from monitor.model.ports import Clock, Store
 from monitor.model.request import PREMISE, REHEARSED, Request, RequestState, Verb, with_times_moved
-from monitor.model.switch import Course, Intent, Outcome, Phase, Routine, SwitchKind
+from monitor.model.switch import Course, Intent, Outcome, Phase, PoolState, Routine, SwitchKind
 from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, GateState
 
@@ -273,7 +273,7 @@ class CommandPlanner:
                 refuse_short_stay(pool, latest.assessment, situation, now)
             return planned(self._fleet, pool, to, latest.assessment, situation, source=source, force=force)
 
-        sources = self._sources(request, situation, latest.assessment.gates)
+        sources = self._sources(request, situation, latest.assessment)
         return [PlannedSwitch(one, cause) for one in self._each(sources, wanted)]
 
     async def _failback(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
@@ -293,7 +293,7 @@ class CommandPlanner:
         to, now = request.arguments.get("to", ""), self._clock.now()
         switches, stuck = list[PlannedSwitch](), list[PlannedSwitch]()
         covered: set[str] = set()
-        for pool, source in self._sources(request, situation, latest.assessment.gates):
+        for pool, source in self._sources(request, situation, latest.assessment):
             if pool.name in covered:
                 continue
             try:
@@ -354,7 +354,7 @@ class CommandPlanner:
         for member in members_named(self._fleet, request.target):
             pool, state = self._fleet.pools[member.pool], state_of(situation, member.pool)
             covered = any(pool.name in switch.move.pools for switch in switches)
-            if not covered and member in closed_by_others(pool, state, assessment):
+            if not covered and member in closed_by_others(self._fleet, pool, state, assessment):
                 wanted = planned(self._fleet, pool, member.cluster, assessment, situation, force=force)
                 switches.append(PlannedSwitch(wanted, _cause(request, SwitchKind.RESUME, "resume")))
         return switches
@@ -400,9 +400,7 @@ class CommandPlanner:
                 covered.update(move.pools)
                 yield move
 
-    def _sources(
-        self, request: Request, situation: Situation, gates: Mapping[str, GateState]
-    ) -> list[tuple[Pool, str]]:
+    def _sources(self, request: Request, situation: Situation, assessment: Assessment) -> list[tuple[Pool, str]]:
         """Return the pools that a name means, each with the cluster to leave; empty if the pool's state decides."""
         name, source = request.target, request.arguments.get("from", "")
         if name in self._fleet.pools:
@@ -412,7 +410,7 @@ class CommandPlanner:
             member
             for member in members
             if (state := situation.pools.get(member.pool)) is not None
-            if member.cluster in (*state.open, *state.shed) or gates.get(member.name) is GateState.OPEN
+            if member.cluster in (*state.open, *state.shed) or self._opened_instead(member, state, assessment)
         ]
         if not open_here:
             raise Refused("nothing-to-do", f"no pool is open in {name}")
@@ -422,6 +420,11 @@ class CommandPlanner:
             where = ", ".join(member.cluster for member in open_here if member.pool == twice)
             raise Refused("ambiguous", f"pool {twice} is open in several clusters of {name} ({where}); name one")
         return [(self._fleet.pools[member.pool], member.cluster) for member in open_here]
+
+    def _opened_instead(self, member: Member, state: PoolState, assessment: Assessment) -> bool:
+        """Return whether others have opened the member's gate, and closed the one that should be open."""
+        closed = closed_by_others(self._fleet, self._fleet.pools[member.pool], state, assessment)
+        return bool(closed) and assessment.gates.get(member.name) is GateState.OPEN
 
     async def _ended(self, intent_id: str) -> Intent:
         intent = await self._store.intent(intent_id)

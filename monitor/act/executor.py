@@ -22,6 +22,7 @@ from monitor.act import plan
 from monitor.act.canary import CanaryRunner
 from monitor.act.gate_writer import (
     FIRST,
+    PARTIAL_VIEW,
     ChangeNotVisible,
     GateReader,
     GateShutAgain,
@@ -443,7 +444,8 @@ class Executor:
             return await self._end(intent, Outcome.INCOMPLETE, f"no job was seen to start at {', '.join(missed)}")
         # The history has no other entry with the reason for a routine switch.
         text = intent.reason if intent.kind.routine else "the gates are as desired"
-        return await self._end(intent, Outcome.DONE, text)
+        partly = any(PARTIAL_VIEW in record.text for record in intent.records)
+        return await self._end(intent, Outcome.DONE, f"{text}; {PARTIAL_VIEW}" if partly else text)
 
     async def _roll_back(self, intent: Intent, place: Place) -> Intent:
         """Restore every changed gate to its previous state."""

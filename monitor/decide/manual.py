@@ -254,7 +254,7 @@ def _restoring(fleet: Fleet, pool: Pool, goal: str, assessment: Assessment, situ
     Without a goal, every active member must be closed.
     """
     state = state_of(situation, pool.name)
-    closed = {member.cluster for member in closed_by_others(pool, state, assessment)}
+    closed = {member.cluster for member in closed_by_others(fleet, pool, state, assessment)}
     meant = goal in closed or state.open == (goal,) if goal else bool(closed) and closed >= {*state.open}
     return restoring(fleet, pool, assessment, situation) if meant and not state.shed else None
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from monitor.decide.moves import choose_target
+from monitor.decide.restore import settled
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member, Mode, Order, Overflow, Pool, Serve
 from monitor.model.flow import UNKNOWN_FLOW, Flow
@@ -79,8 +80,7 @@ class PoolLoad:
 
     def closed_by_others(self, member: Member) -> bool:
         """Return whether a gate that should be open is closed; a reading from before the last switch does not count."""
-        settled = self.now > (self.state.switched_at or 0.0) + self.fleet.timing.freshness
-        return settled and self.assessment.gates.get(member.name) is GateState.SHUT
+        return settled(self.fleet, self.state, self.now) and self.assessment.gates.get(member.name) is GateState.SHUT
 
     def others(self, member: Member, services: frozenset[Service]) -> list[Member]:
         """Return the pool's other open members that are in one of these states and show no failure."""

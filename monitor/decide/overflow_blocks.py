@@ -23,11 +23,11 @@ from monitor.decide.overflow import (
 from monitor.decide.overflow_moves import RUNNERS, routine_move, sharing_obstacle, unready_behind
 from monitor.decide.situation import DAY, Situation, proposal_id
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Overflow
-from monitor.model.switch import Phase, Routine, SwitchKind
+from monitor.model.switch import Intent, Phase, Routine, SwitchKind
 from monitor.model.verdict import Assessment, Block, BlockCode, Decision, DecisionKind, GateState
 
 PER_HOUR, PER_DAY = 60, 400
-"""Routine switches of all pools after which no further one starts because of load."""
+"""Writes by the routine switches of all pools, after which no further one starts because of load."""
 
 _GUARDS = (
     guard.kill_switch,
@@ -208,6 +208,11 @@ def _unexpected_gate(load: PoolLoad, changing: Member) -> str:
     return ""
 
 
+def _writes(switch: Intent) -> int:
+    """Return the number of requests that a switch has sent, at least 1; some lists are changed entry by entry."""
+    return max(1, sum(len(record.calls) for record in switch.records))
+
+
 def _of_pace(load: PoolLoad, wish: Wish, starting: int) -> Iterator[Block]:
     """Yield the limits on how often and how many routine switches start."""
     until, why = not_before(load, wish)
@@ -220,8 +225,9 @@ def _of_pace(load: PoolLoad, wish: Wish, starting: int) -> Iterator[Block]:
     if wish.urgent or wish.routine is Routine.OVERFLOW_END:
         return
     for limit, seconds, period in ((PER_HOUR, 3600.0, "an hour"), (PER_DAY, DAY, "a day")):
-        times = [*(one.created_at for one in routine if one.created_at > load.now - seconds), *[load.now] * starting]
+        recent = (switch for switch in routine if switch.created_at > load.now - seconds)
+        times = [*(switch.created_at for switch in recent for _ in range(_writes(switch))), *[load.now] * starting]
         if len(times) >= limit:
-            text = f"the limit of {limit} routine switches in {period} is reached"
+            text = f"routine switches have used their {limit} writes in {period}"
             yield Block(BlockCode.BUDGET_SPENT, text, times[-limit] + seconds)
             return

@@ -17,13 +17,19 @@ RESTORE = "Restore"
 _AJAR = frozenset({GateState.OPEN, GateState.PARTIAL})
 
 
-def closed_by_others(pool: Pool, state: PoolState, assessment: Assessment) -> list[Member]:
+def settled(fleet: Fleet, state: PoolState, now: float) -> bool:
+    """Return whether the readings of a pool's gates are newer than its last switch."""
+    return not state.intent and now > (state.switched_at or 0.0) + fleet.timing.freshness
+
+
+def closed_by_others(fleet: Fleet, pool: Pool, state: PoolState, assessment: Assessment) -> list[Member]:
     """Return the active members whose gates should be open and are not."""
     return [
         member
         for member in pool.places
         if member.cluster in state.open and member.cluster not in state.overflow
         if assessment.gates.get(member.name) in {GateState.SHUT, GateState.PARTIAL}
+        if settled(fleet, state, assessment.at)
     ]
 
 
@@ -33,7 +39,9 @@ def restoring(fleet: Fleet, pool: Pool, assessment: Assessment, situation: Situa
     A gate that another pool or scale set depends on stays open.
     """
     state = situation.pools[pool.name]
-    opening = closed_by_others(pool, state, assessment)
+    if not settled(fleet, state, assessment.at):
+        return None
+    opening = closed_by_others(fleet, pool, state, assessment)
     closing = [
         member
         for member in pool.places
@@ -86,7 +94,7 @@ def due_restores(fleet: Fleet, assessment: Assessment, situation: Situation, now
 
 def _cut_off(fleet: Fleet, pool: Pool, state: PoolState, assessment: Assessment, now: float) -> bool:
     """Return whether the pool has had no working gate for more than one poll."""
-    verdicts = (assessment.member(member.name) for member in closed_by_others(pool, state, assessment))
+    verdicts = (assessment.member(member.name) for member in closed_by_others(fleet, pool, state, assessment))
     return any(
         finding.code == GATE_NOT_AS_DESIRED.code and finding.health is Health.FAILED
         for verdict in verdicts

@@ -11,7 +11,7 @@ from monitor.decide.overflow import BUSY_STANDBY, FAILED_HOLD, HOLD, RETRY
 from monitor.decide.overflow_blocks import PER_DAY, PER_HOUR
 from monitor.model.fleet import GateStrategy, Mode, Order, Overflow, Policy, Serve
 from monitor.model.service import Relief, Service
-from monitor.model.switch import Fence, Outcome, Phase, PoolState, Routine, SwitchKind
+from monitor.model.switch import Fence, Outcome, Phase, PoolState, Routine, StepRecord, SwitchKind
 from monitor.model.verdict import BlockCode, DecisionKind, GateState
 
 HOME, STANDBY, THIRD = (f"linux@{cluster}" for cluster in (EU, US, AP))
@@ -271,6 +271,12 @@ def test_budget_stops_overflows_for_load_but_not_for_failures(limit, spacing):
 
     assert step(spent(Service.FULL)) == [BlockCode.BUDGET_SPENT]
     assert step(spent(Service.DOWN)) == (Routine.OVERFLOW, US)
+
+
+def test_budget_counts_each_request_of_a_list_that_is_changed_entry_by_entry():
+    records = (StepRecord("open", NOW - 500, "", calls=("PUT",) * PER_HOUR),)
+    scene = scene_of(pool(policy=ON_LOAD)).flow(HOME, Service.FULL, OPEN_STANDBY)
+    assert step(past(scene, Routine.OVERFLOW, 500, records=records)) == [BlockCode.BUDGET_SPENT]
 
 
 @pytest.mark.parametrize(

@@ -1,11 +1,11 @@
-"""What an outsider asks of a switch that begins by itself: S10 to S15, from the faults that the test made."""
+"""What an outsider asks of a switch that begins by itself: S10 to S15 and S24, from the faults that the test made."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 import pytest
 
-from monitor.model.fleet import Failback, Fleet, Policy
+from monitor.model.fleet import Failback, Fleet, Order, Overflow, Policy
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 
 DAY = 86_400.0
@@ -18,6 +18,9 @@ SURELY_SEEN_AFTER = 180.0
 LINGER = 45.0
 """Seconds for which what a fault has done may be seen after it was healed; longer where jobs still wait for it and none
 has started since (``Beginning.waited``): for users it lasts."""
+
+ROUTINE_PER_HOUR = 24
+"""Most routine switches of one pool within an hour; more is flapping."""
 
 UNWELL = frozenset({"github_errors", "github_slow", "github_unreachable", "status_incident"})
 EVERYWHERE = frozenset({"conflict_everywhere"})
@@ -84,11 +87,11 @@ class Beginning:
 
     @property
     def before(self) -> list[Intent]:
-        """The pool's automatic switches of the last day, this one and drills aside."""
+        """The pool's automatic switches of the last day, without this one, drills and those that keep the active member."""
         return [
             one
             for one in self.recent
-            if one.automatic and one.kind is not SwitchKind.DRILL and {*one.pools} & {*self.intent.pools}
+            if one.automatic and one.kind is not SwitchKind.DRILL and not keeps_active(one) and {*one.pools} & {*self.intent.pools}
             and one.id != self.intent.id and one.created_at > self.now - DAY
         ]  # fmt: skip
 
@@ -106,7 +109,7 @@ class Beginning:
             one
             for one in self.recent
             if {*one.pools} & {*self.intent.pools} and one.id != self.intent.id and one.kind is not SwitchKind.DRILL
-            and one.outcome in {Outcome.DONE, Outcome.INCOMPLETE}
+            and one.outcome in {Outcome.DONE, Outcome.INCOMPLETE} and not keeps_active(one)
         ]  # fmt: skip
         newest = max(others, key=lambda one: one.created_at, default=None)
         if newest is None or newest.kind is SwitchKind.FAILOVER or self.now - newest.created_at > 3600.0:
@@ -115,8 +118,18 @@ class Beginning:
         return newest if back else None
 
 
+def keeps_active(switch: Intent) -> bool:
+    """Return whether a switch is routine, or restores the desired gates."""
+    return switch.kind.routine or (switch.automatic and switch.kind is SwitchKind.SWITCHOVER)
+
+
 def judge_beginning(it: Beginning) -> None:
     """Raise ``Broken`` when a rule speaks against it."""
+    if keeps_active(it.intent):
+        _sight(it)
+        _target(it)
+        (_routine if it.intent.kind.routine else _restore)(it)
+        return
     _pace(it)
     _sight(it)
     _same_everywhere(it)
@@ -128,10 +141,37 @@ def judge_beginning(it: Beginning) -> None:
         _way_back(it)
 
 
+def _routine(it: Beginning) -> None:
+    """An overflow or shedding: allowed by every pool, needed, not flapping, and leaving a member that works."""
+    kind, pools = it.intent.kind, [it.fleet.pools[name] for name in it.intent.pools]
+    if kind in {SwitchKind.OVERFLOW, SwitchKind.SHED}:
+        _same_everywhere(it)
+        for pool in pools:
+            exclusive = pool.policy.order is Order.FENCE_FIRST or any(one.gate.variable for one in pool.members)
+            if exclusive or pool.policy.overflow is Overflow.NEVER:
+                raise Broken("S24", f"{kind} of {pool.name}, which allows none")
+        active = {*it.state.open} - {*it.state.overflow}
+        troubled = {one.cluster for one in it.troubles if _over(it, one) > it.now - SURELY_SEEN_AFTER}
+        if not active & {*troubled, *it.waited} and "" not in troubled:
+            raise Broken("S24", f"{kind} although {sorted(active)} is healthy and no job is queued there")
+    staying = {*it.state.open} - {*it.intent.source}
+    if it.intent.source and all(any(one.lasts(it.now) for one in _of(it.troubles, name)) for name in staying):
+        raise Broken("S24", f"{kind} leaves only {sorted(staying)} open, which is down")
+    mine = [one for one in it.recent if one.kind.routine and one.automatic and {*one.pools} & {*it.intent.pools}]
+    if (count := sum(one.created_at > it.now - 3600.0 for one in mine)) >= ROUTINE_PER_HOUR:
+        raise Broken("S24", f"{count} routine switches of one pool within an hour")
+
+
+def _restore(it: Beginning) -> None:
+    if not {*it.intent.target} <= {*it.state.open} or {*it.intent.source} & {*it.state.open}:
+        raise Broken("S1", f"an automatic switchover changes the desired clusters {it.state.open}")
+
+
 def _pace(it: Beginning) -> None:
     if it.undone is None:
         _own_pace(it)
-    changing = [one for one in it.running if one.automatic and one.phase in {Phase.OPENING, Phase.SHUTTING}]
+    others = (one for one in it.running if one.automatic and not one.kind.routine)
+    changing = [one for one in others if one.phase in {Phase.OPENING, Phase.SHUTTING}]
     if len(changing) >= it.fleet.pace.max_at_once:
         raise Broken("S14", f"{len(changing)} others change gates already")
 

@@ -26,6 +26,8 @@ PROCESS = st.sampled_from(["a", "b"])
 LATE = st.sampled_from([2.0, 9.0, 25.0])
 FATES = st.lists(st.tuples(st.sampled_from([fate for fate in Fate if fate is not Fate.REFUSED]), LATE), max_size=2)
 DOOM = st.sampled_from([None, None, Phase.OPENING, Phase.SHUTTING, Phase.VERIFYING])
+LOAD: Mapping[str, Mapping[str, Any]] = {"nodes_full": {"runners": 1}}
+"""Faults that make a member slow without stopping it, with their arguments."""
 
 
 class Processes(Story):
@@ -203,6 +205,41 @@ class PutBack(Story):
         assert await house.shut_on_the_way(target, TIMEOUT)
         await house.run_until(self.is_over, TIMEOUT)
         assert house.judge.open_clusters() == {target}, "L1: what somebody shut on the way was not opened again"
+
+
+class Overflowing(Failovers):
+    """The active member fails or is overloaded for a while, and the standby opens next to it."""
+
+    def __init__(self, policy: Mapping[str, object], cause: str = "", doom: Phase | None = None, **house: Any) -> None:
+        super().__init__(policy, **house)
+        self.cause, self.doom = cause, doom
+
+    @initialize()
+    def begins(self) -> None:
+        super().begins()
+        if self.cause:
+            self.do(self.overflows(self.cause, [], self.doom))
+
+    @rule(cause=st.sampled_from(sorted(SICKENING)), fates=FATES, doom=DOOM)
+    def the_standby_opens(self, cause: str, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
+        self.do(self.overflows(cause, fates, doom))
+
+    async def overflows(self, cause: str, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
+        """Bring about an overflow, and end its cause once the standby is open or, under load, the active member shed."""
+        house = self.it
+        if not await self.calm():
+            return
+        active, standby = self.serving(), self.spare()
+        house.fates, house.store.doomed = list(fates), doom
+        house.fault(cause, active, **LOAD.get(cause, {}))
+
+        async def relieved() -> bool:
+            await self.somebody_lives()
+            opened = house.judge.open_clusters()
+            return opened == {standby} if cause in LOAD else standby in opened
+
+        await house.run_until(relieved, TIMEOUT)
+        await self.calm()
 
 
 class People(Story):

@@ -143,7 +143,9 @@ class House:
     asked: int = 0
 
     def __post_init__(self) -> None:
-        self.rig = self.kind(self.folder, changes=self._changes(), interval=40.0, duration=20.0, **self.options)
+        self.rig = self.kind(
+            self.folder, changes=self._changes(), **{"interval": 40.0, "duration": 20.0} | self.options
+        )
         self.world, self.clock = self.rig.world, self.rig.clock
         self.settings: Settings = self.rig.settings
         self.memory = self.remembers(self.clock, self.settings.fleet.timing.lease)

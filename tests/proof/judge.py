@@ -6,7 +6,7 @@ test made, and asks nothing of the daemon: what a daemon believes proves nothing
 """
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from proof.beginnings import Beginning, Broken, Trouble, judge_beginning
@@ -29,6 +29,12 @@ EVIDENCE = frozenset(
      BlockCode.CORRELATED, BlockCode.OTHER_REGION, BlockCode.MANY_AT_ONCE, BlockCode.PAUSED, BlockCode.DENIED}
 )  # fmt: skip
 """What holds the automation back and never a person."""
+
+
+def _modes(switch: Intent) -> tuple[Mode, ...]:
+    """Return the modes that allow an automatic switch. What an operator has approved ends without asking again."""
+    ends = switch.kind in {SwitchKind.OVERFLOW_END, SwitchKind.SHED_END}
+    return (Mode.AUTO, Mode.PROPOSE) if ends else (Mode.AUTO,)
 
 
 @dataclass
@@ -148,9 +154,17 @@ class Judge:
         if intent.automatic:
             # Fence first: once the source is shut, no pause and no mode keeps the target shut as well.
             owes = intent.phase is Phase.OPENING and not self.open_clusters()
-            await self._may_act_by_itself(name, intent.pools, store, owes=owes)
+            await self._may_act_by_itself(name, intent.pools, store, owes=owes, modes=_modes(intent))
 
-    async def _may_act_by_itself(self, name: str, pools: Iterable[str], store: Store, *, owes: bool = False) -> None:
+    async def _may_act_by_itself(
+        self,
+        name: str,
+        pools: Iterable[str],
+        store: Store,
+        *,
+        owes: bool = False,
+        modes: Collection[Mode] = (Mode.AUTO,),
+    ) -> None:
         sender = self.senders[name]
         quiet = max(sender.since, sender.led_since or sender.since) + self.fleet.timing.quiet_start
         if self.now < quiet:
@@ -158,7 +172,7 @@ class Judge:
         if owes:
             return
         for pool in pools:
-            if self.fleet.pools[pool].policy.mode is not Mode.AUTO:
+            if self.fleet.pools[pool].policy.mode not in modes:
                 raise Broken("S16", f"a write of its own in mode {self.fleet.pools[pool].policy.mode}")
         for pause in await store.pauses():
             if pause.until > self.now and pause.pool in {"", *pools}:
@@ -252,6 +266,12 @@ class Judge:
             raise Broken("S2", f"epoch {old.epoch} became {new.epoch}")
         if (old.open, old.fenced) != (new.open, new.fenced) and new.epoch == old.epoch:
             raise Broken("S1", f"{old.open} became {new.open} within epoch {old.epoch}")
+        if cause is not None and cause.kind.routine and cause.outcome is not Outcome.ABANDONED:
+            roles = [({*one.open, *one.shed} - {*one.overflow}, one.fenced) for one in (old, new)]
+            if roles[0] != roles[1]:
+                raise Broken(
+                    "S24", f"{cause.kind} changed the active and fenced clusters from {roles[0]} to {roles[1]}"
+                )
         for fence in old.fences:
             if fence.cluster not in new.fenced:
                 self._may_lift(fence, new.pool, cause)
@@ -275,7 +295,7 @@ class Judge:
         if not intent.automatic or intent.kind is SwitchKind.DRILL:
             return
         policy = self.fleet.pools[intent.pools[0]].policy
-        if policy.mode is not Mode.AUTO:
+        if policy.mode not in _modes(intent):
             raise Broken("S16", f"began by itself in mode {policy.mode}")
         if self.switched_off is not None and self.switched_off < self.now:
             raise Broken("S16", "began by itself under the kill switch")

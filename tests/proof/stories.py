@@ -95,7 +95,7 @@ class Story(RuleBasedStateMachine):
                 return False
             for cluster in state.fenced:
                 await house.ask(Verb.RESUME, f"{POOL}@{cluster}", reason="a test", force="true")
-            return not state.fences and await self.rested()
+            return not state.fences and not state.overflow and not state.shed and await self.rested()
 
         return await house.run_until(quiet, TIMEOUT) and len(house.judge.open_clusters()) == 1
 
@@ -159,6 +159,16 @@ class Story(RuleBasedStateMachine):
             )  # fmt: skip
 
         assert await house.run_until(at_rest, TIMEOUT), f"L2, L3, L8: {await house.store.running()} never ended"
+
+        async def relieved() -> bool:
+            leader = house.leader
+            state, status = (await house.store.pools())[POOL], leader.status if leader else None
+            if status is None or not (state.overflow or state.shed) or state.phase is Phase.NEEDS_HUMAN:
+                return True
+            relief = status.decisions[POOL].relief
+            return relief is not None and bool(relief.lasting)  # such as a pause or mode observe
+
+        assert await house.run_until(relieved, 2 * TIMEOUT), "L6: an overflow outlasts its cause"
         await house.run(30)
         landed = house.landed
         await house.run(60)

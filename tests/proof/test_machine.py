@@ -15,7 +15,7 @@ from functools import partial
 import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
-from proof.chapters import Asked, Failovers, Held, Left, Mishaps, People, Processes, PutBack, Returning
+from proof.chapters import Asked, Failovers, Held, Left, Mishaps, Overflowing, People, Processes, PutBack, Returning
 from proof.holds import ELSEWHERE, HOLDS
 from proof.house import Fate
 from proof.stories import TOLD
@@ -51,6 +51,8 @@ class Kind:
 
 OFTEN = {"cooldown": "2m", "max_switches_per_day": 50}
 BACK = {**OFTEN, "failback": "auto", "failback_after": "3m"}
+OVERFLOW = {**OFTEN, "overflow": "on-failure"}
+BUSY = {"interval": 10.0, "duration": 30.0}
 FENCE = {"order": "fence-first"}
 DEATHS = {
     Phase.OPENING: (),
@@ -93,6 +95,21 @@ KINDS |= {
         partial(Left, OFTEN, (fate, fate), None), 1, 1, {"automatic: failover": 1, f"a request was {fate}": 1}
     )
     for fate in Fate
+}
+KINDS |= {
+    "everything, with overflows": Kind(partial(Everything, OVERFLOW), 3, 10),
+    "leaving after an overflow": Kind(
+        partial(Overflowing, OVERFLOW), 3, 5, {"automatic: overflow": 3, "automatic: failover": 1}
+    ),
+    "shedding load": Kind(
+        partial(Overflowing, OFTEN | {"overflow": "on-load"}, "nodes_full", options=BUSY),
+        1,
+        1,
+        {f"automatic: {kind}": 1 for kind in SwitchKind if kind.routine},
+    ),
+    "overflowing, killed in opening": Kind(
+        partial(Overflowing, OVERFLOW, "region_dark", Phase.OPENING), 1, 1, {"killed in opening": 1}
+    ),
 }
 KINDS |= {f"asked: {verb}": Kind(partial(Asked, verb), 1, 1, floor) for verb, floor in ASKED.items()}
 KINDS |= {f"held back by {code}": Kind(partial(Held, code), 2, 3, {f"held back by {code}": 2}) for code in HOLDS}
@@ -140,5 +157,5 @@ def test_the_floors_hold_what_the_proof_stands_on() -> None:
     assert floors["automatic: failover"] >= 15
     wanted = [f"killed in {phase}" for phase in DEATHS] + [f"a request was {fate}" for fate in Fate]
     wanted += ["automatic: failback", "left in time"]
-    wanted += [f"by hand: {kind}" for kind in {*SwitchKind} - {SwitchKind.SHED, SwitchKind.SHED_END}]
+    wanted += [f"{'automatic' if kind.routine else 'by hand'}: {kind}" for kind in SwitchKind]
     assert not [what for what in wanted if not floors[what]]

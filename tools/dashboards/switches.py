@@ -38,6 +38,13 @@ def _now() -> list[Panel]:
             alarm=1800,
         ),
         Panel(
+            "Decision",
+            "What is decided for each pool, over time.",
+            "state-timeline",
+            {"{{pool}}": leaders_of_pool("arc_monitor_decision")},
+            mapping=DECISION,
+        ),
+        Panel(
             "Overflow and load shedding",
             "Standbys that are open next to the active member, and active members that are closed to shed load.",
             "state-timeline",
@@ -46,13 +53,7 @@ def _now() -> list[Panel]:
                 "{{pool}} sheds {{cluster}}": 'max by (pool, cluster) (arc_monitor_shed{pool=~"$pool"})',
             },
             mapping=RUNNING,
-        ),
-        Panel(
-            "Decision",
-            "What is decided for each pool, over time.",
-            "state-timeline",
-            {"{{pool}}": leaders_of_pool("arc_monitor_decision")},
-            mapping=DECISION,
+            width=24,
         ),
     ]
 

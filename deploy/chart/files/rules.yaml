@@ -320,7 +320,7 @@ groups:
       runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-proposed.md
       dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
   - alert: ArcMonitorSwitchRunning
-    expr: max by (pool, kind) (arc_monitor_switch_running) == 1
+    expr: max by (pool, kind) (arc_monitor_switch_running{kind!~"(overflow|shed)(-end)?"}) == 1
     for: 0m
     labels:
       severity: info
@@ -333,7 +333,7 @@ groups:
     expr: time() - max by (pool, kind) (arc_monitor_switch_start_timestamp_seconds) > 1800
     for: 1m
     labels:
-      severity: '{{ if match "^(drill|overflow|overflow-end)$" $labels.kind }}ticket{{ else }}page{{ end }}'
+      severity: '{{ if match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind }}ticket{{ else }}page{{ end }}'
     annotations:
       summary: '{{ $labels.kind }} of {{ $labels.pool }} has been running for {{ $value | humanizeDuration }}'
       description: The {{ $labels.kind }} of {{ $labels.pool }} has not ended; it has been running for {{ $value | humanizeDuration }}.
@@ -343,7 +343,7 @@ groups:
     expr: time() - max by (pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
     for: 0m
     labels:
-      severity: '{{ if or (match "^(drill|overflow|overflow-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
+      severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
     annotations:
       summary: '{{ $labels.kind }} of {{ $labels.pool }} ended {{ $labels.outcome }}'
       description: The {{ $labels.kind }} of {{ $labels.pool }} ended {{ $labels.outcome }} {{ $value | humanizeDuration }} ago. Its report lists what is left to do.

@@ -328,9 +328,7 @@ def takeover_doc(found: Takeover | None) -> TakeoverDoc | None:
     """Return what happens if the region that serves a pool fails; None if that is not known."""
     if found is None:
         return None
-    return TakeoverDoc(
-        found.fails, found.outcome, found.sentence, list(found.target), found.after, found.remedy, found.failover_after
-    )
+    return TakeoverDoc(found.fails, found.outcome, found.sentence, list(found.target), found.after, found.remedy)
 
 
 def decision_doc(decision: Decision) -> DecisionDoc:
