@@ -21,22 +21,21 @@ FAILING = frozenset({Service.STALLED, Service.DOWN})
 KEEPING_UP = frozenset({Service.IDLE, Service.SERVING})
 RUNNING_JOBS = KEEPING_UP | {Service.FULL, Service.SLOW}
 
-HOLD = 120.0
-"""Seconds for which the active member must keep up before an overflow ends, and for which shedding lasts."""
+# Times are multiples of the threshold ``serving_window``, which is 2 minutes by default.
+HOLD = 1.0
+"""For how long the active member must keep up before an overflow ends, and for how long shedding lasts at least."""
 
-FAILED_HOLD = 600.0
-"""Seconds for which a standby stays closed after it did not start its jobs."""
+FAILED_HOLD = 5.0
+"""For how long a standby stays closed after it did not start its jobs."""
 
-RETRY = 60.0
-"""Seconds before a step that was rolled back is tried again, and between two steps that widen the relief."""
+RETRY = 0.5
+"""The wait before a step that was rolled back is tried again, and between two steps that widen the relief."""
 
-LONGEST_HOLD = 3600.0
-"""Limit of these times, which double with each repetition within ``REPEATS_WITHIN`` seconds."""
+LONGEST_HOLD, REPEATS_WITHIN = 30.0, 60.0
+"""The limit of these times, and the period in which each repetition doubles them."""
 
-REPEATS_WITHIN = 7200.0
-
-BUSY_STANDBY = 900.0
-"""Seconds after which an overflow ends although the standby, which keeps up, always has a job that is starting."""
+BUSY_STANDBY = 7.5
+"""After so long an overflow ends although the standby always has a job that is starting."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,10 +100,14 @@ class PoolLoad:
             if switch.kind is kind and member.cluster in (*switch.source, *switch.target)
         ]
 
-    def backoff(self, seconds: float, switches: list[Intent]) -> float:
-        """Return ``seconds``, doubled for each recent one of these switches but the first."""
-        repeats = sum(switch.created_at > self.now - REPEATS_WITHIN for switch in switches) - 1
-        return min(seconds * 2.0 ** min(max(repeats, 0), 10), LONGEST_HOLD)
+    def seconds(self, windows: float) -> float:
+        """Return one of this module's times in seconds."""
+        return windows * self.fleet.thresholds.serving_window
+
+    def backoff(self, windows: float, switches: list[Intent]) -> float:
+        """Return a time in seconds, doubled for each recent one of these switches but the first."""
+        repeats = sum(switch.created_at > self.now - self.seconds(REPEATS_WITHIN) for switch in switches) - 1
+        return self.seconds(min(windows * 2.0 ** min(max(repeats, 0), 10), LONGEST_HOLD))
 
 
 def wishes(load: PoolLoad) -> Iterator[Wish]:
@@ -148,7 +151,7 @@ def not_before(load: PoolLoad, wish: Wish) -> tuple[float, str]:
         hold = load.backoff(FAILED_HOLD, [switch for switch in reversed_ if switch.swallowed])
         delays.append((_ended(last) + hold, f"the last overflow to {member.cluster} failed"))
     if last is not None and kind is SwitchKind.SHED:
-        delays.append((_ended(last) + RETRY, f"{member.cluster} has just reopened"))
+        delays.append((_ended(last) + load.seconds(RETRY), f"{member.cluster} has just reopened"))
     return max(delays)
 
 
@@ -174,7 +177,7 @@ def _overflow(load: PoolLoad) -> Iterator[Wish]:
     for opened in load.members(state.overflow):
         since = max(map(_ended, load.switches(SwitchKind.OVERFLOW, opened)), default=0.0)
         exhausted = load.relief(opened).overflow or load.flow(opened).service in {Service.FULL, *FAILING}
-        if not exhausted or load.now < since + RETRY:
+        if not exhausted or load.now < since + load.seconds(RETRY):
             return
     standbys = [member for member in load.pool.members if member.eligible and member.cluster not in state.open]
     best = choose_target(replace(load.pool, members=tuple(standbys)), state, "", load.assessment)
@@ -211,7 +214,7 @@ def why_unneeded(load: PoolLoad, standby: Member) -> str:
     flow = load.flow(standby)
     if kept_up < load.backoff(HOLD, began) or not _has_room_for(load, active, flow):
         return ""
-    if flow.waiting and flow.service is not Service.FULL and kept_up < BUSY_STANDBY:
+    if flow.waiting and flow.service is not Service.FULL and kept_up < load.seconds(BUSY_STANDBY):
         return ""
     return f"{active[0].cluster} has kept up for {span(kept_up)}"
 

@@ -7,13 +7,13 @@ from decide import spoilers
 from decide.scene import AP, EU, NOW, US, Scene, decided, intent, pool
 
 from monitor.decide import decide
-from monitor.decide.overflow import BUSY_STANDBY, FAILED_HOLD, HOLD, RETRY
 from monitor.decide.overflow_blocks import PER_DAY, PER_HOUR
 from monitor.model.fleet import GateStrategy, Mode, Order, Overflow, Policy, Serve
 from monitor.model.service import Relief, Service
 from monitor.model.switch import Fence, Outcome, Phase, PoolState, Routine, StepRecord, SwitchKind
 from monitor.model.verdict import BlockCode, DecisionKind, GateState
 
+HOLD, RETRY, FAILED_HOLD, BUSY_STANDBY = 120, 60, 600, 900
 HOME, STANDBY, THIRD = (f"linux@{cluster}" for cluster in (EU, US, AP))
 OPEN_STANDBY, SHED_LOAD = Relief(overflow=True, reason="jobs are queued"), Relief(overflow=True, shed=True)
 ON_LOAD = Policy(mode=Mode.AUTO, overflow=Overflow.ON_LOAD)

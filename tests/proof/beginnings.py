@@ -87,11 +87,12 @@ class Beginning:
 
     @property
     def before(self) -> list[Intent]:
-        """The pool's automatic switches of the last day, without this one, drills and those that keep the active member."""
+        """The pool's automatic switches of the last day, without this one and those that move nothing."""
         return [
             one
             for one in self.recent
-            if one.automatic and one.kind is not SwitchKind.DRILL and not keeps_active(one) and {*one.pools} & {*self.intent.pools}
+            if one.automatic and one.kind is not SwitchKind.DRILL and not keeps_active(one)
+            and {*one.pools} & {*self.intent.pools}
             and one.id != self.intent.id and one.created_at > self.now - DAY
         ]  # fmt: skip
 

@@ -259,3 +259,14 @@ BLIND_TO_OTHERS = together(
     decides("effect_of", lambda *_: Effect()), put("monitor.act.reconciler.losses", lambda *_: {})
 )
 """A switch that looks at the pool that fails alone."""
+
+
+ANY_STANDBY = together(
+    put("monitor.decide.overflow_blocks._of_gate", lambda *_: ()),
+    put("monitor.decide.overflow_blocks._GUARDS", (blocks.switch_running,)),
+    put("monitor.decide.blocks.correlated", nothing),
+)
+NEVER_EXCLUSIVE = together(
+    put("monitor.decide.overflow.exclusive", nothing), put("monitor.decide.overflow_moves.exclusive", nothing)
+)
+FORGETS_ROLES = put("monitor.model.switch.PoolState.with_roles", lambda state, *_: state)

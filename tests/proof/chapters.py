@@ -225,7 +225,7 @@ class Overflowing(Failovers):
         self.do(self.overflows(cause, fates, doom))
 
     async def overflows(self, cause: str, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
-        """Bring about an overflow, and end its cause once the standby is open or, under load, the active member shed."""
+        """Start a fault, and end it once the standby is open or, under load, the active member is shed."""
         house = self.it
         if not await self.calm():
             return

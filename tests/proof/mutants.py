@@ -204,6 +204,8 @@ def _unasked(code: BlockCode) -> Patch:
     return together(without(check), decides("_kind", any_mode)) if code is BlockCode.MODE_OBSERVE else without(check)
 
 
+_OVERFLOW = {"overflow": "on-failure"}
+
 RULE_OF = {
     BlockCode.MODE_OBSERVE: "S16",
     BlockCode.PAUSED: "S16",
@@ -327,6 +329,12 @@ MUTANTS = (
     Mutant("a fence put back before the last gate of another pool", "S23",
            put("monitor.act.enforce.effect", lambda *_: Effect()),
            _plain(fences.test_a_fence_that_another_pool_lives_behind_stays_open), _F),
+    Mutant("an overflow to a standby that is down", "S12", broken.ANY_STANDBY,
+           _told(_OVERFLOW, _a_fault_with_a_sick_standby), _M),
+    Mutant("an overflow for a pool that must run in one cluster", "S24", broken.NEVER_EXCLUSIVE,
+           _told({**_OVERFLOW, "order": "fence-first"}, _a_fault_that_is_over), _M),
+    Mutant("an overflow becomes the active member", "S24", broken.FORGETS_ROLES,
+           _told(_OVERFLOW, _a_fault_that_is_over), _M),
     Mutant("a fight without end", "L4", put("monitor.act.enforce.MAX_REVERTS", 99),
            _staged(fences.test_after_a_few_reverts_it_is_handed_to_a_person, reopened=True), _F),
     *(

@@ -24,7 +24,7 @@ async def test_a_mutant_is_caught(mutant: Mutant, tmp_path: Path, monkeypatch: p
 
 
 def test_every_rule_of_safety_has_a_mutant() -> None:
-    assert {one.rule for one in MUTANTS} >= {f"S{number}" for number in range(1, 24)}
+    assert {one.rule for one in MUTANTS} >= {f"S{number}" for number in range(1, 25)}
 
 
 def test_the_tests_that_the_page_names_exist() -> None:
