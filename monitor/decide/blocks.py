@@ -11,8 +11,7 @@ from monitor.decide.moves import Effect, Move, candidates, doubts
 from monitor.decide.pace import SwitchPace, limiting, same_outage
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member, Mode, Order, Pool, Serve
-from monitor.model.flow import MARGIN, SLOWEST, UNKNOWN_FLOW, UNKNOWN_FLOW
-from monitor.model.service import Service
+from monitor.model.flow import MARGIN, SLOWEST, UNKNOWN_FLOW
 from monitor.model.service import Service
 from monitor.model.signal import Path
 from monitor.model.switch import Intent, Outcome, PoolState
