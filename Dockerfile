@@ -17,6 +17,7 @@ COPY monitor monitor
 COPY alerts alerts
 COPY dashboards dashboards
 COPY docs/runbooks docs/runbooks
+COPY deploy deploy
 RUN python -m pip wheel --no-build-isolation --no-deps --no-index --wheel-dir dist . && \
     python -m pip --python /opt/arc-monitor/bin/python install --no-deps --no-index dist/*.whl && \
     /opt/arc-monitor/bin/python -m compileall -q /opt/arc-monitor/lib

@@ -48,10 +48,11 @@ format: $(VENV)/.with-lint  ## let ruff mend what it can
 	@$(BIN)/ruff check --fix --quiet .
 	@$(BIN)/ruff format --quiet .
 
-kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm and GitHub's scale set client for the tests into the user's cache (needs Go; faster with micromamba)
+kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm, actionlint and GitHub's scale set client for the tests into the user's cache (needs Go; faster with micromamba)
 	@$(BIN)/python tests/kube/build.py
 	@PYTHONPATH=tests $(BIN)/python -m sim.build
 	@PYTHONPATH=tests $(BIN)/python -m helm.build
+	@PYTHONPATH=tests $(BIN)/python -m setup_plan.actionlint
 
 cluster: $(VENV)/.with-otel $(VENV)/.with-test $(VENV)/.with-full  ## run a real cluster whose pods are watched, until Ctrl-C (needs root and `make kube`)
 	@PYTHONPATH=tests $(BIN)/python -m cluster

@@ -7,12 +7,23 @@
 # arc-monitor-reader in the namespace arc-monitor to revoke it. For a token that ends, and that you then have to renew:
 #
 #   DURATION=720h deploy/reader-kubeconfig.sh CONTEXT > eu-west.kubeconfig
+#
+# With LISTENER_METRICS=1 the account may also get pods/proxy, which clusters.NAME.listener_metrics needs.
 set -eu
 
 context=${1:?"name a context of your kubeconfig: $0 CONTEXT > NAME.kubeconfig"}
 own() { kubectl --context "$context" "$@"; }
 
 own apply -f "$(dirname "$0")/watched-cluster-rbac.yaml" >&2
+if [ -n "${LISTENER_METRICS:-}" ]; then
+  own apply -f - >&2 <<'END'
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: arc-monitor-listener-metrics}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: arc-monitor-listener-metrics}
+subjects: [{kind: ServiceAccount, name: arc-monitor-reader, namespace: arc-monitor}]
+END
+fi
 if [ -n "${DURATION:-}" ]; then
   token=$(own -n arc-monitor create token arc-monitor-reader --duration "$DURATION")
 else

@@ -16,6 +16,7 @@ from cluster.node import missing as missing_node
 from helm.build import missing as missing_helm
 from kube.controlplane import missing as missing_kube
 from machine import used
+from setup_plan.actionlint import missing as missing_actionlint
 from sim.build import missing as missing_scaleset
 from web.axe import missing as missing_axe
 
@@ -95,6 +96,7 @@ REAL: dict[str, Callable[[], str | None]] = {
     "chromium": _program("chromium", "chromium"),
     "axe-core": missing_axe,
     "helm": missing_helm,
+    "actionlint": missing_actionlint,
     "scaleset": missing_scaleset,
     "image": _index,
     "arc-installed": _folder("ARC_INSTALLED", "what `helm template` makes of ARC's charts, a folder for each release"),

@@ -69,6 +69,7 @@ def init(
     questions = found.text.count("# ? ")
     left = f"; {count(questions, 'question')} left, marked '# ?'" if questions else ""
     print(f"{file}: written, {_sizes(found.settings)}{left}")
+    print(f"For a plan that leads to failover: {wanted.command('setup', () if every else wanted.contexts)}")
     for name, host in found.tokens.items():
         token = quoted(str(file.parent / name))
         print(f"Next: (umask 077 && gh auth token --hostname {host} > {token})")

@@ -12,7 +12,7 @@ import typer
 from typer.exceptions import TyperException
 
 from monitor import __version__
-from monitor.cli import actions, check, completion, config, replay, run, status, store
+from monitor.cli import actions, check, completion, config, replay, run, setup, status, store
 from monitor.cli.options import Exit, Group, UsageError, take_as_typed
 from monitor.model.errors import ConfigError, MonitorError, Refused
 from monitor.observe.open_files import allow_many
@@ -84,6 +84,7 @@ def root(
 run.register(app)
 status.register(app)
 check.register(app)
+setup.register(app)
 replay.register(app)
 actions.register(app)
 app.command()(run.demo)

@@ -34,13 +34,33 @@ def group(name, *repositories, visibility=Visibility.SELECTED):
         (["kubernetes-admin@lab", "default/api-shop-example:6443/ann"], ["lab", "api-shop-example"]),
         (
             ["arn:aws:eks:eu-west-1:1:cluster/ci", "arn:aws:eks:us-east-1:1:cluster/ci"],
-            ["arn-aws-eks-eu-west-1-1-cluster-ci", "arn-aws-eks-us-east-1-1-cluster-ci"],
+            ["ci-eu-west-1", "ci-us-east-1"],
         ),
+        (
+            ["arn:aws:eks:eu-west-1:1:cluster/ci", "arn:aws:eks:eu-west-1:2:cluster/ci"],
+            ["arn-aws-eks-eu-west-1-1-cluster-ci", "arn-aws-eks-eu-west-1-2-cluster-ci"],
+        ),
+        (["gke_shop_europe-west1-b_ci", "ann@ci.us-east-2.eksctl.io"], ["ci-europe-west1", "ci-us-east-2"]),
         (["a b", "a/b"], ["a-b", "a-b-2"]),
     ],
 )
 def test_contexts_get_short_names_that_differ(contexts, names):
     assert list(short_names(contexts).values()) == names
+
+
+@pytest.mark.parametrize(
+    ("context", "server", "region"),
+    [
+        ("arn:aws-us-gov:eks:us-gov-west-1:1:cluster/ci", "", "us-gov-west-1"),
+        ("ci", "https://A1B2.gr7.eu-central-1.eks.amazonaws.com", "eu-central-1"),
+        ("gke_shop_us-central1_ci", "https://192.0.2.1", "us-central1"),
+        ("ci", "https://ci-dns-x1y2.hcp.westeurope.azmk8s.io:443", "westeurope"),
+        ("kind-ci", "https://127.0.0.1:6443", "ci"),
+    ],
+)
+def test_region_is_read_from_a_cloud_context(context, server, region):
+    found = FoundCluster("ci", context, (scale_set(),), server=server)
+    assert parse(draft([found]), "config.yaml").fleet.clusters["ci"].region == region
 
 
 def test_scale_sets_of_one_name_are_one_pool():

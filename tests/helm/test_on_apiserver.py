@@ -109,7 +109,7 @@ def make_token(plane: ControlPlane) -> None:
 @pytest.mark.parametrize("duration", ["", "2h"])
 def test_the_readers_kubeconfig_reads_and_does_no_more(target: Cluster, tmp_path: Path, duration: str) -> None:
     mine, readers = target.plane.kubeconfig(tmp_path / "mine", ADMIN), tmp_path / "readers"
-    environ = os.environ | {"KUBECONFIG": str(mine), "DURATION": duration}
+    environ = os.environ | {"KUBECONFIG": str(mine), "DURATION": duration, "LISTENER_METRICS": duration and "1"}
     context = yaml.safe_load(mine.read_text("utf-8"))["current-context"]
     controller = threading.Thread(target=make_token, args=(target.plane,))
     if not duration:
@@ -130,5 +130,8 @@ def test_the_readers_kubeconfig_reads_and_does_no_more(target: Cluster, tmp_path
         for right in ("list pods", "list secrets", "delete pods")
     }  # fmt: skip
     assert may == {"list pods": "yes", "list secrets": "no", "delete pods": "no"}
+    if duration:
+        proxy = ["kubectl", "--kubeconfig", str(readers), "auth", "can-i", "get", "pods", "--subresource=proxy", "-A"]
+        assert subprocess.run(proxy, capture_output=True, text=True, check=False).stdout.strip() == "yes"
     if not duration:
         controller.join()

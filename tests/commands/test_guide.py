@@ -1,4 +1,4 @@
-"""The way to failover as docs/getting-started.md shows it, typed for two pools that share their runner groups."""
+"""The way to failover as docs/two-regions.md shows it, typed for two pools that share their runner groups."""
 
 import json
 from pathlib import Path
@@ -12,12 +12,12 @@ from typer.testing import CliRunner
 from monitor.cli.main import app
 
 pytestmark = pytest.mark.anyio
-PAGE = DOCS / "getting-started.md"
+PAGE = DOCS / "two-regions.md"
 
 
 def steps() -> list[list[str]]:
-    """The lines of each command block in the page's last section."""
-    begins = PAGE.read_text(encoding="utf-8").partition("## From monitoring to failover")[0].count("\n")
+    """The lines of each command block from the page's section on tests."""
+    begins = PAGE.read_text(encoding="utf-8").partition("## Test it")[0].count("\n")
     return [block.text.splitlines() for block in blocks(PAGE, "console") if block.line > begins]
 
 

@@ -1,0 +1,197 @@
+"""Read the clusters, GitHub and the plan's folder for ``arc-monitor setup``, and write the plan."""
+
+import asyncio
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from pathlib import Path
+
+import msgspec
+
+from monitor.cli.discovery import Tell, Wanted, discover
+from monitor.cli.setup_folder import PlanFolder, shipped_files
+from monitor.components import Seams
+from monitor.config import parse
+from monitor.config.draft import STORE, region_of
+from monitor.model.errors import MonitorError, Permanent, Unauthorised
+from monitor.model.fleet import Timing
+from monitor.model.github import RunnerGroup, Visibility
+from monitor.model.ports import Clock
+from monitor.model.settings import GitHubAccess, TlsFiles
+from monitor.model.signal import Answer
+from monitor.model.switch import Outcome, SwitchKind
+from monitor.model.text import listed, plain, quoted
+from monitor.model.urls import Scope
+from monitor.observe.github.auth import GhToken, needed
+from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.gates import GroupReader, Part
+from monitor.observe.kubernetes.kubeconfig import choose
+from monitor.report.discovery import Absence, Discovery, registered_at
+from monitor.setup.config_files import CONFIG, TOKEN, kubeconfig_of, laptop_config
+from monitor.setup.github_steps import APP_KEY
+from monitor.setup.plan import PLAN, checklist, make_plan
+from monitor.setup.survey import Choices, Cluster, Layout, Progress, Survey
+from monitor.setup.target import CANARY_WORKFLOW, Target, choose_target
+from monitor.store.sqlite import SqliteStore
+
+_LISTS_WITHIN = 120.0
+"""Seconds to read the access lists; one with 5,000 repositories has 50 pages."""
+
+_TESTS = frozenset({SwitchKind.DRILL, SwitchKind.SWITCHOVER, SwitchKind.DRAIN})
+
+
+class _Repository(msgspec.Struct):
+    default_branch: str = "main"
+
+
+async def write_plan(
+    wanted: Wanted, asked: Choices, path: Path, clock: Clock, seams: Seams, tell: Tell = lambda _: None
+) -> list[str]:
+    """Write the plan into the folder at ``path``, and return the lines to print.
+
+    Raises:
+        MonitorError: a cluster or GitHub can't be read, or no plan fits what is installed.
+    """
+    folder = PlanFolder(path)
+    choices = replace(folder.choices, layout=asked.layout or folder.choices.layout)
+    if asked.app_id:
+        choices = replace(choices, app_id=asked.app_id, app_installation=asked.app_installation)
+    found = await discover(wanted, clock, seams, tell)
+    access = _connection(found, wanted)
+    survey = _survey(found, wanted, access)
+
+    http = seams.http(access.url.api, Timing().request_timeout, TlsFiles(access.ca_file))
+    client = GitHubClient(access, http, clock, None if wanted.token_file else await GhToken.of(access.url))
+    try:
+        survey = replace(survey, groups=await _groups(client, survey, _groups_in_use(survey), clock))
+        target = choose_target(survey, choices)
+        gates = {gate.name.casefold() for gate in target.gates} - _groups_in_use(survey)
+        if gates & survey.groups.keys():
+            survey = replace(survey, groups=await _groups(client, survey, gates | _groups_in_use(survey), clock))
+        progress = await _progress_at_github(client, survey, target)
+    finally:
+        await client.close()
+
+    progress = await _with_folder(progress, folder, target, clock)
+    choices = replace(choices, layout=target.layout, order=tuple(cluster.name for cluster in target.clusters))
+    configured = parse(laptop_config(survey, target, choices, progress.canary_branch), CONFIG)
+    permissions = needed(configured.connections[survey.connection], switching=True)
+    again = wanted.command("setup", () if wanted.every else wanted.contexts)
+    again += f" --github {quoted(wanted.github)}" if wanted.github else ""
+    notes = list(_unread(found))
+    plan = make_plan(
+        survey, target, choices, progress, permissions=permissions, again=f"{again} --output .", notes=notes
+    )
+    kept = folder.write(plan.files | shipped_files(), choices, frozenset({CONFIG} if progress.config else ()))
+    *lines, last = checklist(plan, str(path / PLAN))
+    return [*lines, *kept, last]
+
+
+def _connection(found: Discovery, wanted: Wanted) -> GitHubAccess:
+    """Return the one GitHub connection of the scale sets; raise Permanent if a plan would rest on too little."""
+    details = f"details: {wanted.command('check', () if wanted.every else wanted.contexts)}"
+    if not wanted.every and (unread := next(_unread(found), None)):
+        raise Permanent(f"nothing was written. {unread} For {details}")
+    if found.settings is None:
+        raise Permanent(f"no runner scale set was found, so nothing was written; {details}")
+    access, *others = found.settings.connections.values()
+    if others:
+        urls = listed([each.url.url for each in (access, *others)])
+        raise Permanent(f"the scale sets belong to {urls}; write one plan for each, with --github URL and --output DIR")
+    seen = found.github.get(access.name)
+    if seen is None:
+        login = f"log in with gh auth login --hostname {access.url.host} --scopes admin:org, or give --token-file"
+        raise Permanent(found.notes[0] if found.notes else f"the plan depends on your settings at GitHub; {login}")
+    if seen.signal.answer is not Answer.OK:
+        raise Permanent(f"{access.url.url} can't be read: {seen.signal.detail}")
+    return access
+
+
+def _unread(found: Discovery) -> Iterator[str]:
+    for context, left_out in found.left_out.items():
+        if left_out.why is Absence.UNREADABLE:
+            yield f"Context {plain(context)} can't be read: {plain(left_out.reason).rstrip('.')}."
+
+
+def _survey(found: Discovery, wanted: Wanted, access: GitHubAccess) -> Survey:
+    """Return the survey without runner groups. A cluster without scale sets takes part only if it was named."""
+    configured = found.settings.clusters if found.settings else {}
+    clusters = []
+    for name, facts in found.facts.items():
+        context, seen = facts.access.context, found.clusters.get(name)
+        left_out = found.left_out.get(context)
+        if left_out is None or (not wanted.every and left_out.why in {Absence.EMPTY, Absence.NO_ARC}):
+            scale_sets = registered_at(access.url.url, (seen.scale_sets if seen else None) or ())
+            metrics = name in configured and configured[name].listener_metrics
+            region = region_of(context, _server(wanted.kubeconfig, context))
+            clusters.append(Cluster(name, context, region, scale_sets, seen, metrics))
+    owner = f"{access.url.owner}/" if access.url.scope is not Scope.ENTERPRISE else ""
+    sentinels = tuple(sorted(name.removeprefix(owner) for name in access.sentinel_repositories))
+    return Survey(access.name, access.url, tuple(clusters), {}, sentinels, wanted.kubeconfig, wanted.token_file)
+
+
+def _server(kubeconfig: str, context: str) -> str:
+    try:
+        return str(choose(kubeconfig, context).cluster["server"])
+    except MonitorError:
+        return ""
+
+
+def _groups_in_use(survey: Survey) -> set[str]:
+    scale_sets = (each for cluster in survey.clusters for each in cluster.scale_sets)
+    return {(each.registered_group or each.runner_group or "Default").casefold() for each in scale_sets}
+
+
+async def _groups(client: GitHubClient, survey: Survey, names: set[str], clock: Clock) -> Mapping[str, RunnerGroup]:
+    """Return all runner groups by case-folded name; those in ``names`` with their complete access lists."""
+    reader = GroupReader(client, survey.url, frozenset(names), clock, Timing())
+    part = Part(asyncio.get_running_loop().time() + _LISTS_WITHIN, [])
+    groups = await reader.groups(part.gaps) or {}
+    lists = await reader.access_lists(reader.used(groups), part)
+    for group in reader.used(groups):
+        if group.visibility is Visibility.SELECTED and group.id not in lists:
+            raise Permanent(f"the access list of the runner group {plain(group.name)} can't be read; try again")
+    return {name.casefold(): replace(group, repositories=lists.get(group.id)) for name, group in groups.items()}
+
+
+async def _exists(client: GitHubClient, path: str) -> bool:
+    try:
+        await client.get(path)
+    except Unauthorised:  # GitHub answers 404 both for what is missing and for what the token may not see
+        return False
+    return True
+
+
+async def _progress_at_github(client: GitHubClient, survey: Survey, target: Target) -> Progress:
+    variables = frozenset(
+        [
+            pool.variable
+            for pool in (target.pools if target.layout is Layout.VARIABLE else ())
+            if await _exists(client, f"{survey.url.path}/actions/variables/{pool.variable}")
+        ]
+    )
+    repository = f"/repos/{target.canary}"
+    if not target.canary or not await _exists(client, repository):
+        return Progress(variables=variables)
+    branch = (await client.get(repository, shape=_Repository)).data.default_branch
+    workflow = await _exists(client, f"{repository}/actions/workflows/{CANARY_WORKFLOW}")
+    return Progress(canary_repository=True, canary_workflow=workflow, canary_branch=branch, variables=variables)
+
+
+async def _with_folder(progress: Progress, folder: PlanFolder, target: Target, clock: Clock) -> Progress:
+    """Add what the folder shows. Once the daemon has run, its configuration is the operator's."""
+    files = frozenset(filter(folder.has, (APP_KEY, TOKEN, *map(kubeconfig_of, target.clusters))))
+    ran = folder.has(STORE)
+    own = folder.edited(CONFIG) or (ran and folder.has(CONFIG))
+    config = (folder.path / CONFIG).read_text("utf-8", "replace") if own else ""
+    tested = await _tested(folder.path / STORE, clock) if ran else frozenset[str]()
+    return replace(progress, files=files, daemon_ran=ran, tested=tested, config=config)
+
+
+async def _tested(path: Path, clock: Clock) -> frozenset[str]:
+    store = SqliteStore.open(str(path), clock, must_exist=True)
+    try:
+        switches = await store.intents(since=0.0)
+    finally:
+        await store.close()
+    passed = (switch for switch in switches if switch.kind in _TESTS and switch.outcome is Outcome.DONE)
+    return frozenset(pool for switch in passed for pool in switch.pools)

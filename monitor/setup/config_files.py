@@ -1,0 +1,148 @@
+"""The daemon's configuration for a laptop, and the chart's values that mean the same."""
+
+import posixpath
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+import yaml
+
+from monitor.config.draft import STORE
+from monitor.config.recommended import OVERFLOW, RESCUE
+from monitor.config.rendering import flow
+from monitor.model import yaml_text
+from monitor.model.urls import Scope
+from monitor.setup.github_steps import APP_KEY
+from monitor.setup.survey import Choices, Cluster, Layout, Survey
+from monitor.setup.target import CANARY_WORKFLOW, Pool, Target
+
+CONFIG = "config.yaml"
+VALUES = "values.yaml"
+TOKEN = "github-token"  # noqa: S105 - a file's name
+
+SECRETS = "arc-monitor-secrets"
+KUBECONFIGS = "arc-monitor-kubeconfigs"
+
+_CHART_DECIDES = ("store", "recording", "web", "log")
+"""Sections that describe the machine. The chart has defaults for a pod."""
+
+
+def kubeconfig_of(cluster: Cluster) -> str:
+    """Return the path of a cluster's read-only kubeconfig in the plan's folder."""
+    return f"kubeconfigs/{cluster.name}"
+
+
+def laptop_config(survey: Survey, target: Target, choices: Choices, branch: str) -> str:
+    """Return ``config.yaml``; ``branch`` is the default branch of the canary repository."""
+    lines = [
+        "# Written by 'arc-monitor setup'. Your edits are kept, and the next run copies them to values.yaml.",
+        "# 'arc-monitor config example' explains every key.",
+        "github:",
+        f"  {flow(survey.connection)}:",
+        f"    url: {flow(survey.url.url)}",
+        f"    {_credentials(survey, choices)}",
+        "    # Busy repositories that use the pools. Their queued jobs show the impact of an outage.",
+        f"    sentinel_repositories: {flow(survey.sentinels)}",
+        "",
+        "clusters:",
+        *(f"  {flow(cluster.name)}: {flow(_access(cluster))}" for cluster in target.clusters),
+        "",
+        "defaults:",
+        "  mode: propose",
+        *_policy(target.layout),
+        "",
+        "pools:",
+        *(line for pool in target.pools for line in _pool(survey, target, pool, branch)),
+        "",
+        f"store: {{sqlite: {STORE}}}",
+    ]
+    return "\n".join(lines) + "\n"
+
+
+def _credentials(survey: Survey, choices: Choices) -> str:
+    if not choices.app_id:
+        return f"token_file: {flow(survey.token_file or TOKEN)}"
+    return f"app: {{id: {flow(choices.app_id)}, installation: {choices.app_installation}, private_key_file: {APP_KEY}}}"
+
+
+def _access(cluster: Cluster) -> dict[str, object]:
+    access = {"region": cluster.region, "kubeconfig": kubeconfig_of(cluster), "listener_metrics": cluster.metrics}
+    return {key: value for key, value in access.items() if value}
+
+
+def _policy(layout: Layout) -> Iterator[str]:
+    if layout is Layout.ACTIVE_ACTIVE:
+        yield "  serve: all"
+    for setting in (OVERFLOW, RESCUE) if layout is Layout.STANDBY else (RESCUE,):
+        yield f"  # Gain: {setting.gain}"
+        yield f"  # Cost: {setting.cost}"
+        yield f"  {setting.key}: {setting.value}"
+
+
+def _pool(survey: Survey, target: Target, pool: Pool, branch: str) -> Iterator[str]:
+    yield f"  {flow(pool.name)}:"
+    if target.layout is Layout.VARIABLE:
+        yield "    gate: runs-on-variable"
+        yield f"    variable: {pool.variable}"
+    yield "    members:"
+    for member in pool.members:
+        keys = {"cluster": member.cluster.name}
+        if survey.url.scope is not Scope.REPOSITORY:
+            keys["runner_group"] = member.group
+        if member.name != pool.name:
+            keys["scale_set"] = member.name
+        yield f"      - {flow(keys)}"
+    if target.layout is not Layout.VARIABLE and (canary := target.canary.partition("/")[2]):
+        yield f"    canary_repositories: {flow([canary])}"
+        yield f"    canary_workflow: {flow(f'{canary}/{CANARY_WORKFLOW}@{branch}')}"
+
+
+@dataclass(frozen=True, slots=True)
+class ChartValues:
+    """Values for arc-monitor's chart.
+
+    Attributes:
+        secrets: by name of a Secret that the values need, the local path of each key.
+    """
+
+    text: str
+    secrets: Mapping[str, Mapping[str, str]]
+
+
+def chart_values(config: str) -> ChartValues:
+    """Return the values for a valid configuration. Every file that it names is mounted from a Secret."""
+    secrets: dict[str, dict[str, str]] = {SECRETS: {}, KUBECONFIGS: {}}
+
+    def mount(secret: str, path: str) -> str:
+        keys = secrets[secret]
+        key = "".join(sign if sign.isalnum() or sign in "._-" else "-" for sign in posixpath.basename(path))
+        while keys.setdefault(key, path) != path:
+            key = f"_{key}"
+        return f"/etc/arc-monitor/{'secrets' if secret == SECRETS else 'kubeconfigs'}/{secret}/{key}"
+
+    def in_pod(key: str, value: Any) -> Any:
+        if isinstance(value, dict):
+            return {name: in_pod(str(name), item) for name, item in value.items()}
+        if isinstance(value, list):
+            return [in_pod(key, item) for item in value]
+        if isinstance(value, str) and key == "kubeconfig":
+            return mount(KUBECONFIGS, value)
+        if isinstance(value, str) and key.endswith(("_file", "_files")) and key != "kill_switch_file":
+            return mount(SECRETS, value)
+        return value
+
+    document: Any = yaml_text.load(config.encode())
+    kept = {key: value for key, value in document.items() if key not in _CHART_DECIDES}
+    mounted = in_pod("", kept)
+    values = {
+        "existingSecrets": [SECRETS] if secrets[SECRETS] else [],
+        "kubeconfigSecrets": [KUBECONFIGS] if secrets[KUBECONFIGS] else [],
+        "persistence": {"enabled": True},
+        "config": mounted,
+    }
+    header = (
+        f"# Values for arc-monitor's chart, written by 'arc-monitor setup' from {CONFIG}.\n"
+        "# The state is kept in the namespace. The disk holds the recording for 'replay' and 'explain --if'.\n"
+    )
+    text = header + yaml.safe_dump(values, sort_keys=False, default_flow_style=None, width=120)
+    return ChartValues(text, {name: keys for name, keys in secrets.items() if keys})

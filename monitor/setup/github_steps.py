@@ -1,0 +1,212 @@
+"""Steps at GitHub: the canary, runner groups or variables, and the App."""
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from urllib.parse import urlencode, urlsplit
+
+from monitor.config.draft import valid_name
+from monitor.model.github import RunnerGroup, Visibility
+from monitor.model.text import inline, listed, name_list, quoted
+from monitor.model.urls import GitHubUrl, Scope, gh
+from monitor.setup import terraform
+from monitor.setup.step import Block, Commands, Step, commands
+from monitor.setup.survey import Choices, Layout, Progress, Survey
+from monitor.setup.target import CANARY_WORKFLOW, Gate, Target
+
+APP_KEY = "app.pem"
+
+_LONGEST_APP_NAME = 34
+_WORKFLOW = """\
+# arc-monitor starts this workflow to test that a cluster can run a job.
+name: arc-monitor canary
+on:
+  workflow_dispatch:
+    inputs:
+      runner_group:
+        description: Runner group to test
+        type: string
+      runs_on:
+        description: Scale set to test
+        type: string
+        required: true
+permissions: {}
+jobs:
+  canary:
+    runs-on:RUNS_ON
+    timeout-minutes: 5
+    steps:
+      - run: echo "Running on $RUNNER_NAME"
+"""
+_IN_GROUP = "\n      group: ${{ inputs.runner_group }}\n      labels: ${{ inputs.runs_on }}"
+_BY_NAME = " ${{ inputs.runs_on }}"
+
+
+def api(url: GitHubUrl, method: str, path: str, options: str = "") -> str:
+    """Return a ``gh api`` command. The path has no leading slash, which Git Bash would take for a file's."""
+    return f"{gh(url.host)} api --method {method} {quoted(path.lstrip('/'))} {options}".rstrip()
+
+
+def canary_step(survey: Survey, target: Target, progress: Progress) -> Step:
+    """Return the step that creates the canary repository and its workflow."""
+    url, file = survey.url, f"github/{CANARY_WORKFLOW}"
+    lines = []
+    if not progress.canary_repository:
+        name = quoted(f"name={target.canary.partition('/')[2]}")
+        lines.append(api(url, "POST", f"{url.path}/repos", f"-f {name} -F private=true -F auto_init=true --silent"))
+    content = f"-f message='Add the canary workflow of arc-monitor' -f content=\"$(base64 < {file} | tr -d '\\n')\""
+    path = f"repos/{target.canary}/contents/.github/workflows/{CANARY_WORKFLOW}"
+    lines.append(api(url, "PUT", path, f"{content} --silent"))
+    text = (
+        f"The workflow in `{target.canary}` runs one short job in a cluster that you name. It tests a standby without "
+        "your users' jobs. To add a workflow, `gh` needs the scope `workflow`: `gh auth refresh --scopes workflow`."
+    )
+    workflow = _WORKFLOW.replace("RUNS_ON", _BY_NAME if target.layout is Layout.VARIABLE else _IN_GROUP)
+    return Step("Add the canary workflow", progress.canary_workflow, (text, Commands(tuple(lines))), {file: workflow})
+
+
+def groups_step(survey: Survey, target: Target, progress: Progress) -> Step:
+    """Return the step that gives each cluster its runner groups."""
+    blocks: list[Block] = [
+        (
+            "GitHub allows one listener for each name in a runner group, so each cluster gets its own group. "
+            "The Default group stays as it is."
+        )
+    ]
+    files = {terraform.FILE: terraform.groups(survey.url, target, progress.canary_branch)}
+    done = True
+    # A group is opened before another one is closed.
+    for gate in sorted(target.gates, key=lambda gate: not gate.open):
+        present = survey.groups.get(gate.name.casefold())
+        if present is not None and (progress.daemon_ran or _is_ready(gate, present, target.canary)):
+            continue
+        done = False
+        file = f"github/group-{valid_name(gate.name)}.json"
+        files[file] = json.dumps(_settings(survey.url, gate, target.canary, progress.canary_branch), indent=2) + "\n"
+        blocks += [_describe(gate, present, target.canary), Commands(tuple(_group(survey, target, gate, file)))]
+    blocks.append(
+        f"If Terraform manages your groups, use `{terraform.FILE}` instead. Keep its `ignore_changes`, or the next "
+        "`terraform apply` undoes a failover. If GitHub refuses to create a group, run setup with `--layout variable`."
+    )
+    return Step("Create a runner group for each cluster", done, tuple(blocks), files)
+
+
+def _names(group: RunnerGroup) -> set[str]:
+    return {entry.full_name.casefold() for entry in group.repositories or ()}
+
+
+def _is_ready(gate: Gate, group: RunnerGroup, canary: str) -> bool:
+    """Return whether an existing group serves the repositories that it should."""
+    canaries = {canary.casefold()} - {""}
+    if not gate.open:
+        return group.visibility is Visibility.SELECTED and _names(group) == canaries
+    if group.visibility is Visibility.SELECTED:
+        return gate.model.visibility is Visibility.SELECTED and _names(group) >= _names(gate.model) | canaries
+    return group.visibility in {Visibility.ALL, gate.model.visibility}
+
+
+def _settings(url: GitHubUrl, gate: Gate, canary: str, branch: str) -> dict[str, object]:
+    """Return the body of the request that creates the group."""
+    model = gate.model
+    body: dict[str, object] = {
+        "name": gate.name,
+        "visibility": gate.visibility.value,
+        "allows_public_repositories": model.allows_public_repositories,
+    }
+    if model.restricted_to_workflows:
+        body |= {"restricted_to_workflows": True, "selected_workflows": gate.workflows(canary, branch)}
+    if gate.visibility is Visibility.SELECTED:
+        body[terraform.access_key(url)] = [entry.id for entry in gate.entries]
+    return body
+
+
+def _describe(gate: Gate, present: RunnerGroup | None, canary: str) -> str:
+    name, model = inline(gate.name), inline(gate.model.name)
+    if not gate.open:
+        serves = "only the canary repository" if canary else "no organisation"
+        text = f"`{name}` is a standby. It serves {serves} until arc-monitor opens it."
+    elif gate.visibility is Visibility.SELECTED:
+        names = [inline(entry.full_name) for entry in gate.entries]
+        text = f"`{name}` serves what `{model}` serves today ({name_list(names) or 'nothing'})."
+        text += " The canary repository is added." if canary else ""
+    else:
+        text = f"`{name}` has the visibility `{gate.visibility.value}`, as `{model}` has today."
+    return text if present is None else f"{text} **The group exists, and these commands replace its access list.**"
+
+
+def _group(survey: Survey, target: Target, gate: Gate, file: str) -> Iterator[str]:
+    """Yield the commands that create the group, or correct an existing one."""
+    url, present = survey.url, survey.groups.get(gate.name.casefold())
+    groups = f"{url.path}/actions/runner-groups".lstrip("/")
+    access = "organizations" if url.scope is Scope.ENTERPRISE else "repositories"
+    if present is None:
+        yield f"group=$({api(url, 'POST', groups, f'--input {file} --jq .id')})"
+    else:
+        yield f"group={present.id}"
+        key = terraform.access_key(url)
+        # A PATCH may empty the access list, so an open group that keeps its visibility gets none.
+        if present.visibility is not gate.visibility:
+            yield f"jq 'del(.{key})' {file} | {api(url, 'PATCH', f'{groups}/{present.id}', '--input - --silent')}"
+        if gate.visibility is Visibility.SELECTED:
+            path = f"{groups}/{present.id}/{access}"
+            yield f"jq '{{{key}}}' {file} | {api(url, 'PUT', path, '--input - --silent')}"
+    if target.canary and gate.visibility is Visibility.SELECTED:
+        yield f"canary=$({api(url, 'GET', f'repos/{target.canary}', '--jq .id')})"
+        yield f'{gh(url.host)} api --method PUT {quoted(groups)}/"$group"/{access}/"$canary" --silent'
+
+
+def variables_step(survey: Survey, target: Target, progress: Progress) -> Step:
+    """Return the step that creates a variable for each pool."""
+    url = survey.url
+    shared = " -f visibility=all" if url.scope is Scope.ORGANIZATION else ""
+    lines = tuple(
+        api(url, "POST", f"{url.path}/actions/variables", f"-f name={pool.variable} -f {value}{shared} --silent")
+        for pool in target.pools
+        if pool.variable not in progress.variables
+        for value in [quoted(f"value={pool.members[0].name}")]
+    )
+    text = (
+        "The variable names the scale set that gets the jobs. A failover changes its value. On GitHub Free, private "
+        "repositories can't read an organisation's variables."
+    )
+    alternative = f"If Terraform manages your variables, use `{terraform.FILE}` instead, with its `ignore_changes`."
+    files = {terraform.FILE: terraform.variables(url, target)}
+    return Step("Create a variable for each pool", not lines, (text, Commands(lines), alternative), files)
+
+
+def workflows_step(target: Target) -> Step:
+    """Return the step in which workflows start to use the variables."""
+    rows = "\n".join(
+        f"- `runs-on: {inline(pool.label)}` becomes `runs-on: ${{{{ vars.{pool.variable} }}}}`" for pool in target.pools
+    )
+    text = f"A workflow that you don't change keeps running in {target.clusters[0].name}, but does not fail over."
+    return Step("Use the variables in your workflows", None, (rows, text))
+
+
+def app_link(url: GitHubUrl, permissions: Mapping[str, str]) -> str:
+    """Return the link to GitHub's form for a new App, filled in with the permissions."""
+    parts = urlsplit(url.url)
+    name = re.sub(r"[^A-Za-z0-9-]+", "-", f"arc-monitor-{url.owner}")[:_LONGEST_APP_NAME]
+    query = {"name": name, "url": url.url, "public": "false", "webhook_active": "false", **permissions}
+    return f"{parts.scheme}://{parts.netloc}/organizations/{url.owner}/settings/apps/new?{urlencode(query)}"
+
+
+def app_step(survey: Survey, choices: Choices, progress: Progress, permissions: Mapping[str, str], again: str) -> Step:
+    """Return the step that registers a GitHub App; ``again`` is the command that writes the plan."""
+    url = survey.url
+    rights = listed([f"`{name}: {level}`" for name, level in permissions.items()])
+    where = (
+        "this repository. For a personal account, remove `/organizations/NAME` from the link"
+        if url.scope is Scope.REPOSITORY
+        else "**All repositories**, so that it sees the groups' whole access lists and can re-run any job"
+    )
+    blocks = (
+        (
+            f"1. Open [this form]({app_link(url, permissions)}) and create the App. It asks for {rights}.\n"
+            f"2. Note the App ID. Generate a private key, and save it here as `{APP_KEY}`.\n"
+            f"3. Install the App on {where}. The installation's ID is the number at the end of the page's URL."
+        ),
+        "Then write both IDs into the configuration:",
+        commands(f"chmod 600 {APP_KEY}", f"{again} --app-id APP_ID --app-installation INSTALLATION_ID"),
+    )
+    return Step("Register a GitHub App", bool(choices.app_id) and APP_KEY in progress.files, blocks)

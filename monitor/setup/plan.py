@@ -1,0 +1,175 @@
+"""Put the steps in order, and write the plan as Markdown and as a checklist."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from monitor.config import parse
+from monitor.model.text import inline, listed
+from monitor.model.urls import Scope
+from monitor.setup import arc_steps, daemon_steps, github_steps
+from monitor.setup.config_files import CONFIG, chart_values, laptop_config
+from monitor.setup.step import Commands, Step
+from monitor.setup.survey import Choices, Layout, Progress, Survey
+from monitor.setup.target import Target
+
+PLAN = "PLAN.md"
+
+LAYOUTS = {
+    Layout.STANDBY: (
+        "One cluster runs the jobs. A standby opens when it is full or fails, and stranded jobs are re-run.",
+        "Recommended. You pay for a second region only while you need it.",
+    ),
+    Layout.ACTIVE_ACTIVE: (
+        "All clusters run jobs. A failed one is closed, and its stranded jobs are re-run.",
+        "For regions that are equally good. GitHub chooses the cluster for each job.",
+    ),
+    Layout.VARIABLE: (
+        "Each cluster has its own scale set names, and an Actions variable names the active one.",
+        "If you can't create runner groups. Every workflow has to change, and there is no overflow.",
+    ),
+}
+"""How each layout works, and when to choose it."""
+
+_IGNORED = "# Credentials and local state\napp.pem\ngithub-token\nkubeconfigs/\n*.db*\n"
+_MARKS = {True: "x", False: " ", None: "?"}
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """Numbered steps towards a target.
+
+    Attributes:
+        config: the generated ``config.yaml``, even if the operator's own is in use.
+        again: the command that writes the plan again, from its folder.
+        notes: what to know before the first step.
+    """
+
+    target: Target
+    steps: tuple[Step, ...]
+    config: str
+    again: str
+    notes: tuple[str, ...]
+
+    @property
+    def due(self) -> list[int]:
+        """Numbers of the steps that may be next: those that can't be checked, up to the first that is not done.
+
+        A step that can't be checked counts as done once a later one is.
+        """
+        numbers: list[int] = []
+        for number, step in enumerate(self.steps, 1):
+            if step.done is False:
+                return [*numbers, number]
+            if step.done is None and not any(later.done for later in self.steps[number:]):
+                numbers.append(number)
+        return numbers
+
+    @property
+    def files(self) -> dict[str, str]:
+        """The text of every generated file, by its path in the plan's folder."""
+        of_steps = {path: text for step in self.steps for path, text in step.files.items()}
+        return {PLAN: "\n\n".join(_markdown(self)) + "\n", CONFIG: self.config, ".gitignore": _IGNORED, **of_steps}
+
+
+def make_plan(
+    survey: Survey,
+    target: Target,
+    choices: Choices,
+    progress: Progress,
+    *,
+    permissions: Mapping[str, str],
+    again: str,
+    notes: Sequence[str] = (),
+) -> Plan:
+    """Return the plan.
+
+    Args:
+        survey: what is installed.
+        target: where the plan leads.
+        choices: the operator's.
+        progress: results of earlier steps.
+        permissions: what the GitHub App needs.
+        again: the command that writes the plan again, from its folder.
+        notes: on what could not be read.
+
+    Raises:
+        ConfigError: the operator's ``config.yaml`` is invalid.
+        Permanent: a scale set that has to change has no controller.
+    """
+    generated = laptop_config(survey, target, choices, progress.canary_branch)
+    config = progress.config or generated
+    fleet = parse(config, CONFIG).fleet
+    by_variable = target.layout is Layout.VARIABLE
+    steps = [github_steps.canary_step(survey, target, progress)] if target.canary else []
+    steps.append((github_steps.variables_step if by_variable else github_steps.groups_step)(survey, target, progress))
+    # The preferred cluster is last: its scale sets may move only when no other cluster shares them.
+    steps += [arc_steps.cluster_step(survey, target, each) for each in (*target.clusters[1:], target.clusters[0])]
+    if by_variable:
+        steps.append(github_steps.workflows_step(target))
+    steps.append(daemon_steps.access_step(survey, target, progress))
+    if survey.url.scope is not Scope.ENTERPRISE:
+        steps.append(github_steps.app_step(survey, choices, progress, permissions, again))
+    steps += [
+        daemon_steps.run_step(survey, target, choices, progress),
+        daemon_steps.failover_test_step(survey, target, progress),
+        daemon_steps.auto_step(fleet),
+        daemon_steps.chart_step(chart_values(config), again),
+    ]
+    return Plan(target, tuple(steps), generated, again, (*notes, *target.notes, *_cautions(survey, target)))
+
+
+def _cautions(survey: Survey, target: Target) -> Iterator[str]:
+    regions = {cluster.region for cluster in target.clusters}
+    if len(regions) == 1 and (region := regions.pop()):
+        yield f"All clusters are in {region}, so an outage of that region stops them all."
+    if survey.url.scope is Scope.ENTERPRISE:
+        yield (
+            "An enterprise's runner groups need a classic token with manage_runners:enterprise instead of an App. "
+            "The plan adds no canary workflow, so a drill needs one of your users' jobs."
+        )
+    if not survey.sentinels:
+        yield f"No recent job was found. Add your busiest repositories to sentinel_repositories in {CONFIG}."
+
+
+def _summary(target: Target) -> str:
+    first, *others = (cluster.name for cluster in target.clusters)
+    pools = listed([pool.name for pool in target.pools])
+    if target.layout is Layout.ACTIVE_ACTIVE:
+        return f"{pools}: active in {listed([first, *others])}"
+    return f"{pools}: active in {first}, standby in {listed(others)}"
+
+
+def _markdown(plan: Plan) -> Iterator[str]:
+    yield "# Plan for tested failover"
+    yield (
+        f"{_summary(plan.target)}. Do the steps in order, and run the commands in this folder. You need `kubectl`, "
+        "Helm 3.13 or later, `jq`, and `gh` with the scope `admin:org`. To see which steps are done:"
+    )
+    yield _fenced([plan.again])
+    yield from (f"**Note:** {inline(note)}" for note in plan.notes)
+    yield "## Layout"
+    rows = ["| `--layout` | how it works | when to choose it |", "|---|---|---|"]
+    for layout, (how, when) in LAYOUTS.items():
+        rows.append(f"| `{layout}`{' **(this plan)**' if layout is plan.target.layout else ''} | {how} | {when} |")
+    yield "\n".join(rows)
+    for number, step in enumerate(plan.steps, 1):
+        yield f"## {number}. {step.title}"
+        blocks = ("Done.",) if step.done else step.blocks
+        yield from (_fenced(block.lines) if isinstance(block, Commands) else block for block in blocks)
+
+
+def _fenced(lines: Sequence[str]) -> str:
+    return "\n".join(["```sh", *lines, "```"])
+
+
+def checklist(plan: Plan, path: str) -> Iterator[str]:
+    """Yield the lines for a terminal: every step with its state, and the next one. ``path`` is that of the plan."""
+    yield f"{_summary(plan.target)} (--layout {plan.target.layout})"
+    yield ""
+    for number, step in enumerate(plan.steps, 1):
+        unchecked = " (not checked)" if step.done is None else ""
+        yield f"  [{_MARKS[step.done]}] {number:2}. {step.title}{unchecked}"
+    yield ""
+    yield from (f"Note: {note}" for note in plan.notes)
+    first, *later = plan.due  # the last step can't be checked, so one is always due
+    yield f"Next: step {first} of {path}" + "".join(f", or step {number} if you have done it" for number in later)

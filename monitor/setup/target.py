@@ -1,0 +1,316 @@
+"""Decide the name and runner group that each scale set should have."""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from monitor.config.draft import valid_name
+from monitor.model.errors import Permanent
+from monitor.model.github import Repository, RunnerGroup, Visibility
+from monitor.model.kubernetes import ScaleSet
+from monitor.model.session import listening_since
+from monitor.model.text import listed, plain
+from monitor.model.urls import Scope
+from monitor.setup.survey import Choices, Cluster, Layout, Survey
+
+CANARY_REPOSITORY = "arc-monitor-canary"
+CANARY_WORKFLOW = "arc-monitor-canary.yaml"
+
+_LONGEST_SCALE_SET = 45
+"""Limit of ARC's chart for a scale set's name."""
+
+
+@dataclass(frozen=True, slots=True)
+class Installation:
+    """A scale set as it is installed in a cluster."""
+
+    cluster: Cluster
+    scale_set: ScaleSet
+
+    @property
+    def group(self) -> str:
+        """Its runner group."""
+        return self.scale_set.registered_group or self.scale_set.runner_group or "Default"
+
+    def duplicates(self, other: "Installation") -> bool:
+        """Return whether both are the same scale set at GitHub."""
+        mine, theirs = self.scale_set, other.scale_set
+        if mine.scale_set_id is not None and mine.scale_set_id == theirs.scale_set_id:
+            return True
+        same_name = mine.scale_set_name.casefold() == theirs.scale_set_name.casefold()
+        return same_name and self.group.casefold() == other.group.casefold()
+
+
+@dataclass(frozen=True, slots=True)
+class Member:
+    """A pool in one cluster, as it should be.
+
+    Attributes:
+        name: of its scale set at GitHub.
+        group: its runner group.
+        source: its installation, or the one to copy if the cluster has none.
+        duplicate: it shares its scale set at GitHub with a preferred member, and must register its own.
+    """
+
+    cluster: Cluster
+    name: str
+    group: str
+    source: Installation
+    duplicate: bool = False
+
+    @property
+    def missing(self) -> bool:
+        """Whether it has to be installed."""
+        return self.source.cluster.name != self.cluster.name
+
+    @property
+    def changes(self) -> bool:
+        """Whether it is installed, and has to change."""
+        return not self.missing and (self.duplicate or self.group.casefold() != self.source.group.casefold())
+
+
+@dataclass(frozen=True, slots=True)
+class Pool:
+    """A pool with its members, the preferred one first; ``label`` is what its jobs have in ``runs-on`` today."""
+
+    name: str
+    label: str
+    members: tuple[Member, ...]
+
+    @property
+    def variable(self) -> str:
+        """Name of its Actions variable in the layout ``variable``."""
+        name = f"{re.sub(r'[^A-Z0-9]+', '_', self.name.upper()).strip('_')}_RUNNER"
+        return f"ARC_{name}" if name[0].isdigit() or name.startswith("GITHUB_") else name
+
+
+@dataclass(frozen=True, slots=True)
+class Gate:
+    """A runner group that arc-monitor will open and close.
+
+    Attributes:
+        model: the group that serves the pool now; its settings are copied.
+        open: whether it serves the model's repositories, or only the canary repository.
+    """
+
+    name: str
+    model: RunnerGroup
+    open: bool
+
+    @property
+    def visibility(self) -> Visibility:
+        """Its first visibility."""
+        return self.model.visibility if self.open else Visibility.SELECTED
+
+    @property
+    def entries(self) -> tuple[Repository, ...]:
+        """Its first access list, before the canary repository is added."""
+        return (self.model.repositories or ()) if self.open else ()
+
+    def workflows(self, canary: str, branch: str) -> list[str]:
+        """Return the workflows that may use it, if the model is restricted to some: those, and the canary's."""
+        added = [f"{canary}/.github/workflows/{CANARY_WORKFLOW}@refs/heads/{branch}"] if canary else []
+        return list(dict.fromkeys([*self.model.selected_workflows, *added]))
+
+
+@dataclass(frozen=True, slots=True)
+class Target:
+    """The state that the plan leads to.
+
+    Attributes:
+        clusters: the preferred one first.
+        gates: none in the layout ``variable``.
+        canary: full name of the repository with the canary workflow; empty for an enterprise, which owns none.
+        notes: what the plan leaves out, in whole sentences.
+    """
+
+    layout: Layout
+    clusters: tuple[Cluster, ...]
+    pools: tuple[Pool, ...]
+    gates: tuple[Gate, ...]
+    canary: str
+    notes: tuple[str, ...]
+
+    def members_in(self, cluster: Cluster) -> list[Member]:
+        """Return the members of all pools in a cluster."""
+        return [member for pool in self.pools for member in pool.members if member.cluster.name == cluster.name]
+
+
+def choose_target(survey: Survey, choices: Choices) -> Target:
+    """Return the target for what is installed. It stays the same while the plan is carried out.
+
+    Raises:
+        Permanent: the installation can't be brought into the layout; the text says why.
+    """
+    layout = choices.layout or _present_layout(survey)
+    if survey.url.scope is Scope.REPOSITORY and layout is not Layout.VARIABLE:
+        raise Permanent("a repository has no runner groups; use --layout variable")
+    if survey.url.scope is Scope.ENTERPRISE and layout is Layout.VARIABLE:
+        raise Permanent("an enterprise has no Actions variables; use --layout standby")
+    families = _families(survey, by_suffix=layout is Layout.VARIABLE)
+    clusters = _by_preference(survey, families, choices.order)
+    new = [cluster for cluster in clusters if not cluster.scale_sets]
+    owners = _group_owners(survey, clusters)
+    taken = {name.casefold() for cluster in clusters for name in (cluster.name, cluster.region)}
+    pools, notes, gates = list[Pool](), list[str](), dict[str, Gate]()
+    for label, family in families.items():
+        installed = sorted(family, key=lambda each: clusters.index(each.cluster))
+        if layout is Layout.STANDBY:  # a pool that is active in another cluster stays there
+            installed.sort(key=lambda each: _width(_group(survey, each)), reverse=True)
+        _refuse_twins(label, installed)
+        if len(installed) + len(new) < 2:
+            notes.append(_alone(label, installed[0]))
+            continue
+        if layout is Layout.VARIABLE:
+            members = tuple(_named_members(label, installed, new))
+        else:
+            model = max((_group(survey, each) for each in installed), key=_width)
+            members = tuple(_grouped_members(survey, installed, new, owners))
+            for member in members:
+                serves = layout is Layout.ACTIVE_ACTIVE or member is members[0]
+                gates.setdefault(member.group.casefold(), Gate(member.group, model, serves))
+        name = valid_name(label)
+        pools.append(Pool(f"{name}-runners" if name.casefold() in taken else name, label, members))
+    if not pools:
+        raise Permanent(
+            "no scale set is installed in two clusters; name a second cluster with --context, which may be without ARC"
+        )
+    involved = {member.cluster.name for pool in pools for member in pool.members}
+    used = tuple(cluster for cluster in clusters if cluster.name in involved)
+    return Target(layout, used, tuple(pools), tuple(gates.values()), _canary(survey), tuple(notes))
+
+
+def _installations(clusters: Sequence[Cluster]) -> list[Installation]:
+    return [Installation(cluster, each) for cluster in clusters for each in cluster.scale_sets if not each.deleting]
+
+
+def _families(survey: Survey, *, by_suffix: bool) -> dict[str, list[Installation]]:
+    """Return the installations by name; with ``by_suffix``, ``linux-us`` in cluster ``us`` counts as ``linux``."""
+    spelling: dict[str, str] = {}
+    families: dict[str, list[Installation]] = defaultdict(list)
+    for installation in _installations(survey.clusters):
+        name = installation.scale_set.scale_set_name
+        label = name.removesuffix(_suffix(installation.cluster)) if by_suffix else name
+        families[spelling.setdefault(label.casefold(), label)].append(installation)
+    return dict(sorted(families.items()))
+
+
+def _suffix(cluster: Cluster) -> str:
+    return "-" + re.sub(r"[^a-z0-9]+", "-", cluster.name.lower())
+
+
+def _present_layout(survey: Survey) -> Layout:
+    """Return the layout that is installed already, or else the recommended one."""
+    families = _families(survey, by_suffix=False)
+    by_suffix = len(_families(survey, by_suffix=True)) < len(families)
+    if survey.url.scope is Scope.REPOSITORY or (by_suffix and survey.url.scope is Scope.ORGANIZATION):
+        return Layout.VARIABLE
+    shared = [[_group(survey, each) for each in family] for family in families.values() if len(family) > 1]
+    all_open = all(
+        len({group.id for group in groups}) == len(groups) and len(set(map(_width, groups))) == 1 for groups in shared
+    )
+    return Layout.ACTIVE_ACTIVE if shared and all_open else Layout.STANDBY
+
+
+def _group(survey: Survey, installation: Installation) -> RunnerGroup:
+    group = survey.groups.get(installation.group.casefold())
+    if group is None:
+        raise Permanent(
+            f"{plain(installation.scale_set.name)} in {installation.cluster.name} names the runner group "
+            f"{plain(installation.group)}, which GitHub does not list; create the group or remove the scale set"
+        )
+    return group
+
+
+def _width(group: RunnerGroup | None) -> tuple[bool, bool, int]:
+    """Return a sort key: the more repositories a group serves, the greater."""
+    if group is None:
+        return False, False, 0
+    return group.visibility is Visibility.ALL, group.visibility is Visibility.PRIVATE, len(group.repositories or ())
+
+
+def _by_preference(survey: Survey, families: Mapping[str, list[Installation]], order: Sequence[str]) -> list[Cluster]:
+    """Return the clusters in the order of an earlier run, or else those first that run the jobs of most pools."""
+
+    def serving(installation: Installation) -> tuple[tuple[bool, bool, int], float, float]:
+        since = listening_since(installation.cluster.seen, installation.scale_set)
+        return _width(survey.groups.get(installation.group.casefold())), -since, -installation.scale_set.created_at
+
+    served = Counter(max(family, key=serving).cluster.name for family in families.values() if len(family) > 1)
+    rank = {name: number for number, name in enumerate(order)}
+    return sorted(
+        survey.clusters,
+        key=lambda cluster: (not cluster.scale_sets, rank.get(cluster.name, len(rank)), -served[cluster.name]),
+    )
+
+
+def _group_owners(survey: Survey, clusters: Sequence[Cluster]) -> dict[str, str]:
+    """Return the cluster that may keep each runner group. None keeps the Default group or an enterprise's."""
+    owners: dict[str, str] = {}
+    for installation in _installations(clusters):
+        group = survey.groups.get(installation.group.casefold())
+        if group is not None and not group.default and not group.inherited:
+            owners.setdefault(group.name.casefold(), installation.cluster.name)
+    return owners
+
+
+def _grouped_members(
+    survey: Survey, installed: Sequence[Installation], new: Sequence[Cluster], owners: Mapping[str, str]
+) -> Iterator[Member]:
+    """Yield members with one name and a runner group each. Pools in different groups stay in different groups."""
+
+    def group_for(cluster: Cluster, source: Installation) -> str:
+        group = _group(survey, source)
+        if owners.get(group.name.casefold()) == cluster.name:
+            return group.name
+        stem = "arc" if group.default else valid_name(group.name).removesuffix(f"-{installed[0].cluster.name}")
+        return f"{stem}-{cluster.name}"
+
+    name = installed[0].scale_set.scale_set_name
+    for number, each in enumerate(installed):
+        duplicate = any(map(each.duplicates, installed[:number]))
+        yield Member(each.cluster, each.scale_set.scale_set_name, group_for(each.cluster, each), each, duplicate)
+    for cluster in new:
+        yield Member(cluster, name, group_for(cluster, installed[0]), installed[0])
+
+
+def _named_members(label: str, installed: Sequence[Installation], new: Sequence[Cluster]) -> Iterator[Member]:
+    """Yield members with a name each. The preferred one keeps its name, so that today's workflows keep running."""
+
+    def name_for(cluster: Cluster) -> str:
+        name = label + _suffix(cluster)
+        if len(name) > _LONGEST_SCALE_SET:
+            raise Permanent(f"the scale set name {plain(name)} would be too long for ARC; use a shorter context name")
+        return name
+
+    for number, each in enumerate(installed):
+        name = each.scale_set.scale_set_name
+        if any(map(each.duplicates, installed[:number])):
+            yield Member(each.cluster, name_for(each.cluster), each.group, each, duplicate=True)
+        elif any(other.scale_set.scale_set_name.casefold() == name.casefold() for other in installed[:number]):
+            raise Permanent(f"{plain(label)} has a runner group in each cluster already; use --layout standby")
+        else:
+            yield Member(each.cluster, name, each.group, each)
+    for cluster in new:
+        yield Member(cluster, name_for(cluster), installed[0].group, installed[0])
+
+
+def _refuse_twins(label: str, installed: Sequence[Installation]) -> None:
+    counts = Counter(each.cluster.name for each in installed)
+    if twice := [name for name, number in counts.items() if number > 1]:
+        raise Permanent(
+            f"{plain(label)} is installed more than once in {listed(twice)}; a pool has one scale set in each cluster"
+        )
+
+
+def _alone(label: str, installation: Installation) -> str:
+    return (
+        f"{plain(label)} runs only in {installation.cluster.name}, so it is left out and stays in its runner group. "
+        "Install it in another cluster to include it."
+    )
+
+
+def _canary(survey: Survey) -> str:
+    url = survey.url
+    return "" if url.scope is Scope.ENTERPRISE else f"{url.owner}/{url.repository or CANARY_REPOSITORY}"

@@ -1,0 +1,68 @@
+"""The runner groups and variables of a plan, for the Terraform provider ``integrations/github``."""
+
+import json
+import re
+from collections.abc import Mapping
+
+from monitor.model.github import Visibility
+from monitor.model.urls import GitHubUrl, Scope
+from monitor.setup.target import Target
+
+FILE = "github/arc-monitor.tf"
+
+_HEADER = """\
+# Terraform sets the first value of what ignore_changes lists. After that, arc-monitor manages it.
+# Import a resource that exists already before you apply this file."""
+
+
+def access_key(url: GitHubUrl) -> str:
+    """Return the name of a runner group's access list, in Terraform and in GitHub's API."""
+    return "selected_organization_ids" if url.scope is Scope.ENTERPRISE else "selected_repository_ids"
+
+
+def groups(url: GitHubUrl, target: Target, branch: str) -> str:
+    """Return a file with the runner groups; ``branch`` is the default branch of the canary repository."""
+    enterprise = url.scope is Scope.ENTERPRISE
+    parts = [_HEADER]
+    if target.canary:
+        parts.append(f'data "github_repository" "arc_monitor_canary" {{\n  full_name = {_text(target.canary)}\n}}')
+    for gate in target.gates:
+        arguments = {"enterprise_slug": _text(url.owner)} if enterprise else {}
+        arguments |= {
+            "name": _text(gate.name),
+            "visibility": _text(gate.visibility.value),
+            "allows_public_repositories": json.dumps(gate.model.allows_public_repositories),
+        }
+        if gate.visibility is Visibility.SELECTED:
+            ids = [str(entry.id) for entry in gate.entries if entry.full_name != target.canary]
+            ids += ["data.github_repository.arc_monitor_canary.repo_id"] if target.canary else []
+            arguments[access_key(url)] = f"[{', '.join(ids)}]"
+        if gate.model.restricted_to_workflows:
+            workflows = ", ".join(map(_text, gate.workflows(target.canary, branch)))
+            arguments |= {"restricted_to_workflows": "true", "selected_workflows": f"[{workflows}]"}
+        kind = "github_enterprise_actions_runner_group" if enterprise else "github_actions_runner_group"
+        parts.append(_resource(kind, gate.name, arguments, f"visibility, {access_key(url)}"))
+    return "\n\n".join(parts) + "\n"
+
+
+def variables(url: GitHubUrl, target: Target) -> str:
+    """Return a file with the pools' variables."""
+    kind = "github_actions_variable" if url.repository else "github_actions_organization_variable"
+    place = {"repository": _text(url.repository)} if url.repository else {"visibility": '"all"'}
+    parts = [_HEADER]
+    for pool in target.pools:
+        arguments = {"variable_name": _text(pool.variable), "value": _text(pool.members[0].name), **place}
+        parts.append(_resource(kind, pool.variable, arguments, "value"))
+    return "\n\n".join(parts) + "\n"
+
+
+def _resource(kind: str, name: str, arguments: Mapping[str, str], ignored: str) -> str:
+    label = re.sub(r"^(?=\d)|[^a-z0-9]+", "_", name.lower())
+    width = max(map(len, arguments))
+    body = "".join(f"  {key:{width}} = {value}\n" for key, value in arguments.items())
+    return f'resource "{kind}" "{label}" {{\n{body}\n  lifecycle {{\n    ignore_changes = [{ignored}]\n  }}\n}}'
+
+
+def _text(value: str) -> str:
+    """Return a string literal in which Terraform evaluates nothing."""
+    return json.dumps(value, ensure_ascii=False).replace("${", "$${").replace("%{", "%%{")
