@@ -63,7 +63,7 @@ bench: $(VENV)/.with-test  ## run the benchmarks, the quick way, and print their
 chaos: $(VENV)/.with-test  ## random faults on two daemons, counted from outside (CHAOS_SEED=1 CHAOS_MINUTES=2 or CHAOS_STORIES=10; CHAOS_STORE=kubernetes)
 	@PYTHONPATH=tests $(BIN)/python -m chaos
 
-soak: $(VENV)/.with-test  ## 10,000 random timelines of faults, judged from outside (SOAK_SEED=1 SOAK_TIMELINES=10000 SOAK_ONLY=1:17)
+soak: $(VENV)/.with-test  ## 1,000 random timelines of faults, judged from outside (SOAK_SEED=1 SOAK_TIMELINES=1000 SOAK_ONLY=1:17)
 	@PYTHONPATH=tests $(BIN)/python -m soak
 
 screenshots: $(VENV)/.with-test $(VENV)/.with-browser  ## picture every state of the status page into build/screenshots, and anew for the README (needs chromium)
