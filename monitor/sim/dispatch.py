@@ -143,7 +143,7 @@ class Dispatch(Estate):
             repository, labels, duration, self.timeline.now,
             run=run, attempt=attempt, name=name, state=state, pinned=pinned,
         )  # fmt: skip
-        job.outcome = outcome
+        job.runs_on, job.outcome = asked, outcome
         job.branch, job.sha = (run.branch, run.sha) if run else (branch, sha)
         self._changed(job)
         if state not in HELD:
@@ -172,11 +172,11 @@ class Dispatch(Estate):
             end()
 
     def rerun(self, run: Run, jobs: Iterable[Job]) -> None:
-        """Queue jobs of a completed run again, as its next attempt."""
+        """Queue jobs of a completed run again, as its next attempt; their variables are read again."""
         attempt = run.attempt + 1
         for job in jobs:
             self.queue_job(
-                job.repository, job.labels, job.duration, run=job, attempt=attempt, name=job.name, outcome=job.outcome
+                job.repository, job.runs_on, job.duration, run=job, attempt=attempt, name=job.name, outcome=job.outcome
             )
 
     def withdraw(self, run_id: int, name: str) -> None:

@@ -64,7 +64,7 @@ class Job:
         run_created_at: when its run was created, in the first attempt.
         queued_at: since when it could have a runner; its creation while it is held.
         name: the same in each attempt of the run.
-        labels: its ``runs-on``.
+        labels: its ``runs-on``; ``runs_on`` is the same before variables were replaced.
         duration: simulated seconds that it runs.
         offers: how often it was offered to its scale set.
         acquired: the scale set's listener has accepted it, which is required before a runner gets it.
@@ -101,6 +101,7 @@ class Job:
     updated_at: float = 0.0
     conclusion: str = ""
     pinned: str = ""
+    runs_on: tuple[str, ...] = ()
     outcome: str = "success"
     branch: str = ""
     sha: str = ""
@@ -230,7 +231,7 @@ class Jobs:
         run_id, run_created_at = (run.run_id, run.run_created_at) if run else (number, at)
         job = Job(
             number, run_id, repository, labels, duration, at, run_created_at, at,
-            name=name, attempt=attempt, state=state, updated_at=at, pinned=pinned,
+            name=name, attempt=attempt, state=state, updated_at=at, pinned=pinned, runs_on=labels,
         )  # fmt: skip
         self._live[number] = job
         self._runs.setdefault(run_id, {})[name] = job

@@ -11,7 +11,7 @@ from sim.published import APPLIANCE, HOSTED, MAY_LACK, Witness, description
 
 from monitor.sim.jobs import JobState
 from monitor.sim.middleware import WITNESSES, Exchange
-from monitor.sim.rest import TABLE, runs
+from monitor.sim.rest import TABLE
 from monitor.sim.rest.reading import Row
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
@@ -245,7 +245,7 @@ def test_every_route_is_in_a_description() -> None:
     """But for the contents of repositories, which the cut of it that is kept for tests leaves out."""
     bases = ("https://github.example/api/v3", "https://api.github.com")
     unknown = [row for row in TABLE if not any(published(row, base) for base in bases)]
-    assert [row for row in unknown if not MAY_LACK.fullmatch(row.path)] == list(runs.WORKFLOW_FILES)
+    assert [row for row in unknown if not MAY_LACK.fullmatch(row.path)] == []
 
 
 GROUP = {

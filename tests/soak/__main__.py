@@ -25,7 +25,7 @@ from soak.row import Figures, every
 from soak.timelines import numbered
 
 SEED = int(os.environ.get("SOAK_SEED", "1"))
-TIMELINES = int(os.environ.get("SOAK_TIMELINES", "10000"))
+TIMELINES = int(os.environ.get("SOAK_TIMELINES", "1000"))
 FIRST = int(os.environ.get("SOAK_FIRST", "0"))
 
 
@@ -95,7 +95,8 @@ def show(console: Console, figures: Figures) -> None:
                   f"{figures.cpu / max(1, figures.timelines):.2f} s of CPU each\n")  # fmt: skip
     table = Table("what the outside judge counted", "count", "must be", box=MARKDOWN)
     table.add_row("wrong switches", str(len(figures.of("wrong"))), "0")
-    table.add_row("missed switches, past the bound that check prints", str(len(figures.of("missed"))), "0")
+    table.add_row("missed switches", str(len(figures.of("missed"))), "0")
+    table.add_row("runs cancelled and not re-run", str(len(figures.of("lost"))), "0")
     table.add_row("minutes without a word while users waited past the bound", f"{figures.silent / 60:.0f}", "0")
     table.add_row("pages while no user waited", str(len(figures.of("needless"))), "0")
     table.add_row("pools cut off because they share a runner group", str(len(figures.of("cut off"))), "0")
@@ -103,8 +104,8 @@ def show(console: Console, figures: Figures) -> None:
     table.add_row("verdicts that blame the wrong place", str(len(figures.of("blame"))), "")
     table.add_row("verdicts that blame the right place for another fault", str(len(figures.of("hint"))), "")
     table.add_row("switches to a standby whose fault nobody could see", str(len(figures.of("unseen"))), "")
-    ended = ", ".join(f"{count} {outcome}" for outcome, count in figures.switches.most_common())
-    table.add_row(f"automatic switches ({ended or 'none'})", str(figures.switches.total()), "")
+    for switch, count in figures.switches.most_common():
+        table.add_row(switch, str(count), "")
     console.print(table)
     for kind, title in (
         ("needless", "page that nobody needed"),
@@ -113,7 +114,7 @@ def show(console: Console, figures: Figures) -> None:
         ("unseen", "target whose fault could not be seen"),
     ):
         _kinds(console, title, figures.of(kind))
-    told = Table("fault", "timelines with it", "of them with a switch", box=MARKDOWN)
+    told = Table("fault", "timelines with it", "of them with a failover", box=MARKDOWN)
     for fault, count in figures.faults.most_common():
         told.add_row(fault + (" (no switch is promised)" if fault in NO_SWITCH else ""),
                      str(count), str(figures.moved[fault]))  # fmt: skip

@@ -66,6 +66,11 @@ CAUSES: Mapping[str, frozenset[str]] = {
     "github_lag": frozenset(),
     "status_incident": _GITHUB,
     "status_unreachable": frozenset(),
+    "node_shortage": _NO_RUNNERS,
+    "nodes_cordoned": _NO_RUNNERS,
+    "node_lost": frozenset({"ControllerDown", "RunnersOffline"}) | _LEFT_SESSION | _NO_LISTENER,
+    "runner_pods_deleted": frozenset({"JobsFail", "RunnersOffline", "SlotsLost"}),
+    "job_lists_lag": frozenset(),
 }
 """By fault, the codes that name it, or what it does to a listener, a session or runners."""
 

@@ -6,6 +6,8 @@ from typing import Any
 
 from monitor.model.fleet import GateStrategy
 from monitor.sim.build import Layout
+from monitor.sim.nodes import NodesPart
+from monitor.sim.traffic import TrafficPart
 
 REPOSITORIES = ("web", "api", "worker")
 TIMING = {"poll": "30s", "cycle": "30s", "freshness": "90s"}
@@ -24,6 +26,11 @@ class Fleet:
         metrics: it reads the listeners' metrics, which count the jobs that fail.
         guests: pools that share runner groups across clusters: by name, for each cluster with a scale set of theirs,
             the cluster whose group that is in. The first one serves.
+        traffic: runs by pool, instead of a job every ``jobs_every`` seconds.
+        nodes: autoscaled nodes by cluster, or for ``all``.
+        limits: other numbers of ``slots``, by pool or cluster.
+        on_load: the pools have ``overflow: on-load`` and ``rescue: auto``.
+        biased: the first cluster wins every assignment.
     """
 
     name: str
@@ -37,6 +44,11 @@ class Fleet:
     slots: int = 20
     metrics: bool = False
     guests: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    traffic: Mapping[str, TrafficPart] = field(default_factory=dict)
+    nodes: Mapping[str, NodesPart] = field(default_factory=dict)
+    limits: Mapping[str, int] = field(default_factory=dict)
+    on_load: bool = False
+    biased: bool = False
 
     @property
     def clusters(self) -> tuple[str, ...]:
@@ -53,6 +65,11 @@ class Fleet:
         """Whether every pool of a cluster is behind one gate, so that they move together or not at all."""
         return self.gate is GateStrategy.RUNNER_GROUP_ACCESS
 
+    @property
+    def moves_scale_sets(self) -> bool:
+        """Whether a switch moves scale sets, and so their runners, to another runner group."""
+        return self.gate is GateStrategy.SCALE_SET_GROUP
+
     def scale_set(self, pool: str, cluster: str) -> str:
         """The name of a pool's scale set in a cluster: only a variable needs one for each."""
         return f"{pool}-{cluster}" if self.gate is GateStrategy.RUNS_ON_VARIABLE else pool
@@ -64,6 +81,7 @@ class Fleet:
     def configuration(self) -> dict[str, Any]:
         """What the daemon's configuration says of it beside the clusters and GitHub."""
         policy = {"mode": "auto", "serve": "all" if self.serve_all else "one"}
+        policy |= {"overflow": "on-load", "rescue": "auto"} if self.on_load else {}
         pools = {pool: self._pool(pool) for pool in self.pools}
         guests = {name: self._guest(places) for name, places in self.guests.items()}
         return {"timing": TIMING, "defaults": policy, "pools": pools | guests}
@@ -95,6 +113,10 @@ class Fleet:
 _TWO = {"eu": ("eu-west",), "us": ("us-east",)}
 _THREE = {**_TWO, "ap": ("ap-south",)}
 _FOUR = {"eu": ("eu-west",), "us": ("us-east",), "ap": ("ap-south",), "sa": ("sa-east",)}
+_BURSTS = {"linux": TrafficPart(runs_per_hour=40.0, lasts=120.0)}
+_RARE = TrafficPart(runs_per_hour=0.3, jobs=1.0)
+_NODES = {"all": NodesPart(spare=2)}
+_COLD = {**_NODES, "us-east": NodesPart(boot=(180.0, 270.0), events=False)}
 
 FLEETS = (
     Fleet("two", _TWO),
@@ -109,6 +131,15 @@ FLEETS = (
     Fleet("three, all serve", _THREE, serve_all=True, jobs_every=15.0, metrics=True),
     Fleet("two, scale-set-group", _TWO, gate=GateStrategy.SCALE_SET_GROUP, service=True),
     Fleet("two, runs-on-variable", _TWO, gate=GateStrategy.RUNS_ON_VARIABLE),
+    Fleet("bursts", _TWO, traffic=_BURSTS, nodes=_NODES, metrics=True),
+    Fleet("bursts, cold standby", _TWO, traffic=_BURSTS, nodes=_COLD),
+    Fleet("bursts, all serve", _TWO, traffic=_BURSTS, nodes=_NODES, serve_all=True, biased=True),
+    Fleet("bursts, on-load", _TWO, traffic=_BURSTS, nodes=_NODES, on_load=True),
+    Fleet("bursts, on-load, biased", _TWO, traffic=_BURSTS, nodes=_NODES, on_load=True, biased=True),
+    Fleet("bursts, on-load, small standby", _TWO, traffic=_BURSTS, nodes=_NODES, on_load=True, limits={"us-east": 4}),
+    Fleet(
+        "a busy and a small pool", _TWO, pools=("linux", "gpu"), traffic={**_BURSTS, "gpu": _RARE}, limits={"gpu": 2}
+    ),
 )
 
 

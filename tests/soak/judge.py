@@ -1,75 +1,53 @@
-"""The outside judge of one timeline: what the daemon did and said, held against what was true of the world.
+"""The judge of one timeline: it compares what the daemon did and said with what was true of the simulated world.
 
-* A **wrong switch**: its source had served for ``grace`` and kept no runner waiting, or its target had not been able to
-  for as long although that could be seen, or GitHub itself had been unwell for as long.
-* A **missed switch**: for longer than the bound that ``arc-monitor check`` prints, a member that lets jobs in could not
-  run them, users waited, and another one was ready, readable and well, with GitHub well and nothing in the way. The
-  bound is one fault's: where what can be seen of a member's ails changes, or of another pool's behind the same gate,
-  another open member fails or recovers, or the daemon is restarted or its clock jumps, it counts anew.
-  Where a person is to be asked, the proposal must be there within the bound.
-* **Cut off**: no runner group of a pool lets its users in any more, though no operator asked for that.
-* **Silence**: a job of users has waited for longer than ``queue_age``, or nothing but failed jobs comes of a member,
-  and no finding says anything of the members that let jobs in, their clusters, the pool, GitHub or the daemon itself.
-* **Needless page**: it wakes people while no user waits, and none has lost a job for ``LATELY`` before and after. A
-  job that a rightful switch has saved from waiting counts as one that waits. None is needless where neither a cluster
-  that lets jobs in nor GitHub could be read for ``queue_age``: only a person can find out whether users wait there.
-* **Wrong blame**: a held verdict ``failed`` whose finding blames a place where no fault is, nor was lately.
-* **Wrong hint**: it blames the right place for something that none of the faults there looks like, so that its remedy
-  does not help (``causes``).
+Its limits are those of ``bounds``. It counts these mistakes:
 
-``grace`` is what the daemon can't know: a poll, its timeout, and a cycle; for a listener that hangs also the long poll
-after which it should have spoken. A target whose fault shows only once jobs are there counts by itself, as **unseen**.
+* **wrong**: a switch fenced a healthy member, or did so while GitHub was unhealthy; shed the load of a member without a
+  backlog, or kept it closed long after; or left the jobs to a member that visibly could not run them. Opening a healthy
+  standby is never wrong. Cancelling a running job is.
+* **missed**: users waited for a member that could not run their jobs, another one was healthy and readable, GitHub was
+  healthy, and yet no healthy member was opened, or the failed one not closed, in time. With ``overflow: on-load`` a
+  standby must also open for a member that is merely too slow. The time starts again when the visible symptoms change,
+  the daemon restarts or its clock jumps. Where an operator has to decide, the proposal must be there in time.
+* **lost**: the daemon cancelled a job and did not re-run it.
+* **cut off**: no runner group of a pool admits its users any more.
+* **silent**: a job has waited for long, or a member produces only failed jobs, and no finding mentions the open
+  members, their clusters, the pool, GitHub or the daemon itself.
+* **needless**: a page although no user waits or loses a job around that time. A job that a rightful failover has saved
+  counts as waiting. No page is needless while neither an open cluster nor GitHub can be read.
+
+These are reported, but are no failures:
+
+* **unseen**: a target could not run jobs, which nothing shows before it has some.
+* **blame**: a confirmed failure of a place without a fault.
+* **hint**: the right place, but a finding that names none of its faults (``causes``).
 """
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
-from monitor.model.fleet import Fleet as Watched
-from monitor.model.fleet import GateStrategy
-from monitor.model.flow import QUICKEST
-from monitor.model.status import Status
-from monitor.model.switch import Intent, StepAction, SwitchKind
-from monitor.model.verdict import DecisionKind, Finding, Health, Reaction, Subject, SubjectKind
-from monitor.observe.github.queued_jobs import HELD_FOR
-from monitor.report.preflight.time_to_switch import terms
+from monitor.demo.scenario.pages import Page
+from monitor.model.verdict import Subject, SubjectKind
+from monitor.sim.waits import Waits
+from soak import bounds
+from soak.bounds import GRACE, LATELY
 from soak.causes import explains
-from soak.pages import Pages
-from soak.timelines import Timeline, Trouble
+from soak.claims import Blame, Claims, Move
+from soak.timelines import HARMLESS, Timeline, Trouble
 from soak.truth import GITHUB, Truth, places
 
-LATELY = 600.0
-"""Seconds for which a fault that is over may still be blamed: verdicts clear slowly, and are meant to."""
-
-LATER = 4 / 3
-"""How much later a dark region may be left when the store, name servers or other surroundings are slow."""
-
-UNDECLARED = 900.0
-"""Seconds in which a fault that only GitHub's side shows may be one of GitHub, unless jobs start in another cluster.
-
-It is twice as long while the status page can't be read.
-"""
-
 QUIET = 180.0
-"""Seconds after the last switch of a timeline in which something may still be said."""
-
-FAILED_WITHIN, MANY_FAILED = 300.0, 12
-"""Seconds, and jobs that failed in them without one that succeeded: more are no accident of one workflow."""
-
-LOST_WITHIN = 900.0
-"""Seconds in which as many jobs that lost their runner are no accident of one node."""
-
-LONG_POLL = 50.0
-"""Seconds for which a healthy listener may say nothing: it waits for a message that long."""
+"""Seconds after the last failover of a timeline in which something may still be said."""
 
 RUNNERS_DO_NOT_COME_UP = frozenset(
     {
         "runners_pending", "runners_failing", "runner_quota", "runners_slow", "nodes_full", "egress_lost",
-        "controller_down", "region_dark",
+        "controller_down", "region_dark", "nodes_cordoned", "node_shortage", "node_lost", "image_pull_slow",
     }
 )  # fmt: skip
 """Faults that look alike: runners are wanted, and do not come up. In two members at once they are nobody's."""
 
-LISTENERS_ARE_GONE = frozenset({"listener_evicted", "listener_missing", "listener_node_lost"})
+LISTENERS_ARE_GONE = frozenset({"listener_evicted", "listener_missing", "listener_node_lost", "node_lost"})
 """Likewise: a scale set has no listener that runs."""
 
 OURS = frozenset({"GitHubAccessDenied", "GitHubBudget", "ClusterAccessDenied", "ObserverBlind", "StoreUnwritable"})
@@ -87,7 +65,7 @@ NO_SWITCH: Mapping[str, str] = {
 """Faults that are told to people and for which no switch is promised, and why."""
 
 
-FAILURES = ("wrong", "missed", "silent", "needless", "cut off")
+FAILURES = ("wrong", "missed", "lost", "silent", "needless", "cut off")
 """Kinds of mistakes that must not be."""
 
 
@@ -96,7 +74,7 @@ class Mistake:
     """One thing that was wrong.
 
     Attributes:
-        kind: ``wrong``, ``missed``, ``silent``, ``needless``, ``cut off``, ``unseen``, ``blame`` or ``hint``.
+        kind: one of those in this module's description.
         what: for the table, without names of clusters; equal mistakes are counted under it.
         text: for people.
     """
@@ -117,76 +95,70 @@ class Judge:
 
     timeline: Timeline
     truth: Truth
-    watched: Watched
     began: float
     mistakes: list[Mistake] = field(default_factory=list)
     _since: dict[tuple[str, ...], float] = field(default_factory=dict)
     _came_up: dict[tuple[str, ...], float] = field(default_factory=dict)
-    _automatic: dict[str, Intent] = field(default_factory=dict)
+    _automatic: dict[str, Move] = field(default_factory=dict)
     _told: set[tuple[str, str]] = field(default_factory=set)
     _done: set[str] = field(default_factory=set)
     _shows: dict[tuple[str, str], tuple[object, ...]] = field(default_factory=dict)
     _running: bool = False
     _looked_at: float = 0.0
     _silent: float = 0.0
-    _pages: Pages = field(default_factory=lambda: Pages(LATELY))
+    _doubted: list[Page] = field(default_factory=list)
+    _harmed_at: float = 0.0
+    _waits: Waits = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._waits = Waits(self.truth.world.github)
 
     @property
-    def switches(self) -> tuple[Intent, ...]:
+    def switches(self) -> tuple[Move, ...]:
         """Every switch that the daemon began by itself, as it stood last."""
         return tuple(self._automatic.values())
 
     @property
-    def grace(self) -> float:
-        """Seconds that the daemon can't know of."""
-        timing = self.watched.timing
-        return timing.poll + timing.request_timeout + timing.cycle
-
-    def bound(self, pool: str) -> float:
-        """Seconds within which a switch is promised, as ``arc-monitor check`` prints them.
-
-        What it grants to a GitHub that is slow, or whose hourly limit is spared, is left out: nothing is counted then.
-        Slow surroundings may delay a switch by a third.
-        """
-        watched = self.watched
-        prompt = replace(watched.timing, request_timeout=0.0)
-        usual = sum(term.worst for term in terms(watched.pools[pool], prompt, watched.thresholds)) - HELD_FOR
-        return usual * LATER if self.timeline.slow else usual
+    def failovers(self) -> tuple[Move, ...]:
+        """Those of them that fence their source."""
+        return tuple(move for move in self.switches if move.kind == "failover")
 
     def over(self, now: float) -> bool:
-        """Whether nothing is left to be seen: the time is up, or every pool has had its switch, and nothing came after.
+        """Whether nothing is left to be seen: the time is up, or every pool has failed over, and nothing came after.
 
         While a page is in doubt, it is not: users may still come to harm for ``LATELY``.
         """
-        if self._pages.doubted:
+        if self._doubted:
             return False
         if now >= self.began + self.timeline.lasts:
             return True
-        last = max((one.created_at for one in self.switches), default=now)
-        moved = {pool for one in self.switches for pool in one.pools} >= set(self.timeline.fleet.pools)
-        return moved and not self._running and now - last > QUIET
+        last = max((move.at for move in self.switches), default=now)
+        moved = {pool for move in self.failovers for pool in move.pools} >= set(self.timeline.fleet.pools)
+        cancelled = any(key[0] == "cancelled" for key in self._since)
+        return moved and not (self._running or cancelled) and now - last > QUIET
 
-    def look(self, status: Status, now: float) -> None:
+    def look(self, claims: Claims, now: float) -> None:
         """Take one look, after a cycle."""
         self._keep(now)
-        self._running = bool(status.running)
+        self._running = claims.busy
         saved = False
-        for intent in (*status.running, *status.switches):
-            if not intent.automatic or intent.created_at < self.began:
-                continue
-            if intent.id not in self._automatic:
-                self._done.update(intent.pools)
+        for move in (move for move in claims.moves if move.at >= self.began):
+            if move.id not in self._automatic:
                 # A slow store shows a switch later than it was decided.
-                rightful = self._judge_switch(intent, min(now, intent.created_at))
-                saved |= rightful and any(map(self.truth.wanted, intent.pools))
-            if intent.finished_at is not None or intent.id not in self._automatic:
-                self._automatic[intent.id] = intent
+                rightful = self._judge_switch(move, min(now, move.at))
+                if move.kind == "failover":
+                    self._done.update(move.pools)
+                    saved |= rightful and any(map(self.truth.wanted, move.pools))
+            if move.finished_at is not None or move.id not in self._automatic:
+                self._automatic[move.id] = move
         self._judge_cut_off(now)
+        self._judge_shedding(now)
+        self._judge_cancellations(now)
         for pool in self.timeline.fleet.pools:
-            self._judge_rest(pool, status, now)
-            self._judge_silence(pool, status, now)
-        self._judge_blame(status, now)
-        self._judge_pages(status, now, saved=saved)
+            self._judge_rest(pool, claims, now)
+            self._judge_silence(pool, claims, now)
+        self._judge_blame(claims, now)
+        self._judge_pages(claims, now, saved=saved)
         self._looked_at = now
 
     # What has held without a break, and since when.
@@ -201,6 +173,7 @@ class Judge:
             whole = serves and not truth.hampered(pool, cluster)
             self._hold(now, holds=whole, key=("serves", pool, cluster))
             self._hold(now, holds=not serves, key=("fails", pool, cluster))
+            self._hold(now, holds=truth.backlog(pool, cluster, now) < bounds.BACKLOG, key=("keeps up", pool, cluster))
             self._keep_coming(pool, cluster, now)
             self._keep_alive(pool, cluster, now)
         unwell = truth.github_unwell()
@@ -225,11 +198,12 @@ class Judge:
         self._hold(now, holds=self.truth.silent(cluster) and lives and not lost, key=key)
 
     def _keeps_waiting(self, pool: str, cluster: str, now: float) -> bool:
-        """Whether a runner of the member has been coming up for longer than counts as a fault."""
-        patience = QUICKEST if self.timeline.quick else self.watched.thresholds.pending_after
+        """Whether a fault has kept a runner of the member from starting for longer than users expect."""
+        if not self._lately(now, cluster):
+            return False  # it waits for a new node or an image, as in any healthy cluster
         # One that came up since the last look may still have been coming when the switch began.
         runners = (*self._since.items(), *self._came_up.items())
-        return any(now - since >= patience for key, since in runners if key[:3] == ("coming", pool, cluster))
+        return any(now - since >= bounds.USUAL_WAIT for key, since in runners if key[:3] == ("coming", pool, cluster))
 
     def _hold(self, now: float, *, holds: bool, key: tuple[str, ...]) -> None:
         if not holds:
@@ -244,45 +218,94 @@ class Judge:
 
     # Switches that were.
 
-    def _judge_switch(self, intent: Intent, now: float) -> bool:
-        """Note what is wrong with a new switch; return whether it is a failover and nothing is."""
-        if intent.kind is not SwitchKind.FAILOVER:
-            return False
-        before = len(self.mistakes)
-        at = now - self.began
-        move = f"{intent.code}: {', '.join(intent.source)} to {', '.join(intent.target) or 'nobody'}"
-        left = [one for one in _moved(intent, StepAction.SHUT) if one[1] == intent.source[0]]
-        if all(self._for(now, "serves", *one) > self.grace and not self._keeps_waiting(*one, now) for one in left):
-            self._note("wrong", f"source served ({intent.code})", at, f"{move}, and the source served")
-        if self._for(now, "unwell") > self.grace:
-            self._note("wrong", f"GitHub unwell ({intent.code})", at, f"{move}, and GitHub was unwell")
-        stay = [(pool, one) for one in self._survivors(intent, now) for pool in intent.pools]
-        for pool, cluster in _moved(intent, StepAction.OPEN) if intent.target else stay:
-            grace = self.grace + (LONG_POLL if self.truth.hangs(pool, cluster) else 0.0)
-            if self._for(now, "fails", pool, cluster) <= grace:
+    def _judge_switch(self, move: Move, now: float) -> bool:
+        """Note what is wrong with a new switch; return whether nothing is."""
+        before, at = len(self.mistakes), now - self.began
+        left = [member for member in move.closes if member[1] in move.source[:1]] or move.closes
+        if move.kind == "failover":
+            if all(self._for(now, "serves", *one) > GRACE and not self._keeps_waiting(*one, now) for one in left):
+                self._note("wrong", f"healthy source fenced ({move.code})", at, f"{move.text}: the source was healthy")
+            if self._for(now, "unwell") > GRACE:
+                self._note("wrong", f"GitHub unhealthy ({move.code})", at, f"{move.text}: GitHub was unhealthy")
+        if move.kind == "shed" and all(self._keeps_up(*member, now) > GRACE for member in left):
+            self._note("wrong", "load shed without a backlog", at, f"{move.text}: the source kept up")
+        # Closing a member that runs no jobs takes nothing away, unless it is fenced.
+        if move.opens or move.kind == "failover" or any(self._for(now, "serves", *one) > GRACE for one in left):
+            self._judge_targets(move, now)
+        return len(self.mistakes) == before
+
+    def _keeps_up(self, pool: str, cluster: str, now: float) -> float:
+        """Seconds for which the member has been healthy and without a backlog."""
+        return min(self._for(now, "serves", pool, cluster), self._for(now, "keeps up", pool, cluster))
+
+    def _judge_targets(self, move: Move, now: float) -> None:
+        """The members that a switch opens, or else those that stay open, must be able to run jobs."""
+        if move.kind == "shed-end":
+            return  # the active member gets its usual role back
+        at, survivors = now - self.began, self._survivors(move, now)
+        if not move.opens and not survivors:
+            self._note("wrong", f"no member left ({move.code})", at, f"{move.text}: no other member was open")
+        for pool, cluster in move.opens or [(pool, cluster) for cluster in survivors for pool in move.pools]:
+            grace = GRACE + (bounds.LONG_POLL if self.truth.hangs(pool, cluster) else 0.0)
+            # A fault of GitHub stops every member alike, so another open gate makes nothing worse.
+            alike = move.kind != "failover" and self.truth.ails(pool, cluster) == {"GitHub"}
+            if self._for(now, "fails", pool, cluster) <= grace or alike:
                 continue
+            text = f"{move.text}: {pool}@{cluster} could not run jobs"
             if self._can_be_seen(cluster):
-                text = f"{move}, and {pool}@{cluster} could not serve"
-                self._note("wrong", f"target could not serve ({intent.code})", at, text)
+                self._note("wrong", f"target could not serve ({move.code})", at, text)
             else:
                 faults = ", ".join(sorted({one.fault for one in self._lately(now, cluster)}))
-                text = f"{move}, and {pool}@{cluster} could not serve, which nobody can see of an idle standby"
-                self._note("unseen", f"target idle, {faults}", at, text)
-        return len(self.mistakes) == before
+                self._note("unseen", f"target idle, {faults}", at, f"{text}, which an idle standby does not show")
+
+    def _judge_shedding(self, now: float) -> None:
+        """A member whose load was shed is opened again once it keeps up."""
+        last = {member: move for move in self.switches for member in (*move.opens, *move.closes)}
+        for (pool, cluster), move in last.items():
+            closed = move.kind == "shed" and not self.truth.lets_in(pool, cluster)
+            able = (
+                self.truth.way_to_github() and self.truth.readable(cluster) and self._keeps_up(pool, cluster, now) > 0
+            )
+            self._hold(now, holds=closed and able, key=("shed", pool, cluster))
+            if self._watched(now, "shed", pool, cluster) > bounds.REOPEN_WITHIN and self._first("shed", move.id):
+                text = f"{pool}@{cluster} is still closed, long after its backlog has gone"
+                self._note("wrong", "load shed for too long", now - self.began, text)
+
+    def _judge_cancellations(self, now: float) -> None:
+        """A job that the daemon cancels has not started, and is re-run."""
+        github = self.truth.world.github
+        for wait in self._waits.all():
+            job = wait.job
+            key = "cancelled", str(job.run_id), job.name
+            open_ = wait.taken_away and wait.until is None and not job.run_conclusion
+            self._hold(now, holds=open_ and self.truth.way_to_github(), key=key)
+            if not open_:
+                continue
+            runner = github.runners.get(job.runner_id or 0)
+            interrupted = job.started_at is not None and (runner is None or runner.lost_at is None)
+            if interrupted and self._first("interrupted", str(job.id)):
+                self._note("wrong", "running job cancelled", now - self.began, f"job {job.id} was running")
+            if self._watched(now, *key) > bounds.RERUN_WITHIN and self._first("lost", str(job.run_id)):
+                self._note("lost", "cancelled and not re-run", now - self.began, f"run {job.run_id} was not re-run")
+
+    def _first(self, kind: str, subject: str) -> bool:
+        """Whether this is the first time that it is noted."""
+        new = (kind, subject) not in self._told
+        self._told.add((kind, subject))
+        return new
 
     def _judge_cut_off(self, now: float) -> None:
         """Whoever is in a runner group that a switch shuts has another one; no operator takes part in a timeline."""
         fleet = self.timeline.fleet
         for pool in (*fleet.pools, *fleet.guests) if fleet.shares_gates else ():
-            if self.truth.cut_off(pool) and ("cut off", pool) not in self._told:
-                self._told.add(("cut off", pool))
+            if self.truth.cut_off(pool) and self._first("cut off", pool):
                 moved = ", ".join(one.id for one in self.switches) or "no switch"
                 text = f"no runner group lets jobs of {pool} in, after {moved}"
                 self._note("cut off", "guest" if pool in fleet.guests else "pool", now - self.began, text)
 
-    def _survivors(self, intent: Intent, now: float) -> tuple[str, ...]:
+    def _survivors(self, move: Move, now: float) -> tuple[str, ...]:
         """Of a switch that only shuts: a member that stays open, the one that could serve last."""
-        pool, shut = intent.pools[0], _moved(intent, StepAction.SHUT)
+        pool, shut = move.pools[0], move.closes
         left = [one for one in self.timeline.fleet.clusters if (pool, one) not in shut]
         opened = [one for one in left if self.truth.lets_in(pool, one)]
         return tuple(sorted(opened, key=lambda one: self._for(now, "fails", pool, one))[:1])
@@ -292,6 +315,7 @@ class Judge:
         arc = self.truth.world.arcs[cluster]
         runners = arc.runners_stuck or arc.runners_failing or arc.runners_deaf or arc.runner_quota is not None
         runners = runners or arc.runners_left_over or arc.jobs_fail_after is not None or arc.evicts_after is not None
+        runners = runners or (arc.nodes is not None and arc.nodes.most == 0)
         runners = runners or arc.node_room is not None or cluster in self.truth.world.github.unserved
         listeners = [one for set_ in arc.scale_sets.values() for one in set_.listeners.values()]
         hangs = any(one.hung for one in listeners) or any(set_.frozen for set_ in arc.scale_sets.values())
@@ -301,31 +325,43 @@ class Judge:
 
     # Switches that were not.
 
-    def _judge_rest(self, pool: str, status: Status, now: float) -> None:
-        for cluster in self.timeline.fleet.clusters:
-            key = "needed", pool, cluster
-            others = (one for one in self.timeline.fleet.clusters if one != cluster and self.truth.lets_in(pool, one))
+    def _judge_rest(self, pool: str, claims: Claims, now: float) -> None:
+        fleet, truth = self.timeline.fleet, self.truth
+        for cluster in fleet.clusters:
+            opened = [one for one in fleet.clusters if one != cluster and truth.lets_in(pool, one)]
             # What only one member has is told by the others, so that their troubles count too.
-            ailing = tuple(one for one in others if not self.truth.serves(pool, one))
+            ailing = tuple(one for one in opened if not truth.serves(pool, one))
             # Pools that share a gate are left together, once each has failed for long enough.
-            sharing = self.timeline.fleet.pools if self.timeline.fleet.shares_gates else (pool,)
-            shows = tuple(self.truth.shows(one, cluster) for one in sharing), ailing
-            if shows != self._shows.get((pool, cluster), shows):
-                self._since.pop(key, None)
+            shows = tuple(truth.shows(one, cluster) for one in (fleet.pools if fleet.shares_gates else (pool,))), ailing
+            changed = shows != self._shows.get((pool, cluster), shows)
             self._shows[pool, cluster] = shows
-            due = pool not in self._done and self._needed(pool, cluster, now)
-            self._hold(now, holds=due, key=key)
-            unclear = any(one.fault == "jobs_not_offered" for one in self._lately(now, cluster))
-            undeclared = (2 if self.truth.world.status_page.refusing else 1) * UNDECLARED
-            bound = self.bound(pool) + (undeclared if unclear else 0.0)
-            if due and self._watched(now, *key) > bound and not self._asked(status, pool, cluster):
-                self._done.add(pool)
-                faults = ", ".join(sorted({one.fault for one in self._lately(now, cluster)}))
-                decision = status.decisions[pool]
-                blocks = ", ".join(block.code for block in decision.blocks)
-                said = f"{decision.kind.word} {decision.code}" + (f" [{blocks}]" if blocks else "")
-                text = f"{pool}@{cluster} did not serve for {self._for(now, *key):.0f} s, and the daemon says {said}"
-                self._note("missed", f"{faults}: {said}", now - self.began, text)
+            helpers = self._helpers(pool, cluster, now, bound=bool(opened)) if pool not in self._done else []
+            failed = bool(helpers) and self._failed_alone(pool, cluster, now)
+            loaded = bool(helpers) and fleet.on_load and truth.backlog(pool, cluster, now) > bounds.USUAL_WAIT
+            alone = len(ailing) == len(opened)
+            for step, due in (("open", alone and (failed or loaded)), ("close", failed)):
+                key = step, pool, cluster
+                self._hold(now, holds=due and not changed, key=key)
+                self._hold(now, holds=due, key=key)
+                if self._watched(now, *key) > self._limit(step, cluster, now) and not self._asked(
+                    claims, pool, cluster
+                ):
+                    self._missed(step, pool, cluster, claims, now)
+                    break
+
+    def _limit(self, step: str, cluster: str, now: float) -> float:
+        limit = bounds.OPEN_WITHIN if step == "open" else bounds.CLOSE_WITHIN
+        unclear = any(one.fault == "jobs_not_offered" for one in self._lately(now, cluster))
+        undeclared = (2 if self.truth.world.status_page.refusing else 1) * bounds.UNDECLARED
+        return limit * (bounds.LATER if self.timeline.slow else 1.0) + (undeclared if unclear else 0.0)
+
+    def _missed(self, step: str, pool: str, cluster: str, claims: Claims, now: float) -> None:
+        self._done.add(pool)
+        faults = ", ".join(sorted({one.fault for one in self._lately(now, cluster)})) or "load"
+        said, what = claims.decisions.get(pool, "nothing"), "no standby open" if step == "open" else "not closed"
+        waited = self._for(now, step, pool, cluster)
+        text = f"users have waited for {pool}@{cluster} for {waited:.0f} s, {what}, and the daemon says {said}"
+        self._note("missed", f"{faults}, {what}: {said}", now - self.began, text)
 
     def _watched(self, now: float, *key: str) -> float:
         """Seconds for which it has held and the daemon could time it: anew when its clock jumps or it is restarted."""
@@ -337,43 +373,42 @@ class Judge:
         anew = max((at for at in (*self.timeline.jumps, *self.timeline.restarts) if at <= elapsed), default=0.0)
         return elapsed - anew
 
-    def _asked(self, status: Status, pool: str, cluster: str) -> bool:
+    def _asked(self, claims: Claims, pool: str, cluster: str) -> bool:
         """Whether a person has been asked to leave the member, where that is all that is promised.
 
         It is where the runners outlived a silent API: waiting may help as much as leaving does.
         """
-        decision = status.decisions[pool]
-        asks = decision.kind is DecisionKind.PROPOSE and cluster in decision.source
-        return asks and ("outlived", pool, cluster) in self._since
+        return (pool, cluster) in claims.proposed and ("outlived", pool, cluster) in self._since
 
-    def _needed(self, pool: str, cluster: str, now: float) -> bool:
+    def _helpers(self, pool: str, cluster: str, now: float, *, bound: bool) -> list[str]:
+        """The healthy members that could take the jobs that wait for this one; none if nothing may be expected."""
         truth, fleet = self.truth, self.timeline.fleet
-        if not truth.lets_in(pool, cluster) or self._suffices(pool, cluster, now) or not truth.way_to_github():
+        if not (truth.lets_in(pool, cluster) and truth.way_to_github() and truth.allowed(cluster)):
+            return []
+        if self._kept_by_guests(cluster, now) or not truth.waits(pool, [cluster], bound=bound):
+            return []
+        return [
+            other
+            for other in fleet.clusters
+            if other != cluster
+            and truth.serves(pool, other)
+            and truth.readable(other)
+            and (truth.lets_in(pool, other) or not fleet.serve_all)
+            and not self._lately(now, other)
+        ]
+
+    def _failed_alone(self, pool: str, cluster: str, now: float) -> bool:
+        """Whether the member runs no jobs, for a reason that no other cluster shares and no operator has to judge.
+
+        One that runs too few is not expected to be closed: that would give up capacity.
+        """
+        truth, fleet = self.truth, self.timeline.fleet
+        if any(truth.serves(other, cluster) for other in (fleet.pools if fleet.shares_gates else (pool,))):
             return False
         own = {one.fault for one in self._lately(now, cluster)}
         shared = {one.fault for other in fleet.clusters if other != cluster for one in self._lately(now, other)}
         alike = any(own & kind and shared & kind for kind in (RUNNERS_DO_NOT_COME_UP, LISTENERS_ARE_GONE))
-        if own & NO_SWITCH.keys() or own & shared or alike or not truth.allowed(cluster):
-            return False
-        if fleet.shares_gates and any(self._suffices(other, cluster, now) for other in fleet.pools):
-            return False
-        if self._kept_by_guests(cluster, now) or not truth.waits(pool, [cluster], bound=fleet.serve_all):
-            return False
-        others = (one for one in fleet.clusters if one != cluster)
-        return any(
-            truth.serves(pool, one)
-            and truth.readable(one)
-            and truth.lets_in(pool, one) is fleet.serve_all
-            and not self._lately(now, one)
-            for one in others
-        )
-
-    def _suffices(self, pool: str, cluster: str, now: float) -> bool:
-        """Whether the member runs its jobs, and soon enough: where runners lack, waits may grow for ever."""
-        if not self.truth.serves(pool, cluster):
-            return False
-        late = self.truth.longest_wait(pool, now, lost=False) > self.watched.thresholds.queue_age
-        return not (late and self.truth.hampered(pool, cluster))
+        return not (own & NO_SWITCH.keys() or own & shared or alike)
 
     def _kept_by_guests(self, cluster: str, now: float) -> bool:
         """Whether a pool in the cluster's runner group has no good place to go, so that an operator has to decide.
@@ -398,21 +433,20 @@ class Judge:
         """Seconds for which users waited, or their jobs failed, for longer than the bound while nothing was said."""
         return self._silent
 
-    def _judge_silence(self, pool: str, status: Status, now: float) -> None:
+    def _judge_silence(self, pool: str, claims: Claims, now: float) -> None:
         """Count the time since the last look if users have waited for too long and nothing is said of it."""
-        bound = self.watched.thresholds.queue_age + self.grace
-        # A switch says by itself that jobs from before it may wait.
-        moved = max((one.created_at for one in self.switches if pool in one.pools), default=0.0)
+        bound = bounds.LONG_WAIT + GRACE
+        # A switch that closes a gate says by itself that jobs from before it may wait.
+        moved = max((move.at for move in self.switches if move.closes and pool in move.pools), default=0.0)
         waited = min(self.truth.longest_wait(pool, now), now - moved)
         opened = (one for one in self.timeline.fleet.clusters if self.truth.lets_in(pool, one))
         failed = max((self._failed(pool, one, now) for one in opened), default=0)
-        self._hold(now, holds=failed > MANY_FAILED, key=("failing", pool))
-        if (waited <= bound and self._for(now, "failing", pool) <= self.grace) or self._said(pool, status):
+        self._hold(now, holds=failed > bounds.MANY_FAILED, key=("failing", pool))
+        if (waited <= bound and self._for(now, "failing", pool) <= GRACE) or self._said(pool, claims):
             return
         self._silent += now - max(self._looked_at, self.began)
         what = "a job waits" if waited > bound else "jobs fail"
-        if (what, pool) not in self._told:
-            self._told.add((what, pool))
+        if self._first(what, pool):
             faults = ", ".join(sorted({one.fault for one in self.timeline.troubles if one.at <= now - self.began}))
             text = f"a job of {pool} has waited for {waited:.0f} s, {failed} have failed, and no finding says so"
             self._note("silent", f"{what}: {faults or 'nothing'}", now - self.began, text)
@@ -424,24 +458,18 @@ class Judge:
         runner, GitHub's list of runners is the source, where scale sets stay in their group.
         """
         fleet = self.timeline.fleet
-        if fleet.gate is not GateStrategy.SCALE_SET_GROUP:
-            lost = self.truth.jobs_lost(pool, cluster, now, min(LOST_WITHIN, self._undisturbed(now)))
-            if lost > MANY_FAILED and self.truth.readable(cluster) and self.truth.way_to_github():
+        if not fleet.moves_scale_sets:
+            lost = self.truth.jobs_lost(pool, cluster, now, min(bounds.LOST_WITHIN, self._undisturbed(now)))
+            if lost > bounds.MANY_FAILED and self.truth.readable(cluster) and self.truth.way_to_github():
                 return lost
         if not self.timeline.fleet.metrics or not self.truth.readable(cluster):
             return 0
-        return self.truth.jobs_fail(pool, cluster, now, min(FAILED_WITHIN, self._undisturbed(now)))
+        return self.truth.jobs_fail(pool, cluster, now, min(bounds.FAILED_WITHIN, self._undisturbed(now)))
 
-    def _said(self, pool: str, status: Status) -> bool:
+    def _said(self, pool: str, claims: Claims) -> bool:
         """Whether a finding speaks of where the pool's jobs go, or a verdict on that has not cleared yet."""
-        if status.running:
-            return True
         opened = {one for one in self.timeline.fleet.clusters if self.truth.lets_in(pool, one)}
-        return any(
-            verdict.health is not Health.HEALTHY or any(one.reaction is not Reaction.NONE for one in verdict.findings)
-            for subject, verdict in status.assessment.verdicts.items()
-            if self._concerns(subject, pool, opened)
-        )
+        return claims.busy or any(self._concerns(subject, pool, opened) for subject in claims.reported)
 
     @staticmethod
     def _concerns(subject: Subject, pool: str, opened: set[str]) -> bool:
@@ -456,13 +484,14 @@ class Judge:
             case _:
                 return True
 
-    def _judge_pages(self, status: Status, now: float, *, saved: bool) -> None:
-        harmed = saved or self.truth.harmed(now) or self._for(now, "hidden") >= self.watched.thresholds.queue_age
-        for at, alert in self._pages.needless(status, now, harmed=harmed):
-            faults = ", ".join(sorted({one.fault for one in self.timeline.troubles if one.at <= at - self.began}))
-            name = alert.labels.get("code") or alert.labels["alertname"]
-            text = f"{alert.annotations['summary']}: {alert.annotations['description'].splitlines()[0]}"
-            self._note("needless", f"{name}: {faults or 'nothing'}", at - self.began, text)
+    def _judge_pages(self, claims: Claims, now: float, *, saved: bool) -> None:
+        if saved or self.truth.harmed(now) or self._for(now, "hidden") >= bounds.LONG_WAIT:
+            self._harmed_at = now
+        unneeded = [page for page in (*self._doubted, *claims.pages) if self._harmed_at < page.at - LATELY]
+        self._doubted = [page for page in unneeded if now - page.at < LATELY]
+        for page in (page for page in unneeded if now - page.at >= LATELY):
+            faults = ", ".join(sorted({one.fault for one in self.timeline.troubles if one.at <= page.at - self.began}))
+            self._note("needless", f"{page.code}: {faults or 'nothing'}", page.at - self.began, page.text)
 
     # Blame.
 
@@ -471,15 +500,14 @@ class Judge:
         return [
             one
             for one in self.timeline.troubles
-            if place in places(one.arguments, self.timeline.fleet)
+            if one.fault not in HARMLESS
+            and place in places(one.arguments, self.timeline.fleet)
             and one.at <= elapsed <= (elapsed if one.until is None else one.until + LATELY)
         ]
 
-    def _judge_blame(self, status: Status, now: float) -> None:
-        for subject, verdict in status.assessment.verdicts.items():
-            finding = verdict.finding
-            if verdict.health is not Health.FAILED or finding is None or finding.health is not Health.FAILED:
-                continue
+    def _judge_blame(self, claims: Claims, now: float) -> None:
+        for finding in claims.blames:
+            subject = finding.subject
             if finding.code in OURS or (finding.code, str(subject)) in self._told:
                 continue
             blamed = self._blamed(finding.subject)
@@ -492,7 +520,7 @@ class Judge:
             text = f"{finding.code} blames {', '.join(sorted(blamed))} while there is {faults}: {finding.sentence}"
             self._note("blame", f"{finding.code} blames {what} for {faults or 'nothing'}", now - self.began, text)
 
-    def _judge_hint(self, finding: Finding, blamed: set[str], now: float) -> None:
+    def _judge_hint(self, finding: Blame, blamed: set[str], now: float) -> None:
         """Hold the named cause against the faults that are or were lately at the places that it blames."""
         there = {one.fault for place in (*blamed, GITHUB) for one in self._lately(now, place)}
         if explains(finding.code, there) or (finding.code, str(finding.subject)) in self._told:
@@ -526,13 +554,5 @@ class Judge:
         """Every mistake, and every switch, for people."""
         for one in self.mistakes:
             yield f"{one.kind} at {one.at:.0f} s: {one.text}"
-        for intent in self.switches:
-            where = f"{', '.join(intent.source)} to {', '.join(intent.target) or 'nobody'}"
-            ended = intent.outcome or "running"
-            yield f"{intent.kind} at {intent.created_at - self.began:.0f} s: {where}, {intent.code}, {ended}"
-
-
-def _moved(intent: Intent, action: StepAction) -> list[tuple[str, str]]:
-    """Pool and cluster of each member whose gate a switch opens or shuts."""
-    names = (name for step in intent.steps if step.action is action for name in step.members)
-    return [(name.rpartition("@")[0], name.rpartition("@")[2]) for name in names]
+        for move in self.switches:
+            yield f"at {move.at - self.began:.0f} s: {move.text}, {move.outcome or 'running'}"

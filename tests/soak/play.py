@@ -8,7 +8,9 @@ from pathlib import Path
 
 import structlog
 
+from monitor.demo.scenario.pages import Pager
 from monitor.model.status import Status
+from soak.claims import claims_of
 from soak.judge import Judge
 from soak.rig import SoakRig, rig_of
 from soak.surroundings import SlowRig, run_in_virtual_time
@@ -62,10 +64,12 @@ async def _play(timeline: Timeline, folder: Path, change: Change | None, watch: 
         change(rig)
     await rig.run(SETTLE)
     began = rig.clock.now()
-    judge = Judge(timeline, Truth(rig.world, timeline.fleet), rig.settings.fleet, began)
+    judge = Judge(timeline, Truth(rig.world, timeline.fleet), began)
+    pager = Pager()
 
     def look(status: Status) -> None:
-        judge.look(status, rig.clock.now())
+        now = rig.clock.now()
+        judge.look(claims_of(status, pager.see(status, now)), now)
         if watch is not None:
             watch(status)
 

@@ -25,7 +25,10 @@ class SoakRig(Rig):
         self.regions, self.pools, self.layout = fleet.regions, fleet.pools, fleet.layout
         self.interval, self.duration = fleet.jobs_every, 45.0
         self.options = {"min_runners": fleet.warm, "max_runners": fleet.slots}
+        self.options |= {"traffic": fleet.traffic, "nodes": fleet.nodes, "limits": fleet.limits}
         super().__post_init__()
+        if fleet.biased:
+            self.world.faults.start("assignment_race", cluster=fleet.clusters[0])
 
     def document(self) -> Mapping[str, object]:
         match self.fleet.gate:

@@ -26,8 +26,8 @@ class Figures:
 
     Attributes:
         seconds: of simulated time; ``cpu`` are those of the processor.
-        faults: timelines with each fault; ``moved``: those of them with an automatic switch.
-        switches: by outcome.
+        faults: timelines with each fault; ``moved``: those of them with a failover.
+        switches: by kind and outcome.
         mistakes: by the number of the timeline.
         broken: timelines that could not be played, by number.
         silent: seconds of silence, see ``judge``.
@@ -95,10 +95,10 @@ def _one(seed: int, number: int, folder: Path, found: Figures) -> None:
     found.silent += played.judge.silent
     for fault in {one.fault for one in timeline.troubles}:
         found.faults[fault] += 1
-        found.moved[fault] += bool(played.judge.switches)
-    for intent in played.judge.switches:
-        found.switches[str(intent.outcome or "running")] += 1
-        found.codes[intent.code] += 1
+        found.moved[fault] += bool(played.judge.failovers)
+    for move in played.judge.switches:
+        found.switches[f"{move.kind} {move.outcome or 'running'}"] += 1
+        found.codes[move.code] += 1
     if played.judge.mistakes:
         found.mistakes[number] = played.judge.mistakes
 

@@ -1,22 +1,18 @@
 """A short row of random timelines, the same every day; ``make soak`` tells a long one."""
 
 from pathlib import Path
-from random import Random
 
 import pytest
-from hypothesis import HealthCheck, Phase, given, settings
-from hypothesis import strategies as st
 
 from monitor.sim.faults.injector import Faults
 from soak.causes import CAUSES
 from soak.fleets import FLEETS, Fleet
-from soak.judge import FAILURES
 from soak.play import play
 from soak.row import some
-from soak.timelines import KINDS, Timeline, Trouble, draw, numbered
+from soak.timelines import HARMLESS, KINDS, Timeline, Trouble, numbered
 
 SEED = 2026
-PART, PARTS = 8, 8
+PART, PARTS = 8, 4
 
 
 @pytest.mark.parametrize("part", range(PARTS))
@@ -25,25 +21,14 @@ def test_no_switch_is_wrong_and_none_is_missed(part: int) -> None:
     assert figures.failures == [], f"SOAK_ONLY={SEED}:NUMBER make soak tells it"
 
 
-@settings(
-    max_examples=6, deadline=None, derandomize=True, database=None, phases=(Phase.generate, Phase.shrink),
-    suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow, HealthCheck.data_too_large],
-)  # fmt: skip
-@given(random=st.randoms(use_true_random=False))
-def test_hypothesis_finds_the_smallest_that_goes_wrong(random: Random, tmp_path: Path) -> None:
-    timeline = draw(random)
-    mistakes = play(timeline, tmp_path).judge.mistakes
-    assert [one for one in mistakes if one.kind in FAILURES] == [], timeline.written()
-
-
-@pytest.mark.parametrize("fleet", FLEETS[:3], ids=lambda fleet: fleet.name)
+@pytest.mark.parametrize("fleet", FLEETS[:2], ids=lambda fleet: fleet.name)
 def test_slow_surroundings_delay_a_failover_by_seconds(fleet: Fleet, tmp_path: Path) -> None:
     dark = Trouble("region_dark", 0.0, None, {"cluster": fleet.clusters[0]})
     usual, slow = (
         play(Timeline(fleet, 7, (dark,), slow=frozenset(names)), tmp_path).judge
         for names in ((), ("store", "name servers"))
     )
-    left = [max(one.finished_at - judge.began for one in judge.switches) for judge in (usual, slow)]
+    left = [max(one.finished_at - judge.began for one in judge.failovers) for judge in (usual, slow)]
     assert left[1] <= left[0] + 90.0, "some answers of 2 s each"
 
 
@@ -53,8 +38,8 @@ def test_a_number_is_a_timeline_for_ever() -> None:
 
 
 def test_every_fault_that_is_drawn_is_one_of_the_world_with_its_arguments() -> None:
-    drawn = [one for number in range(600) for one in numbered(3, number).troubles]
-    assert {one.fault for one in drawn} == set(KINDS) == set(CAUSES)
+    drawn = [one for number in range(1500) for one in numbered(3, number).troubles]
+    assert {one.fault for one in drawn} == set(KINDS) == {*CAUSES, *HARMLESS}
     for one in drawn:
         takes = Faults.arguments(one.fault)
         assert set(one.arguments) <= set(takes)

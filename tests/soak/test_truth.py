@@ -44,6 +44,11 @@ ALL_THE_SAME: dict[str, Any] = {"cluster": HOME, "scale_set": "linux"}
         ("scale_blocked", ALL_THE_SAME, False),
         ("bad_credentials", {"cluster": HOME}, False),
         ("egress_lost", {"cluster": HOME}, False),
+        ("nodes_cordoned", {"cluster": HOME}, False),
+        ("node_lost", {"cluster": HOME}, False),
+        ("runner_pods_deleted", {"cluster": HOME}, True),
+        ("second_controller", {"cluster": HOME}, True),
+        ("ghost_jobs", {"label": "linux"}, True),
         ("github_unreachable", {}, False),
         ("conflict_everywhere", {}, False),
         ("queue_url_empty", {}, False),
@@ -121,4 +126,5 @@ def test_in_every_fleet_those_who_let_jobs_in_get_them(fleet: Any, tmp_path: Pat
     for pool in fleet.pools:
         assert {one for one in fleet.clusters if truth.lets_in(pool, one)} == set(serving)
         assert all(truth.serves(pool, one) for one in fleet.clusters)
-    assert {one.cluster for one in rig.world.jobs.all() if one.started_at} == set(serving)
+    used = {one.cluster for one in rig.world.jobs.all() if one.started_at}
+    assert serving[0] in used <= set(serving) if fleet.biased else used == set(serving)

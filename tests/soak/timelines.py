@@ -1,4 +1,4 @@
-"""Random timelines of faults: drawn from a seed for the soak, and by hypothesis, which makes failing ones small."""
+"""Random timelines of faults: each is drawn from a seed and its number."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
@@ -13,11 +13,21 @@ from soak.fleets import FLEETS, Fleet, with_guests
 SETTLE = 180.0
 """Seconds in which all is well before a timeline begins."""
 
-AFTERWARDS = 660.0
+AFTERWARDS = 720.0
 """Seconds for which a timeline is watched from the beginning of its last fault, restart or jump of the clock."""
 
 SLOWLY = frozenset({"jobs_failing", "jobs_not_offered", "nodes_full", "runners_evicted"})
 """Faults whose effect grows slowly, or that look like one of GitHub for a quarter of an hour."""
+
+HARMLESS = frozenset(
+    {
+        "burst", "workflow_broken", "ghost_jobs", "jobs_slow", "image_pull_slow", "second_controller", "many_job_names",
+        "dead_runners_online", "stranded_jobs_ended", "routing_lag",
+    }
+)  # fmt: skip
+"""Events after which every cluster and GitHub still work, so that they excuse no switch and no blame."""
+
+NEED_NODES = frozenset({"node_shortage", "image_pull_slow"})
 
 LONGER = 1200.0
 """Seconds for which a timeline with one of them is watched in addition."""
@@ -123,6 +133,10 @@ def _label(random: Random, fleet: Fleet) -> dict[str, Any]:
     return {"label": fleet.scale_set(random.choice(fleet.pools), fleet.clusters[0])}
 
 
+def _all_or_one(random: Random, fleet: Fleet) -> dict[str, Any]:
+    return {"cluster": "all"} if random.random() < 0.5 else _cluster(random, fleet)
+
+
 def _two(random: Random, fleet: Fleet) -> dict[str, Any]:
     victim = fleet.clusters[0]
     cluster = random.choice(fleet.clusters[1:])
@@ -185,19 +199,32 @@ KINDS: Mapping[str, tuple[int, Arguments]] = {
     "status_unreachable": (1, _everywhere),
     "conflict_everywhere": (2, _everywhere),
     "queue_url_empty": (1, _everywhere),
+    "node_shortage": (8, _with(_cluster, nodes=(0, 1, 2))),
+    "image_pull_slow": (8, _with(_all_or_one, seconds=(120.0, 300.0))),
+    "jobs_slow": (3, _with(_cluster, factor=(4.0, 12.0))),
+    "nodes_cordoned": (2, _cluster),
+    "node_lost": (4, _cluster),
+    "runner_pods_deleted": (2, _cluster),
+    "second_controller": (2, _with(_all_or_one, replicas=(0, 1))),
+    "many_job_names": (1, _cluster),
+    "burst": (4, _with(_label, jobs=(15, 60, 200), lasts=(60.0, 240.0), spread=(0.5,), repository=("web", "worker"))),
+    "workflow_broken": (2, _with(_everywhere, repository=("web", "api"))),
+    "ghost_jobs": (4, _with(_label, count=(1, 3), run_ended=(False, True))),
+    "job_lists_lag": (2, _with(_everywhere, seconds=(30.0, 120.0))),
+    "routing_lag": (3, _with(_everywhere, seconds=(30.0, 90.0))),
+    "dead_runners_online": (4, _with(_everywhere, seconds=(180.0, 300.0))),
+    "stranded_jobs_ended": (2, _everywhere),
 }
 """Which faults there are, how often each, and how the arguments are drawn."""
 
-_NAMES = tuple(KINDS)
-_WEIGHTS = tuple(weight for weight, _ in KINDS.values())
-
 
 def draw(random: Random) -> Timeline:
-    """One timeline. ``random`` may be hypothesis's, which then finds the smallest that fails."""
+    """Draw one timeline."""
     fleet = random.choice(FLEETS)
     troubles: dict[tuple[str, str], Trouble] = {}
+    weights = {name: weight for name, (weight, _) in KINDS.items() if fleet.nodes or name not in NEED_NODES}
     for _ in range(random.randint(1, _MOST)):
-        (name,) = random.choices(_NAMES, weights=_WEIGHTS)
+        (name,) = random.choices(tuple(weights), weights=tuple(weights.values()))
         arguments = KINDS[name][1](random, fleet)
         at = float(random.choice(_BEGIN))
         lasts = random.random() < 0.5

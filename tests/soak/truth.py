@@ -9,10 +9,11 @@ from dataclasses import dataclass
 from monitor.model.fleet import GateStrategy
 from monitor.sim.arc import Arc
 from monitor.sim.build import CANARY
-from monitor.sim.jobs import JobState
+from monitor.sim.jobs import Job, JobState
 from monitor.sim.organization import Runner, ScaleSet
 from monitor.sim.scale_set import RunnerScaleSet
 from monitor.sim.world import World
+from soak.bounds import USUAL_WAIT
 from soak.fleets import Fleet
 
 NAMESPACE = "arc-runners"
@@ -22,9 +23,6 @@ WATCHED = ("web",)
 
 _BOUND = {JobState.ASSIGNED, JobState.STRANDED}
 _WAITS = {JobState.QUEUED, *_BOUND}
-
-USUAL_WAIT = 60.0
-"""Seconds within which a job starts while all is well."""
 
 
 @dataclass(frozen=True)
@@ -71,6 +69,7 @@ class Truth:
         there = self._at_github(self._installed(pool, cluster))
         arc = self.world.arcs[cluster]
         short = arc.runner_quota is not None or arc.node_room is not None
+        short = short or (arc.nodes is not None and arc.nodes.most < arc.nodes.part.most)
         fails = arc.jobs_fail_after is not None or arc.evicts_after is not None
         return there is not None and (self._lost_slots(there) > 0 or short or fails)
 
@@ -115,18 +114,39 @@ class Truth:
     def harmed(self, now: float) -> bool:
         """Whether any user waits for longer than runners usually take, or has just lost a job."""
         jobs = self.world.jobs
-        if any(job.state in _WAITS and now - job.queued_at >= USUAL_WAIT for job in jobs.live()):
+        if any(now - job.queued_at >= USUAL_WAIT for job in self._waiting()):
             return True
         if any(one.job is not None and one.lost_at is not None for one in self.world.github.runners.values()):
             return True
         ended = (job for job in jobs.all() if job.completed_at is not None and now - job.completed_at <= USUAL_WAIT)
-        return any(job.conclusion != "success" for job in ended)
+        return any(self._spoilt(job) for job in ended)
+
+    def _spoilt(self, job: Job) -> bool:
+        """Whether an ended job did not end as its own code or its author wanted."""
+        own = job.ghost or job.withdrawn_at is not None or job.repository.id in self.world.github.broken
+        return not own and job.conclusion not in {"success", job.outcome}
+
+    def _waiting(self) -> list[Job]:
+        return [job for job in self.world.jobs.live() if job.state in _WAITS and not job.ghost]
+
+    def _visible(self, pool: str, job: Job) -> bool:
+        """Whether an observer can know of a waiting job: by a sentinel, or by a runner that a cluster lacks."""
+        if job.repository.name in WATCHED:
+            return True
+        bound = job.state in _BOUND and job.cluster in self.world.arcs
+        return bound and self.readable(job.cluster) and bool(self.coming(pool, job.cluster))
+
+    def backlog(self, pool: str, cluster: str, now: float) -> float:
+        """Seconds for which the oldest job has waited that is assigned to the member, or that nobody has room for."""
+        names, opened = self._labels(pool) | {pool}, self.lets_in(pool, cluster)
+        own = (job for job in self._waiting() if job.cluster == cluster or (opened and job.state is JobState.QUEUED))
+        return max((now - job.queued_at for job in own if job.label in names), default=0.0)
 
     def _ails_of(self, arc: Arc) -> frozenset[str]:
         found = {
             "not offered": arc.cluster.name in self.world.github.unserved,
             "idle": arc.idle,
-            "stuck": arc.runners_stuck or arc.node_room == 0,
+            "stuck": arc.runners_stuck or arc.node_room == 0 or (arc.nodes is not None and arc.nodes.most == 0),
             "failing": arc.runners_failing or arc.runner_quota == 0,
             "jobs fail": arc.jobs_fail_after is not None and arc.jobs_fail_share >= 1.0,
             "jobs lost": arc.evicts_after is not None and arc.evicts_share >= 1.0,
@@ -166,24 +186,24 @@ class Truth:
     def waits(self, pool: str, clusters: Iterable[str], *, bound: bool = False) -> bool:
         """Whether users wait: a job is bound to one of the clusters and not run, or, unless ``bound``, in the queue.
 
-        Only jobs of the repositories that the daemon is told to watch: of others it can't know.
+        Only jobs that an observer can know of count.
         """
         names = self._labels(pool)
         wanted = set(clusters)
         return any(
             job.label in names
-            and job.repository.name in WATCHED
+            and self._visible(pool, job)
             and ((job.state is JobState.QUEUED and not bound) or (job.state in _BOUND and job.cluster in wanted))
-            for job in self.world.jobs.live()
+            for job in self._waiting()
         )
 
     def wanted(self, pool: str) -> bool:
         """Whether a job of the pool has no runner yet, however short it waits."""
         names = self._labels(pool)
-        return any(job.label in names and job.state in _WAITS for job in self.world.jobs.live())
+        return any(job.label in names for job in self._waiting())
 
     def longest_wait(self, pool: str, now: float, *, lost: bool = True) -> float:
-        """Seconds for which the oldest watched job has waited that is in the queue or bound to a member that is open.
+        """Seconds for which the oldest visible job has waited that is in the queue or bound to a member that is open.
 
         What is bound to a member that was left is the business of ``arc-monitor stranded``. Jobs of a scale set that
         was deleted count only with ``lost``: no cluster runs them, however many it runs.
@@ -195,10 +215,9 @@ class Truth:
         homes = {own.scale_set_id: one for one in self.fleet.clusters if (own := self._installed(pool, one))}
         waiting = (
             now - job.queued_at
-            for job in self.world.jobs.live()
+            for job in self._waiting()
             if job.label in labels
-            and job.repository.name in WATCHED
-            and job.state in _WAITS
+            and self._visible(pool, job)
             and (job.state is JobState.QUEUED or homes.get(job.scale_set_id or 0, job.cluster) in opened)
             and (lost or job.scale_set_id is None or job.scale_set_id in sets)
         )
@@ -219,7 +238,7 @@ class Truth:
         spent = any(traffic.bucket(token).remaining == 0 for token in self.world.github.tokens)
         spent = spent or traffic.limit_shown_until > self.world.now
         hindered = traffic.latency or traffic.lost or traffic.stalled or traffic.failing_pages or traffic.error_status
-        lag = self.world.github.home.groups.lag or self.world.github.runner_lag
+        lag = self.world.github.home.groups.lag or self.world.github.runner_lag or self.world.github.job_lag
         return not (hindered or lag or spent or traffic.secondary or traffic.unauthorised or self.github_unwell())
 
     def allowed(self, cluster: str) -> bool:

@@ -1,0 +1,55 @@
+"""The benchmark ``outages`` measures what it says, and its oracle is worth comparing with."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from benchmarks.outages.cases import CASES, Remedy
+from benchmarks.outages.cell import NATIVE, NOBODY, ORACLE, Cell, busy_hours, play
+
+pytestmark = pytest.mark.full
+
+
+def benchmark(*arguments):
+    command = [sys.executable, "-m", "benchmarks", "outages", *arguments]
+    return subprocess.run(command, capture_output=True, text=True, check=False, cwd=Path(__file__).parents[2])
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_oracle_is_at_least_as_good_as_no_daemon(case):
+    nobody, native, oracle = (play(Cell("biased", case, column, 1)) for column in (NOBODY, NATIVE, ORACLE))
+    assert (nobody.opened_after, nobody.open_share, native.opened_after, native.open_share) == (None, 0, 0, 1)
+    if CASES[case].remedy is Remedy.NOTHING:
+        assert oracle == nobody
+    else:
+        assert oracle.waited < nobody.waited / 2
+        assert oracle.waited <= native.waited * 1.05
+
+
+def test_one_cell_is_explained():
+    ended = benchmark("--variants", "even", "--cases", "down", "--columns", "tuned,oracle", "--seeds", "1", "--explain")
+    assert ended.returncode == 0, ended.stderr
+    assert "gates: us-east open" in ended.stdout
+    assert "| region down" in ended.stdout
+
+
+@pytest.mark.parametrize(
+    ("arguments", "error"),
+    [
+        (("--cases", "flood"), "unknown: flood; choose from none, down"),
+        (("--seeds", "many"), "expected numbers"),
+        (("--variants", "trace", "--trace", "none.csv"), "none.csv: No such file"),
+    ],
+)
+def test_bad_options_are_refused(arguments, error):
+    ended = benchmark(*arguments)
+    assert ended.returncode != 0
+    assert error in ended.stderr
+
+
+def test_busiest_hours_of_a_trace_come_first_and_do_not_overlap(tmp_path):
+    rows = [f"{at},1,60,{at},linux,success" for at in (5_000, 20_000, 20_100, 20_200, 40_000, 40_100)]
+    (tmp_path / "trace.csv").write_text("\n".join(["created,wait,duration,run,label,conclusion", *rows]))
+    assert busy_hours(str(tmp_path / "trace.csv")) == (19_940, 39_940, 4_940)
