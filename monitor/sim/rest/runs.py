@@ -231,13 +231,6 @@ def _entry(api: str, where: Repository, name: str, text: str) -> Json:
     }
 
 
-WORKFLOW_FILES: Final = (
-    Row("GET", f"{REPO}/contents/{WORKFLOWS}", list_workflows, CONTENTS),
-    Row("GET", f"{REPO}/contents/{WORKFLOWS}/{{name}}", get_workflow, CONTENTS),
-    Row("GET", f"{REPO}/actions/workflows/{{name}}", show_workflow, ACTIONS),
-)
-"""Routes for workflow files, which tests add to ``GitHub.workflows``."""
-
 TABLE: Final = (
     Row("GET", f"{ORG}/repos", list_repositories, METADATA),
     Row("GET", REPO, get_repository, METADATA),
@@ -254,6 +247,8 @@ TABLE: Final = (
     Row("GET", _JOB, get_job, ACTIONS),
     Row("POST", f"{_JOB}/rerun", rerun_job, ACTIONS, "write"),
     Row("POST", f"{REPO}/actions/workflows/{{workflow_id}}/dispatches", dispatch, ACTIONS, "write"),
-    *WORKFLOW_FILES,
+    Row("GET", f"{REPO}/contents/{WORKFLOWS}", list_workflows, CONTENTS),
+    Row("GET", f"{REPO}/contents/{WORKFLOWS}/{{name}}", get_workflow, CONTENTS),
+    Row("GET", f"{REPO}/actions/workflows/{{name}}", show_workflow, ACTIONS),
 )
 """All routes for repositories, runs and jobs."""
