@@ -279,6 +279,9 @@ class Cycle:
         fresh = decide(self._fleet, assessment, situation, now)
         running = {name for name, state in self._situation.pools.items() if state.intent}
         begun = {name: item for name, item in acted_on.items() if item.kind is DecisionKind.SWITCH and name in running}
+        for name, item in acted_on.items():
+            if name not in begun and item.relief is not None and item.relief.kind is DecisionKind.SWITCH:
+                begun[name] = replace(fresh[name], relief=item.relief)
         return {**fresh, **begun}
 
     async def _act(

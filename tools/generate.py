@@ -220,6 +220,7 @@ SCENARIO_ROOMS = {
         "Real fleets",
         "Uneven traffic, autoscaled nodes and an unreliable GitHub, judged by what users and the people on call see.",
     ),
+    "overflow": ("Overflow and load shedding", "The standby opens next to the active member, and closes again."),
     "further": ("Further cases", "Variants of these faults, the modes, and a fault without a rule."),
 }
 EXPLAINS = """\

@@ -43,7 +43,7 @@ def configuration(
     world: World, places: Places, files: WorldFiles, port: int, speed: float, fleet: FleetPart | None = None
 ) -> str:
     """Return the configuration file as JSON, which is valid YAML; without ``fleet``, for the story's fleet."""
-    fleet = fleet or FleetPart(pools=list(POOLS))
+    fleet = fleet or FleetPart(pools=list(POOLS), policy={"rescue": "auto"})
     organization = places.github.rsplit("/", 1)[-1]
     document = {
         "github": {

@@ -68,6 +68,10 @@ async def half_dead(stage: Stage, narrator: Narrator) -> SwitchDoc:
     narrator.act("A half-dead region")
     narrator.does(f"{HOME}: no runner pod can be scheduled any more; its listeners live and go on taking jobs")
     stage.world.faults.start("runners_pending", cluster=HOME)
+    overflow = await narrator.until(
+        "the standby opens next to it, without waiting for proof", lambda status: _ended(status, "overflow", len(POOLS))
+    )
+    narrator.says(f"{overflow.id}: overflow to {', '.join(overflow.target)}: {overflow.reason}")
     finding = await narrator.until("the fault is found", _runners_pending)
     narrator.finding(finding)
     status = await narrator.until("a failover is wanted, and waits for its proofs", _blocked)
@@ -83,8 +87,8 @@ async def half_dead(stage: Stage, narrator: Narrator) -> SwitchDoc:
         lambda status: all(serving(status, name) == {AWAY} for name in POOLS) or None,
     )
     await narrator.until("jobs run again", lambda _: _running(stage, AWAY) or None)
-    stranded = stage.world.jobs.counts(HOME)
-    narrator.note(f"bound to {HOME} and waiting there: {stranded.assigned}; GitHub does not move what is bound already")
+    narrator.note(f"GitHub does not move the jobs that it has assigned to {HOME}; the pools have rescue: auto")
+    await narrator.until("the stranded jobs are cancelled and re-run", lambda _: _rerun(stage) or None)
     return done
 
 
@@ -94,7 +98,7 @@ async def back(stage: Stage, narrator: Narrator) -> None:
     narrator.does(f"{HOME}: runner pods can be scheduled again")
     stage.world.faults.clear("runners_pending")
     status = await narrator.until(
-        f"{HOME} runs jobs again, those that were bound to it", lambda status: _well(status, HOME)
+        f"{HOME} is healthy again", lambda status: _well(status, HOME)
     )
     fenced = all(member.role == "fenced" for item in status.pools for member in item.members if member.cluster == HOME)
     await narrator.check("it stays fenced; nothing fails back by itself", holds=fenced)
@@ -173,6 +177,11 @@ def _ready(status: StatusDocument, cluster: str, *, fenced: bool = False) -> boo
 
 def _running(stage: Stage, cluster: str) -> bool:
     return stage.world.jobs.counts(cluster).running > 0
+
+
+def _rerun(stage: Stage) -> bool:
+    """Return whether a run has been re-run, and no job is left in the failed region."""
+    return any(job.attempt > 1 for job in stage.world.github.jobs.all()) and not stage.world.jobs.counts(HOME).assigned
 
 
 def _steps(narrator: Narrator, done: SwitchDoc) -> None:

@@ -152,6 +152,7 @@ class Takeover:
         what: the answer as the end of a sentence.
         remedy: the command or change that alters the answer, as a sentence; empty if it needs none.
         barred: whether this is less than the pool's mode promises, until an operator alters it.
+        failover_after: seconds until the automatic failover, which follows an overflow; None if there is none.
     """
 
     fails: str
@@ -161,6 +162,7 @@ class Takeover:
     after: float | None = None
     remedy: str = ""
     barred: bool = False
+    failover_after: float | None = None
 
     @property
     def sentence(self) -> str:

@@ -1,9 +1,11 @@
 """What happens to each pool's jobs if the region or cluster that runs them fails now.
 
-The failure is simulated on the present state, exactly as for ``explain --if``.
+The failure is simulated on the present state, exactly as for ``explain --if``. Who takes over follows from a region
+that goes down. The times are upper bounds, so they also cover one that starts no runners, which takes longer.
 """
 
-from collections.abc import Iterator, Mapping
+import math
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 
@@ -17,7 +19,7 @@ from monitor.decide.moves import ABLE, doubts
 from monitor.model.board import Frame, Snapshot
 from monitor.model.fleet import Fleet, Member, Mode, Pool, Serve
 from monitor.model.status import Takeover, TakeoverOutcome
-from monitor.model.switch import PoolState, SwitchKind
+from monitor.model.switch import PoolState, Routine, SwitchKind
 from monitor.model.text import listed, quoted
 from monitor.model.verdict import (
     Assessment,
@@ -211,7 +213,7 @@ def _simulated(present: Present, pools: Mapping[str, Pool]) -> Iterator[tuple[Ma
         if known is not None:
             yield {name: known}, 1
             continue
-        serving = next(member.cluster for member in pool.members if member.cluster in state.open)
+        serving = next(member.cluster for member in pool.members if member.cluster in state.active)
         failures.setdefault(_failure(present.fleet, pool, serving), []).append(pool)
     if not failures:
         return
@@ -223,25 +225,63 @@ def _simulated(present: Present, pools: Mapping[str, Pool]) -> Iterator[tuple[Ma
         present.situation.pauses,
     )
     for failure, served in failures.items():
-        left = {pool.name: pool for pool in served}
-        held = Held(present.memory, present.situation)
-        cycle: ReplayedCycle | None = None
-        for cycle in simulate(last, held, present.assessment, part, (failure,), horizon_of(part)):
-            settled = {name: pool for name, pool in left.items() if _settled(cycle.decided[name])}
-            yield (
-                {name: _answer(present, part, pool, failure, cycle) for name, pool in settled.items()},
-                len(part.members),
-            )
-            left = {name: pool for name, pool in left.items() if name not in settled}
-            if not left:
-                break
-        if cycle is not None:
-            yield {name: _answer(present, part, pool, failure, cycle) for name, pool in left.items()}, 0
+        down = {pool.name: _Course() for pool in served}
+        yield from (({}, len(part.members)) for _ in _follow(present, part, last, (failure,), down))
+        stalled = {name: _Course() for name, course in down.items() if course.acts}
+        faults = [Imagined("cluster", name, "half-dead") for name in _lost(part, failure)]
+        yield from (({}, len(part.members)) for _ in _follow(present, part, last, faults, stalled))
+        yield (
+            {one.name: _answer(present, part, one, failure, down[one.name], stalled.get(one.name)) for one in served},
+            0,
+        )
+
+
+@dataclass(slots=True)
+class _Course:
+    """What a simulated fault leads to for one pool.
+
+    Attributes:
+        cycle: the one in which the decision settled, or else the last one.
+        opened: when a standby opens as an overflow, and in which cluster; None if none does.
+        failover: when the automatic failover begins; None if it does not.
+    """
+
+    cycle: ReplayedCycle | None = None
+    opened: tuple[float, str] | None = None
+    failover: float | None = None
+
+    @property
+    def acts(self) -> bool:
+        """Whether the daemon opens another cluster by itself."""
+        return self.opened is not None or self.failover is not None
+
+
+def _follow(
+    present: Present, part: Fleet, last: Frame, faults: Sequence[Imagined], courses: Mapping[str, _Course]
+) -> Iterator[None]:
+    """Simulate the faults and fill in the pools' courses; yield after each poll, so that it can take several cycles."""
+    left = dict(courses)
+    held = Held(present.memory, present.situation)
+    for cycle in simulate(last, held, present.assessment, part, faults, horizon_of(part)) if left else ():
+        reliefs = (
+            one.relief for one in cycle.decided.values() if one.relief and one.relief.kind is DecisionKind.SWITCH
+        )
+        opening = {name: one for one in reliefs if one.code == Routine.OVERFLOW for name in (one.pool, *one.scope)}
+        for name, course in left.items():
+            course.cycle = cycle
+            if name in opening and course.opened is None:
+                course.opened = cycle.frame.at, opening[name].target[0]
+            if cycle.decided[name].kind is DecisionKind.SWITCH:
+                course.failover = cycle.frame.at
+        yield
+        left = {name: course for name, course in left.items() if not _settled(cycle.decided[name])}
+        if not left:
+            return
 
 
 def _fails(present: Present, pool: Pool, state: PoolState) -> bool:
     """Return whether every cluster that should serve the pool has failed already."""
-    verdicts = [present.assessment.member(one.name) for one in pool.members if one.cluster in state.open]
+    verdicts = [present.assessment.member(one.name) for one in pool.members if one.cluster in state.active]
     return all(Health.FAILED in {verdict.health, verdict.seen} for verdict in verdicts)
 
 
@@ -265,8 +305,10 @@ def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeo
     fleet, assessment = present.fleet, present.assessment
     if pool.policy.serve is Serve.ALL:
         return _of_all(present, pool, state)
-    serving = next(member.cluster for member in pool.members if member.cluster in state.open)
+    serving = next(member.cluster for member in pool.members if member.cluster in state.active)
     failure = _failure(fleet, pool, serving)
+    if serving in state.open and assessment.gates.get(f"{pool.name}@{serving}") is GateState.SHUT:
+        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"not known, as the gate of {serving} is closed")
     lost = _lost(fleet, failure)
     others = [member for member in pool.members if member.cluster not in lost]
     if pool.last_resort is None and not any(member.eligible for member in others):
@@ -356,13 +398,41 @@ def _settled(decision: Decision) -> bool:
     return decision.wanted and waits and BlockCode.NOT_CONFIRMED not in codes
 
 
-def _answer(present: Present, part: Fleet, pool: Pool, failure: Imagined, cycle: ReplayedCycle) -> Takeover:
-    """Return what the last decision of a simulation means for the pool's jobs."""
+def _answer(
+    present: Present, part: Fleet, pool: Pool, failure: Imagined, down: _Course, stalled: _Course | None
+) -> Takeover:
+    """Return what the simulations of a region that is down, and of one that starts no runners, mean for the jobs."""
+    if down.cycle is None:
+        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, "not known")
+    courses, timing = (down, stalled or down), present.fleet.timing
+    # A poll of a cluster that is down ends with a timeout, and the next cycle acts on it.
+    delay = timing.request_timeout + timing.cycle + _OPENING - present.at
+    opened = max((one.opened[0] + delay for one in courses if one.opened), default=None)
+    if down.failover is None:
+        found = _without_failover(present, part, pool, failure, down.cycle)
+        if opened is None or down.opened is None:
+            return found
+        return replace(found, what=f"{down.opened[1]} opens as an overflow within {_minutes(opened)}; {found.what}")
+    target = down.cycle.decided[pool.name].target
+    failover = max(one.failover + delay for one in courses if one.failover is not None)
+    after, what = failover, f"jobs move to {_called(pool, target)} within {_minutes(failover)}"
+    if {*target} <= {*present.situation.pools[pool.name].open}:
+        after, what = 0.0, f"{listed(target)} is open already, and the failover follows within {_minutes(failover)}"
+    elif opened is not None and all(one.opened for one in courses):
+        after, what = opened, f"jobs move to {listed(target)} within {_minutes(opened)}"
+        what += f", and the failover follows within {_minutes(failover)}"
+    if courses[1].failover is None:
+        what += "; it may need an operator if only the runners fail"
+    return Takeover(failure.name, TakeoverOutcome.AUTOMATIC, what, target, after, failover_after=failover)
+
+
+def _minutes(seconds: float) -> str:
+    return f"{math.ceil(seconds / 60)} min"
+
+
+def _without_failover(present: Present, part: Fleet, pool: Pool, failure: Imagined, cycle: ReplayedCycle) -> Takeover:
+    """Return the answer if the simulation ends without an automatic failover."""
     decision = cycle.decided[pool.name]
-    if decision.kind is DecisionKind.SWITCH:
-        after = decision.at - present.at + _OPENING
-        what = f"jobs move to {_called(pool, decision.target)} in about {max(1, round(after / 60))} min"
-        return Takeover(failure.name, TakeoverOutcome.AUTOMATIC, what, decision.target, after)
     if decision.kind is DecisionKind.PROPOSE:
         return _after_approval(part, pool, failure, decision)
     if not decision.wanted:

@@ -66,7 +66,10 @@ class Story:
 
 
 STORIES = {
-    "auto": Story(TakeoverOutcome.AUTOMATIC, "If eu-west fails now: jobs move to us-east in about 2 min."),
+    "auto": Story(
+        TakeoverOutcome.AUTOMATIC,
+        "If eu-west fails now: jobs move to us-east within 2 min, and the failover follows within 5 min.",
+    ),
     "propose": Story(
         TakeoverOutcome.APPROVAL, "move to us-east once an operator approves", defaults={"mode": "propose"}
     ),
@@ -118,8 +121,7 @@ async def test_the_answer_comes_true(tmp_path: Path, name: str) -> None:
         rig.world.faults.start("region_dark", cluster=cluster)
     if told.outcome is TakeoverOutcome.AUTOMATIC:
         assert told.after is not None
-        await rig.run(PATIENCE, until=lambda status: moved({*status.pools["linux"].open}, told))
-        assert 0.6 < (rig.clock.now() - began) / told.after < 1.4
+        await comes_in_time(rig, told, began)
     elif told.outcome is TakeoverOutcome.APPROVAL:
         await approved(rig, told)
     elif told.outcome is TakeoverOutcome.OTHERS:
@@ -127,6 +129,32 @@ async def test_the_answer_comes_true(tmp_path: Path, name: str) -> None:
         assert all((status.assessment.last_job_at[f"linux@{name}"] or 0.0) > began + 60.0 for name in told.target)
     else:
         await stays_until_told(rig, told)
+
+
+@pytest.mark.parametrize("overflow", ["on-failure", pytest.param("never", marks=pytest.mark.full)])
+@pytest.mark.parametrize(
+    "fault",
+    [
+        "runners_pending",
+        *(
+            pytest.param(name, marks=pytest.mark.full)
+            for name in ("region_dark", "controller_down", "listener_missing")
+        ),
+    ],
+)
+async def test_times_are_never_too_short(tmp_path: Path, fault: str, overflow: str) -> None:
+    rig = Rig(tmp_path, changes={"defaults": {"overflow": overflow}}, interval=10.0, duration=30.0)
+    told = (await rig.run(240.0)).takeovers["linux"]
+    scale_set = {"scale_set": "linux"} if fault == "listener_missing" else {}
+    rig.world.faults.start(fault, cluster=HOME, **scale_set)
+    await comes_in_time(rig, told, rig.clock.now())
+
+
+async def comes_in_time(rig: Rig, told: Takeover, began: float) -> None:
+    await rig.run(PATIENCE, until=lambda status: {*told.target} <= {*status.pools["linux"].open})
+    assert rig.clock.now() - began <= told.after
+    await rig.run(PATIENCE, until=lambda status: moved({*status.pools["linux"].open}, told))
+    assert rig.clock.now() - began <= told.failover_after
 
 
 async def test_a_runner_that_was_requested_a_moment_ago_raises_no_doubt(tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ from monitor.model.flow import FlowState
 from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
 from monitor.model.text import name_list, span
-from monitor.model.verdict import Decision, DecisionKind, Finding, Health, Subject, SubjectKind, Verdict
+from monitor.model.verdict import Decision, DecisionKind, Finding, GateState, Health, Subject, SubjectKind, Verdict
 from monitor.report.document.outlook import current_step, route, stopped_because
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.document.stranded import with_stranded_jobs
@@ -152,7 +152,7 @@ def _members(status: Status) -> HeadlineDoc | None:
         for member in pool.members:
             verdict = status.assessment.member(member.name)
             if verdict.health is Health.FAILED:
-                failed.append(_Failed(pool, member.cluster, verdict, state is None or member.cluster in state.open))
+                failed.append(_Failed(pool, member.cluster, verdict, state is None or member.cluster in state.active))
     serving = [one for one in failed if one.serves]
     if serving:
         return _recovering(status, serving) or _stuck(status, serving, failed)
@@ -208,6 +208,9 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
     serving = name_list(_distinct(pool.called(cluster) for pool, cluster in places))
     finding = failed[0].verdict.finding
     why = finding.sentence if finding else ""
+    gates = status.assessment.gates
+    if any(gates.get(f"{state.pool}@{cluster}") is GateState.SHUT for state in states for cluster in state.open):
+        return HeadlineDoc("warn", US, f"The gates of {name_list(pools)} are not as desired", why)
     moved = any(fence.kind is SwitchKind.FAILOVER for state in states for fence in state.fences)
     hosted = any(HOSTED in state.open for state in states)
     if moved and not hosted and all(one.verdict.seen is Health.HEALTHY for one in failed):

@@ -8,7 +8,7 @@ from msgspec import structs
 
 from monitor.decide.pace import limiting
 from monitor.model.fleet import HOSTED, Member, Pool
-from monitor.model.flow import QUARTER, Flow, JobCounts
+from monitor.model.flow import QUARTER, UNKNOWN_FLOW, Flow, JobCounts
 from monitor.model.github import RunnerCounts, ServiceStatistics
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerTrouble
 from monitor.model.status import Status, Takeover
@@ -328,7 +328,7 @@ def takeover_doc(found: Takeover | None) -> TakeoverDoc | None:
     """Return what happens if the region that serves a pool fails; None if that is not known."""
     if found is None:
         return None
-    return TakeoverDoc(found.fails, found.outcome, found.sentence, list(found.target), found.after, found.remedy)
+    return TakeoverDoc(found.fails, found.outcome, found.sentence, list(found.target), found.after, found.remedy, found.failover_after)
 
 
 def decision_doc(decision: Decision) -> DecisionDoc:
@@ -388,6 +388,7 @@ def member_doc(
         moving=member.name in moving,
         flow=flow_doc(assessment.flows.get(member.name), status.at),
         starts=_starts(assessment, member.name),
+        state=assessment.flows.get(member.name, UNKNOWN_FLOW).service,
     )
 
 

@@ -356,7 +356,8 @@ class MemberDoc(Struct, frozen=True):
     """A pool in a cluster, with the desired and the actual state of its gate.
 
     ``role`` is ``active``, ``standby``, ``overflow`` (a standby that is open next to the active member), ``shed``
-    (active, and closed while it works off its backlog), ``fenced`` or ``never`` (never a switch's target).
+    (active, and closed while it works off its backlog), ``fenced`` or ``never`` (never a switch's target). ``state``
+    is its service state: ``unknown``, ``idle``, ``serving``, ``full``, ``slow``, ``stalled`` or ``down``.
 
     ``wanted`` is the desired
     state, ``open`` or ``shut``, null if there is none yet; ``actual`` is ``open``, ``shut``, ``partial`` or
@@ -393,6 +394,7 @@ class MemberDoc(Struct, frozen=True):
     moving: bool = False
     flow: FlowDoc | None = None
     starts: StartsDoc | None = None
+    state: str = ""
 
 
 class BlockDoc(Struct, frozen=True):

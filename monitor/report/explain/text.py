@@ -206,7 +206,10 @@ def _pool_title(pool: PoolDoc) -> Line:
     sick = sum(member.verdict.health == worst for member in pool.members)
     members = "all members are healthy" if worst == "healthy" else f"{sick} of {len(pool.members)} members {worst}"
     turning = [f"{one.cluster} is turning {one.verdict.run.towards}" for one in pool.members if one.verdict.run]
-    served = f"open in {', '.join(pool.open)}" if pool.open else "not known to be open anywhere"
+    closed = {one.cluster for one in pool.members if one.actual == "shut"}
+    opened = dict.fromkeys((*pool.open, *(one.cluster for one in pool.members if one.actual == "open")))
+    clusters = [cluster for cluster in opened if cluster not in closed]
+    served = f"open in {', '.join(clusters)}" if clusters else "not known to be open anywhere"
     return Line(
         "; ".join([served, members, *turning]), lead=f"pool {pool.name}  ", style=STYLES[worst], lead_style=HEAD
     )

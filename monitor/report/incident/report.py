@@ -142,7 +142,7 @@ def _fences(intent: Intent, fenced: Collection[str]) -> Iterator[str]:
 
 def _moved(intent: Intent) -> bool:
     """Return whether the switch opened a target that did not serve before; a failback shuts it again."""
-    before = {cluster for state in intent.states for cluster in state.open}
+    before = {cluster for state in intent.states for cluster in state.active}
     return bool(intent.source) and not {*intent.target} <= before
 
 
@@ -164,7 +164,7 @@ def _bound_jobs(intent: Intent) -> Iterator[str]:
     if intent.kind not in _FENCING or freed:
         return
     for cluster in intent.source:
-        if intent.states and not any(cluster in state.open for state in intent.states):
+        if intent.states and not any(cluster in (*state.open, *state.shed) for state in intent.states):
             continue
         listed = f"`arc-monitor stranded {code(cluster)}`"
         stuck = sum(job.member.endswith(f"@{cluster}") for job in behind.standing) if behind else 0
@@ -209,7 +209,7 @@ def began(course: RecordedTimeline | None) -> float | None:
 
 def _cause(intent: Intent, course: RecordedTimeline | None) -> Iterator[str]:
     since = began(course)
-    if intent.automatic and since is not None:
+    if intent.automatic and since is not None and not intent.kind.routine:
         yield f"From {clock(since)} on, {_names(intent.source)} ran no new jobs of {_names(intent.pools)}."
 
 
@@ -219,6 +219,8 @@ def _move(intent: Intent) -> str:
     at = f"at {date(intent.created_at)}"
     if intent.kind is SwitchKind.DRILL:
         return f"{who} began to try {target} as a standby of {pools} {at}."
+    if intent.kind.routine and not source:
+        return f"{who} began to open {target} to {pools} {at}, next to the clusters that were open."
     if not target:
         return f"{who} began to shut {source} to {pools} {at}."
     return f"{who} began to move {pools} {f'from {source} ' if source else ''}to {target} {at}."

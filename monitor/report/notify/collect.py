@@ -51,7 +51,7 @@ DAILY = 86_400.0
 NEWS = 60.0
 """Seconds after its end in which a successful switch is reported."""
 
-_ROUTINE = frozenset({"drill", "overflow", "overflow-end"})
+_ROUTINE = frozenset({"drill", "overflow", "overflow-end", "shed", "shed-end"})
 """Kinds of switches that leave the active cluster as it is, so that no outcome of theirs is a page."""
 
 _TITLES = {SWITCH_BLOCKED: "A switch is needed and blocked", SWITCH_PROPOSED: "A switch waits for approval"}
@@ -98,7 +98,8 @@ def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url
                 _with_remedy(_of_finding(finding, labels, now), _concerned(finding, status), status),
                 passing=_passes(verdict, finding, early=early, target=target),
             )
-    for decision in status.decisions.values():
+    overflows = (one.relief for one in status.decisions.values() if one.relief and one.relief.proposal)
+    for decision in (*status.decisions.values(), *overflows):
         if name := alert_of_decision(decision):
             lapses = next((one.expires_at for one in status.proposals if one.id == decision.proposal), None)
             approval = offered(f"approve {decision.proposal}", decision.pool, status) if decision.proposal else None
@@ -300,7 +301,7 @@ def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], lapse
             *hints,
         )
     leaves = {"cluster": ",".join(decision.source)} if decision.source else {}
-    severity = Severity.TICKET if decision.back else Severity.PAGE
+    severity = Severity.PAGE if decision.wanted and not decision.back else Severity.TICKET
     own = {"alertname": name, "pool": decision.pool, **leaves, "severity": severity}
     description = _description(sentence, decision.evidence, hints, details)
     return _alert({**labels, **own}, _TITLES[name], description, decision.at)
@@ -310,6 +311,8 @@ def _effect(decision: Decision) -> str:
     opens = f"opens {', '.join(decision.target)} and " if decision.target else ""
     scope = f", with {', '.join(decision.scope)} behind the same gate" if decision.scope else ""
     others = "".join(f"; {line}" for line in reach(decision.loses, decision.gets, decision.cut_off))
+    if not decision.source:
+        return f"It opens {', '.join(decision.target)} until the active member keeps up again{scope}"
     return f"It {opens}shuts {', '.join(decision.source)}{scope}{others}"
 
 

@@ -6,7 +6,8 @@ It holds if the fault lasts, a target is ready, and GitHub responds.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from monitor.model.fleet import Fleet, GateRef, GateStrategy, Mode, Order, Pool, Thresholds, Timing
+from monitor.decide.overflow import exclusive
+from monitor.model.fleet import Fleet, GateRef, GateStrategy, Mode, Order, Overflow, Pool, Serve, Thresholds, Timing
 from monitor.model.text import duration
 from monitor.observe.github.queued_jobs import HELD_FOR
 from monitor.report.preflight.results import Area, Row
@@ -66,6 +67,17 @@ def terms(pool: Pool, timing: Timing, thresholds: Thresholds) -> tuple[Term, ...
     )
 
 
+def overflow_time(pool: Pool, timing: Timing, thresholds: Thresholds) -> float | None:
+    """Return the seconds until a standby opens next to a member that starts no runners; None if none ever does.
+
+    One poll sees the first queued job, and another one that no runner has started in half of ``pending_after``.
+    """
+    policy = pool.policy
+    if policy.overflow is Overflow.NEVER or policy.serve is Serve.ALL or exclusive(pool) or len(pool.members) < 2:
+        return None
+    return thresholds.pending_after / 2 + 2 * timing.poll + timing.cycle + BEGINNING + SPACING
+
+
 def time_rows(pool: Pool, timing: Timing, thresholds: Thresholds) -> Iterator[Row]:
     """Return the bound for one pool; in mode observe there is none."""
     area, mode = Area(f"pool {pool.name}"), pool.policy.mode
@@ -76,6 +88,8 @@ def time_rows(pool: Pool, timing: Timing, thresholds: Thresholds) -> Iterator[Ro
     worst, usual = sum(term.worst for term in found), sum(term.usual for term in found)
     end = ", after approval" if mode is Mode.PROPOSE else ""
     parts = "; ".join(f"{duration(term.worst)} {term.text}" for term in found)
+    if opens := overflow_time(pool, timing, thresholds):
+        yield area.passed("time to an overflow", f"usually within {duration(opens)} of the first queued job{end}")
     yield area.passed("time to a switch", f"{duration(worst)} at worst, usually {duration(usual)}{end}: {parts}")
 
 

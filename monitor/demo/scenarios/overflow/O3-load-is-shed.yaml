@@ -1,0 +1,25 @@
+id: O3
+title: Nodes for three runners are left, and GitHub keeps assigning jobs to that region
+why: Closing the slow region's gate for a while is the only way to send new jobs to the standby. It is never fenced.
+fleet:
+  jobs_every: 10s
+  policy: {overflow: on-load}
+timeline:
+  - {at: 0s, fault: assignment_race, cluster: eu-west}
+  - {at: 0s, fault: nodes_full, cluster: eu-west, runners: 3}
+  - {at: 6m, clear: nodes_full}
+lasts: 18m
+expect:
+  switches:
+    - {kind: overflow, target: [us-east], outcome: done, within: 4m}
+    - {kind: shed, source: [eu-west], outcome: done, within: 5m}
+    - {kind: shed-end, target: [eu-west], outcome: done, within: 9m}
+    - {kind: overflow-end, source: [us-east], outcome: done, within: 15m}
+  wait: {at_most: 4m}
+  open: [eu-west]
+never:
+  switch: true
+  paged: true
+  fenced: [eu-west, us-east]
+  codes: [BothOpen, GateNotAsDesired]
+sources: [ARC#4004]
