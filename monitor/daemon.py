@@ -239,6 +239,7 @@ class Daemon:
         self._components.reconciler.stop_after_step()
         self.publisher.close()
         async with self._cycling:
+            await self._cycle.flush()
             await self._components.close()
             await self.jobs.close()
             if self._recorder is not None:

@@ -327,13 +327,13 @@ def print_table(table: "RenderableType", *, crop: bool = True) -> None:
 
 
 def print_lines(lines: "Iterable[Line]") -> None:
-    """Print lines, wrapped at the terminal's width; not wrapped in a pipe or file."""
+    """Print lines, wrapped at the terminal's width; not wrapped in a pipe or file, unless COLUMNS is set."""
     from rich.console import Console
 
     from monitor.report.layout import page
 
     screen = Console()
-    screen.print(page(lines, screen.width if screen.is_terminal else None), soft_wrap=True)
+    screen.print(page(lines, screen.width if screen.is_terminal or "COLUMNS" in os.environ else None), soft_wrap=True)
 
 
 def print_data(data: object, output: Output) -> None:

@@ -47,6 +47,10 @@ if TYPE_CHECKING:
 WATCH_EVERY = 1.0
 STALE_AFTER = 60.0
 
+_WHOLE_HISTORY = 10_000
+_FULL_HISTORY = 2_000
+"""Entries that a store keeps at most: the first in SQLite, the second in Kubernetes."""
+
 
 def register(app: typer.Typer) -> None:
     """Add the commands to the root."""
@@ -62,10 +66,13 @@ def status(
     long: Annotated[
         bool, typer.Option("--long", "-l", help="show every cluster of each pool, and what is next")
     ] = False,
+    every: Annotated[
+        bool, typer.Option("--all", "-a", help="list every pool, also if that needs several screens")
+    ] = False,
     watch: Annotated[bool, typer.Option("--watch", "-w", help="refresh the table until interrupted")] = False,
     output: OutputOption = Output.TABLE,
 ) -> None:
-    """Show each pool in one line, those that need attention first; --long shows desired and actual state by cluster.
+    """Show open incidents, the checklist and the pools on one screen; --long shows the state by cluster.
 
     For cron: exit status 5 if the data are more than a minute old.
     """
@@ -74,10 +81,10 @@ def status(
     _check_remote(url, token_file, ca_file)
     remote = Remote(url, token_file, ca_file)
     if watch:
-        _watch(config, remote, output, long=long)
+        _watch(config, remote, output, long=long, every=every)
     document = newest(config, remote)
     if output is Output.TABLE:
-        print_table(_table(document, _staleness(document), long=long))
+        print_table(_table(document, _staleness(document), long=long, every=every), crop=False)
     else:
         import msgspec
 
@@ -86,7 +93,7 @@ def status(
         raise typer.Exit(Exit.NO_ANSWER)
 
 
-def _watch(config: Path | None, remote: "Remote", output: Output, *, long: bool) -> NoReturn:
+def _watch(config: Path | None, remote: "Remote", output: Output, *, long: bool, every: bool) -> NoReturn:
     """Show the newest status every second, also while the daemon restarts."""
     from rich.console import Console
     from rich.live import Live
@@ -99,7 +106,7 @@ def _watch(config: Path | None, remote: "Remote", output: Output, *, long: bool)
     document, trouble = newest(config, remote), ""
     with Live(console=console, screen=True, auto_refresh=False) as live:
         while True:
-            live.update(_table(document, trouble or _staleness(document), long=long), refresh=True)
+            live.update(_table(document, trouble or _staleness(document), long=long, every=every), refresh=True)
             time.sleep(WATCH_EVERY)
             try:
                 document, trouble = newest(config, remote), ""
@@ -221,7 +228,13 @@ def _runbook(code: str) -> str:
 def history(
     pool: Annotated[str, typer.Argument(help="pool; default: all pools")] = "",
     config: ConfigOption = None,
-    limit: Annotated[int, typer.Option("--limit", "-n", min=1, help="number of entries, newest first")] = 50,
+    limit: Annotated[
+        int | None,
+        typer.Option("--limit", "-n", min=1, help="number of entries, newest first; default: 50, or all with --since"),
+    ] = None,
+    since: Annotated[
+        str, typer.Option("--since", metavar="DURATION", help="only the last 12h or 7d, for example")
+    ] = "",
     output: OutputOption = Output.TABLE,
 ) -> None:
     """Show verdicts, decisions, switches and commands with their times."""
@@ -232,11 +245,21 @@ def history(
     from monitor.report.document.switches import history_doc
     from monitor.report.status_table import history_table
 
-    entries = asyncio.run(_history(config, pool, limit))
+    begin = time.time() - _seconds(since) if since else 0.0
+    entries = asyncio.run(_history(config, pool, _WHOLE_HISTORY if since else limit or 50))
+    if since and entries and entries[-1].at > begin and len(entries) >= _FULL_HISTORY:
+        typer.echo("arc-monitor: the store keeps no older entries; 'report --since' lists older incidents", err=True)
+    entries = tuple(entry for entry in entries if entry.at >= begin)[:limit]
     if output is Output.TABLE:
         print_table(history_table([history_doc(entry) for entry in reversed(entries)]))
     else:
         print_data(msgspec.to_builtins(entries), output)
+
+
+def _seconds(since: str) -> float:
+    from monitor.cli.submit import duration
+
+    return duration(since, "--since")
 
 
 class ReportForm(StrEnum):
@@ -248,15 +271,24 @@ class ReportForm(StrEnum):
 
 
 def report(
-    switch: Annotated[str, typer.Argument(help="id of the switch, as shown by history and status, or of an incident")],
+    switch: Annotated[
+        str, typer.Argument(help="id of the switch, as shown by history and status, or of an incident")
+    ] = "",
     config: ConfigOption = None,
+    since: Annotated[
+        str, typer.Option("--since", metavar="DURATION", help="review the last 7d, for example; at most 35d are kept")
+    ] = "",
     form: Annotated[
         ReportForm,
-        typer.Option("--format", help="html: one file with plots; json: the switch as in the API"),
+        typer.Option("--format", help="html: one file with plots; json: as in the API"),
     ] = ReportForm.MARKDOWN,
     file: Annotated[Path | None, typer.Option("--file", help="output file; default: standard output")] = None,
 ) -> None:
-    """Write an incident report on a switch: reason, evidence, timeline, all requests, and open tasks."""
+    """Write a report on a switch or an incident, or review a period with --since.
+
+    A switch's report has its reason, evidence, timeline, all requests, and open tasks. A review has each pool's
+    objective, the incidents, runner hours per region, overflow and cost.
+    """
     import asyncio
 
     import msgspec
@@ -265,6 +297,11 @@ def report(
     from monitor.report.document.switches import switch_doc
     from monitor.report.incident import incident, page
 
+    if bool(switch) == bool(since):
+        raise UsageError("report needs either the id of a switch or incident, or a period such as --since 7d")
+    if since:
+        _written(_review(config, _seconds(since), form), file)
+        return
     settings = load_settings(config)
     if onset_of(switch) is not None:
         _written(asyncio.run(_incident(settings, switch, form)), file)
@@ -279,19 +316,41 @@ def report(
     _written(text, file)
 
 
+def _review(config: Path | None, seconds: float, form: ReportForm) -> str:
+    """Return the review of the last ``seconds``."""
+    import asyncio
+
+    import msgspec
+
+    from monitor.cli.review import read_review
+    from monitor.report.incident import alone, rendered
+    from monitor.report.review_text import review_text
+
+    review = asyncio.run(read_review(load_settings(config), seconds))
+    if form is ReportForm.JSON:
+        return msgspec.json.format(msgspec.json.encode(review)).decode()
+    text = review_text(review)
+    return alone("Runner review", rendered(text)) if form is ReportForm.HTML else text
+
+
 async def _incident(settings: "Settings", incident: str, form: ReportForm) -> str:
     """Return the report of a whole incident."""
     from monitor.cli.status_source import open_store
     from monitor.model.switch import onset_of
     from monitor.observe.clock import SystemClock
     from monitor.report.incident import alone, outage, rendered
+    from monitor.report.records.archive import Archive
 
     if form is ReportForm.JSON:
         raise Permanent("a report in JSON is about a switch; the report of the incident names its switches")
     store = open_store(settings)
     try:
-        history, switches = await store.history(limit=10_000), await store.intents(since=onset_of(incident) or 0.0)
-        text = outage(incident, history, switches, await store.pools(), SystemClock().now())
+        history, switches = (
+            await store.history(limit=_WHOLE_HISTORY),
+            await store.intents(since=onset_of(incident) or 0.0),
+        )
+        recorded = await Archive(store).incidents()
+        text = outage(incident, history, switches, await store.pools(), SystemClock().now(), recorded)
     finally:
         await store.close()
     if not text:
@@ -325,10 +384,10 @@ def _course(settings: "Settings", intent: "Intent") -> "RecordedTimeline":
         return RecordedTimeline()
 
 
-def _table(document: "StatusDocument", doubt: str, *, long: bool) -> "RenderableType":
+def _table(document: "StatusDocument", doubt: str, *, long: bool, every: bool) -> "RenderableType":
     from monitor.report.status_table import overview, status_table
 
-    return status_table(document, doubt) if long else overview(document, doubt)
+    return status_table(document, doubt) if long else overview(document, doubt, every=every)
 
 
 def _warn_if_stale(document: "StatusDocument") -> bool:

@@ -149,6 +149,11 @@ class QueuedJobs:
         )
 
 
+def scale_set_key(group: str, name: str) -> str:
+    """Return the key of a scale set in a runner group; GitHub ignores case in both names."""
+    return f"{group}/{name}".casefold()
+
+
 @dataclass(frozen=True, slots=True)
 class JobFeed:
     """What ``workflow_job`` webhooks have reported about an organisation's jobs since this process started.
@@ -163,7 +168,7 @@ class JobFeed:
         waiting: number of waiting jobs for watched scale sets that were reported or confirmed recently.
         starts: by runner group, when its newest job started, by our clock.
         created: by runner group, when the newest job that started there was created, without canaries.
-        ended: by runner group, its finished jobs.
+        ended: by runner group, its finished jobs; ``by_scale_set`` has the same by ``scale_set_key``.
         deliveries: number of accepted deliveries; ``refused`` of those with an invalid signature or form.
     """
 
@@ -176,6 +181,7 @@ class JobFeed:
     ended: Mapping[str, JobCounts] = field(default_factory=dict)
     deliveries: int = 0
     refused: int = 0
+    by_scale_set: Mapping[str, JobCounts] = field(default_factory=dict)
 
 
 Run = tuple[str, int]
@@ -348,7 +354,7 @@ class GitHubObservation:
         runner_version_ends: until when GitHub accepts runner versions, by version; None if it has no answer. Versions
             that it was not asked for are missing.
         waits: by runner group, jobs of the sentinel repositories that were seen to have started since the last poll, by
-            how long they had waited, as in ``JobCounts.waits``.
+            how long they had waited, as in ``JobCounts.waits``; ``scale_set_waits`` has them by ``scale_set_key``.
         unroutable: by scale set, queued jobs of the sentinel repositories that name it among their labels and match no
             scale set; ``contested`` has their label lists.
         overtaken: by runner group, when the newest job of the sentinel repositories that started there was created,
@@ -374,6 +380,7 @@ class GitHubObservation:
     overtaken: Mapping[str, float] = field(default_factory=dict)
     unroutable: Mapping[str, QueuedJobs] = field(default_factory=dict)
     runners_skipped: tuple[str, ...] = ()
+    scale_set_waits: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     lists_read_at: Mapping[str, float] = field(default_factory=dict)
 
 

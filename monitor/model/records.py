@@ -167,7 +167,8 @@ class Impact:
     Attributes:
         delayed: jobs that were held up.
         job_seconds: the time that jobs spent queued, added up.
-        lost: jobs that failed in the affected scale sets; None if failures are not counted.
+        lost: jobs that failed in the affected scale sets or lost their runners; None if none is known and failures are
+            not counted.
         queued: jobs that are queued now, including the ``stranded`` ones.
     """
 

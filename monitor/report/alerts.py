@@ -74,6 +74,11 @@ def title_of(code: str, kind: SubjectKind | None = None) -> str:
     return of_pool or _TITLES.get(code, code)
 
 
+def finding_title(finding: Finding) -> str:
+    """Return the title of a finding."""
+    return title_of(finding.code, finding.subject.kind)
+
+
 PREFIX = "ArcMonitor"
 OTHER = "ArcMonitorFinding"
 OBSERVER_BLIND = "ArcMonitorObserverBlind"

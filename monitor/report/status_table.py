@@ -5,15 +5,27 @@ Marks: ``!`` differs from what is wanted, ``?`` is not known; never shown as hea
 
 from collections.abc import Iterator, Sequence
 
+from rich import box
 from rich.console import Console, ConsoleOptions, Group, RenderableType, RenderResult
+from rich.table import Table
 from rich.text import Text
 
-from monitor.model.text import ago, duration, name_list, plain, span
+from monitor.model.text import ago, count, duration, name_list, plain, span
 from monitor.report.document.schema import FindingDoc, HistoryDoc, MemberDoc, PoolDoc, StatusDocument, VerdictDoc
-from monitor.report.layout import GAP, Line, Listing, clock, date, page, rule
+from monitor.report.layout import GAP, ROOM, Line, Listing, clock, date, page, rule
+from monitor.report.problems import checklist_lines, incident_lines
+from monitor.report.records.schema import OverviewDoc, PoolRowDoc
 
 MORE = "Every cluster: arc-monitor status --long   Evidence: arc-monitor explain POOL"
 LEGEND = "! = not as desired   ? = unknown, never shown as healthy or as zero"
+_ALL = "Every pool and next step: arc-monitor status --all"
+_SMALL = 8
+"""Pools that are always all listed."""
+_BEHIND = frozenset({"full", "slow", "stalled", "down"})
+_CHORES = 4
+_LOWEST = 24
+_WIDEST = 500
+"""Columns beyond which the output is no screen but a pipe, in which ``grep`` should find every pool."""
 _ANSWERS = 3
 """Different answers to what happens if a region fails now that the short table has beneath it."""
 _FEW = 3
@@ -37,14 +49,85 @@ _WHEN = {"now": " Needs attention now.", "working hours": " Can wait for working
 _SIGNAL_STYLES = {"ok": "green", "bad": "bold red", "unreachable": "bold red", "unknown": "magenta"}
 
 
-def overview(document: StatusDocument, doubt: str = "") -> RenderableType:
-    """Return the fleet with one line for each pool, those that need attention first; ``doubt`` as in `status_table`."""
-    pools = sorted(document.pools, key=_urgency)
-    # A larger fleet fits on one screen if only pools that need a look have a second line.
-    jobs = [_jobs(pool) if len(pools) <= _FEW or _urgency(pool) < _WELL else "" for pool in pools]
-    table = _Pools([_summary(pool, document) for pool in pools], jobs) if pools else Text("No pools are configured.")
-    beneath = [*_ahead(document), *_footer(document), Text(MORE, style="dim")]
-    return Group(*_headline(document, doubt), table, Text(), *beneath)
+def overview(document: StatusDocument, doubt: str = "", *, every: bool = False) -> RenderableType:
+    """Return problems first, then one line for each pool; ``doubt`` as in `status_table`.
+
+    Unless ``every`` is set, a large fleet is shortened to one screen.
+    """
+    return _Screen(document, doubt, every=every)
+
+
+class _Screen:
+    """The short status, with as much detail as the terminal has room for."""
+
+    def __init__(self, document: StatusDocument, doubt: str, *, every: bool) -> None:
+        self._document = document
+        self._doubt = doubt
+        self._every = every
+        self._problems = document.overview or OverviewDoc()
+        self._rows = {row.name: row for row in self._problems.pools}
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        document, width = self._document, options.max_width
+        pools = sorted(document.pools, key=_urgency)
+        if self._every or len(pools) <= _SMALL or width > _WIDEST:
+            # The headline has the only incident's command already.
+            detail = 0 if document.headline.remedy and len(self._problems.incidents) == 1 else 2
+            problems = self._problem_lines(width, detail=detail, chores=None if self._every else _CHORES)
+            yield Group(*_headline(document, self._doubt), *problems, self._table(pools), Text())
+            yield Group(*_ahead(document), *_footer(document), Text(MORE, style="dim"))
+            return
+        room = max(console.height, _LOWEST) - 1  # the shell's prompt follows
+        for screen in self._shortened(pools, width, room):
+            if len(console.render_lines(screen, options.update(height=None), pad=False)) <= room:
+                break
+        yield screen
+
+    def _shortened(self, pools: Sequence[PoolDoc], width: int, room: int) -> Iterator[Group]:
+        """Yield ever shorter screens: first with fewer pools, then with less about each problem."""
+        document, incidents = self._document, self._problems.incidents
+        inside = {name for incident in incidents for name in incident.pools}
+        head = _headline(document, self._doubt)
+        if incidents and not self._doubt:
+            head = [
+                Text(f"{count(len(incidents), 'open incident')}, {len(inside)} of {len(pools)} pools", style="bold")
+            ]
+        unwell = sum(_urgency(pool) < _WELL and pool.name not in inside for pool in pools)
+        others = f"{count(unwell, 'other pool')} to look at" if unwell else "the others are healthy"
+        end = [*_footer(document, brief=True), Text(_ALL, style="dim")]
+        for rows in range(min(len(pools), room), _FEW - 1, -1):
+            more = [Text(f"... and {count(len(pools) - rows, 'more pool')}")] if rows < len(pools) else []
+            table = self._table(pools[:rows])
+            yield Group(*head, *self._problem_lines(width, detail=2, chores=_CHORES), table, *more, Text(), *end)
+        rest = Text(f"{count(len(pools), 'pool')}: {len(inside)} in an incident, {others}.")
+        for detail in (2, 1, 0):
+            yield Group(*head, *self._problem_lines(width, detail=detail, chores=_CHORES), rest, *end)
+        for most in range(min(len(incidents), room), 0, -1):
+            yield Group(*head, *self._problem_lines(width, detail=0, chores=1, most=most), rest, *end)
+
+    def _problem_lines(self, width: int, *, detail: int, chores: int | None, most: int | None = None) -> list[Text]:
+        if self._doubt:
+            return []
+        incidents = self._problems.incidents
+        lines = [line for incident in incidents[:most] for line in incident_lines(incident, detail)]
+        if most is not None and most < len(incidents):
+            lines.append(Line(f"... and {count(len(incidents) - most, 'more incident')}"))
+        parts = (lines, list(checklist_lines(self._problems.checklist, chores)))
+        return [text for part in parts if part for text in (_unwrapped(page(part, width)), Text())]
+
+    def _table(self, pools: Sequence[PoolDoc]) -> RenderableType:
+        document = self._document
+        if not pools:
+            return Text("No pools are configured.")
+        # A larger fleet fits on one screen if only pools that need a look have a second line.
+        jobs = [_jobs(pool) if len(document.pools) <= _FEW or _urgency(pool) < _WELL else "" for pool in pools]
+        return _Pools([_summary(pool, self._rows.get(pool.name), document) for pool in pools], jobs)
+
+
+def _unwrapped(text: Text) -> Text:
+    """Return text that is laid out already, so that its commands stay in one piece."""
+    text.no_wrap, text.overflow = True, "ignore"
+    return text
 
 
 def status_table(document: StatusDocument, doubt: str = "") -> RenderableType:
@@ -65,11 +148,37 @@ def history_table(entries: Sequence[HistoryDoc]) -> RenderableType:
     """Return history entries as a table, in the given order."""
     if not entries:
         return Text("Nothing has happened yet.")
-    listing = Listing("When", "Pool", "What", "By", "Switch", "In words")
-    for entry in entries:
-        cells = (date(entry.at), entry.pool or "every pool", entry.what, entry.by, entry.intent, entry.sentence)
-        listing.add(*map(_cell, cells))
-    return listing
+    return _History(entries)
+
+
+class _History:
+    """History entries in columns; in a narrow terminal, all but time and pool share the last one."""
+
+    def __init__(self, entries: Sequence[HistoryDoc]) -> None:
+        self._entries = entries
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        columns = ("When", "Pool", "What", "By", "Switch", "In words")
+        rows = [
+            (date(entry.at), entry.pool or "every pool", entry.what, entry.by, entry.intent, entry.sentence)
+            for entry in self._entries
+        ]
+        short = sum(max(map(len, column)) + len(GAP) for column in list(zip(columns, *rows, strict=True))[:-1])
+        if options.max_width - short >= ROOM:
+            listing = Listing(*columns)
+            for row in rows:
+                listing.add(*map(_cell, row))
+            yield listing
+            return
+        table = Table(box=box.SIMPLE_HEAD, show_edge=False, padding=(0, 1, 0, 0), pad_edge=False, header_style="dim")
+        table.add_column("When", no_wrap=True)
+        table.add_column("Pool", overflow="fold", max_width=options.max_width // 4)
+        table.add_column("What", overflow="fold")
+        for entry, (when, pool, *_) in zip(self._entries, rows, strict=True):
+            source = ", ".join(filter(None, (entry.by and f"by {entry.by}", entry.intent)))
+            what = f"{entry.what}: {entry.sentence}" + (f" ({source})" if source else "")
+            table.add_row(Text(when.replace(" / ", "\n")), _cell(pool), _cell(what))
+        yield table
 
 
 def _headline(document: StatusDocument, doubt: str) -> list[RenderableType]:
@@ -120,10 +229,15 @@ def _worst(pool: PoolDoc) -> VerdictDoc:
     return min(verdicts, key=lambda one: _BY_URGENCY.index(one.health) if one.health in _BY_URGENCY else 0)
 
 
-def _summary(pool: PoolDoc, document: StatusDocument) -> Sequence[Text]:
+def _summary(pool: PoolDoc, row: PoolRowDoc | None, document: StatusDocument) -> Sequence[Text]:
     worst = _worst(pool)
     health = Text(("? " if worst.health == "blind" else "") + worst.health, style=_STYLES.get(worst.health, ""))
-    return _cell(pool.name), health, _open_in(pool), _outcome(pool), _waiting(pool, document.at), _now(pool, document)
+    queue = _waiting(pool, document.at)
+    if row is not None and row.queued is not None:
+        queue = Text(f"{row.queued}, {span(row.oldest)}" if row.queued and row.oldest else str(row.queued))
+        if worst.health == "healthy" and row.queued and row.state in _BEHIND:
+            health = Text(row.state, style="yellow")
+    return _cell(pool.name), health, _open_in(pool), _outcome(pool), queue, _now(pool, document)
 
 
 def _jobs(pool: PoolDoc) -> str:
@@ -329,7 +443,8 @@ def _findings(pool: PoolDoc) -> list[FindingDoc]:
     return [*found.values()]
 
 
-def _footer(document: StatusDocument) -> list[RenderableType]:
+def _footer(document: StatusDocument, *, brief: bool = False) -> list[RenderableType]:
+    """Return what concerns the whole fleet; ``brief`` leaves out the legend and what incidents say already."""
     paused = [
         f"{pause.pool or 'every pool'} by {pause.owner} until {clock(pause.until)} ({pause.reason})"
         for pause in document.pauses
@@ -340,6 +455,12 @@ def _footer(document: StatusDocument) -> list[RenderableType]:
         for proposal in document.proposals
         if proposal.open
     ]
+    if document.overview is not None:
+        waiting = [
+            f"{approval.question} arc-monitor approve {approval.id} (expires {ago(approval.expires_at, document.at)})"
+            for approval in document.overview.approvals
+            if not (brief and approval.incident)
+        ]
     github = ", ".join(f"{item.name} {item.verdict.health}" for item in document.github) or "none"
     observer = document.observer.verdict.health
     quiet = document.observer.quiet_until
@@ -348,6 +469,8 @@ def _footer(document: StatusDocument) -> list[RenderableType]:
         f"Paused: {'; '.join(paused) or 'no'} | Observer: {observer} | GitHub: {github}",
         f"Written by the {role} at {clock(document.at)}",
     ]
+    if brief:
+        lines = [f"{lines[0]} | {clock(document.at)}"]
     if document.stopped:
         lines.insert(0, f"The kill switch is on, nothing acts: {document.stopped}")
     lines += [f"Needs an operator: {item}" for item in waiting]
@@ -364,7 +487,7 @@ def _footer(document: StatusDocument) -> list[RenderableType]:
         lines.append(f"A new configuration is not in force: {document.observer.config_refused}")
     if document.observer.config_differs:
         lines.append(f"The replicas' configurations differ: {name_list(document.observer.config_differs)}")
-    return [*(Text(plain(line)) for line in lines), Text(LEGEND, style="dim")]
+    return [*(Text(plain(line)) for line in lines), *([] if brief else [Text(LEGEND, style="dim")])]
 
 
 def _line(cells: Sequence[Text], widths: Sequence[int]) -> Text:

@@ -20,6 +20,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock, Store
+from monitor.model.records import JobIncident
 from monitor.model.switch import HistoryEntry, Intent, PoolState, onset_of
 from monitor.report.actions import PATH as ACT
 from monitor.report.document.schema import HistoryDoc, StatusDocument
@@ -206,9 +207,10 @@ def _incident_page(
     switches: Sequence[Intent],
     pools: Mapping[str, PoolState],
     now: float,
+    recorded: Sequence[JobIncident],
 ) -> str:
     """Return the page of an incident; empty if the history does not have it."""
-    text = outage(name, history, switches, pools, now)
+    text = outage(name, history, switches, pools, now, recorded)
     return incident_page(f"Incident {name}", text) if text else ""
 
 
@@ -279,7 +281,8 @@ class _Pages:
             switches, pools = await self.store.intents(since=onset), await self.store.pools()
         except MonitorError:  # the reason contains paths
             return PlainTextResponse("the store can't be read now; see the daemon's log\n", 503, {"Retry-After": "15"})
-        page = await asyncio.to_thread(_incident_page, name, history, switches, pools, self.clock.now())
+        recorded = self.publisher.newest.records.incidents if self.publisher.newest else ()
+        page = await asyncio.to_thread(_incident_page, name, history, switches, pools, self.clock.now(), recorded)
         if not page:
             return PlainTextResponse("the history has no such incident any more\n", 404)
         return Response(page, media_type="text/html; charset=utf-8", headers={"Cache-Control": "no-cache"})

@@ -4,6 +4,7 @@ from typing import Any
 
 from monitor.model.fleet import Thresholds
 from tools.dashboards.builder import Panel, dashboard
+from tools.dashboards.records import problems, runner_hours
 from tools.dashboards.words import (
     DECISION,
     ENDS,
@@ -34,9 +35,11 @@ def fleet_overview() -> dict[str, Any]:
         {
             "User impact": _impact(),
             "Overview": _glance(),
+            "Incidents and checklist": problems(),
             "Gates: desired and actual": _gates(),
             "Members": _members(),
             "Jobs and runners": _jobs(),
+            "Runner hours": runner_hours(),
         },
     )
 

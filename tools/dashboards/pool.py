@@ -4,6 +4,7 @@ from typing import Any
 
 from monitor.model.fleet import Thresholds
 from tools.dashboards.builder import Panel, dashboard
+from tools.dashboards.records import queue_time, runner_hours
 from tools.dashboards.words import (
     DECISION,
     ENDS,
@@ -31,10 +32,12 @@ def pool_detail() -> dict[str, Any]:
         "One pool: what is decided and what blocks it, its gates, the health and readiness of its members, its jobs.",
         {
             "Do jobs run?": _flow(),
+            "Queue time and objective": queue_time(),
             "What is decided": _decided(),
             "Gates": _gates(),
             "Members": _members(),
             "Jobs and runners": _jobs(),
+            "Runner hours": runner_hours(),
         },
     )
 

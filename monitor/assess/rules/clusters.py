@@ -125,7 +125,8 @@ def _cluster_unreachable(view: View) -> Iterator[Finding]:
             continue
         since = cluster.memory.dark.since if cluster.memory.dark else cluster.at
         text = f"its API gives no valid answer ({cluster.signal.detail or cluster.signal.answer.value})"
-        life = signs_of_life(view, cluster)
+        # A start is dated by the poll that sees it, so one from before the cluster went silent may look later.
+        life = tuple(fact for fact in signs_of_life(view, cluster) if fact.at > since + view.fleet.timing.poll)
         if life:
             ago = span(max(0.0, view.now - max(fact.at for fact in life)))
             why = (

@@ -349,6 +349,7 @@ class RestProbe:
             feed=self._feed(),
             runner_version_ends=self._version_ends.ends,
             waits=self._queues.started(),
+            scale_set_waits=self._queues.started_by_scale_set(),
             overtaken=self._queues.overtaken,
             unroutable=self._unroutable,
             runners_skipped=tuple(sorted(self._groups.runner_lists.skipped)),

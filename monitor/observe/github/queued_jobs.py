@@ -16,7 +16,7 @@ from typing import Final, TypeVar
 
 from monitor.model.errors import Transient
 from monitor.model.flow import JobCounts, waited
-from monitor.model.github import JobRouting, QueuedJobs, folded
+from monitor.model.github import JobRouting, QueuedJobs, folded, scale_set_key
 from monitor.model.ports import Clock
 from monitor.model.signal import UnknownCause
 from monitor.observe.clock import by_our_clock
@@ -226,6 +226,7 @@ class QueueReader:
         self._cost = 0
         self._asked: set[frozenset[str]] = set()
         self._started: dict[str, JobCounts] = {}
+        self._by_scale_set: dict[str, JobCounts] = {}
 
     def used(self, routing: JobRouting) -> frozenset[str]:
         """Return the scale sets that a job of these repositories has asked for since the start."""
@@ -236,6 +237,11 @@ class QueueReader:
         """Return, by runner group, how long the jobs had waited that were found to have started since the last call."""
         found, self._started = self._started, {}
         return {group: jobs.waits for group, jobs in found.items()}
+
+    def started_by_scale_set(self) -> dict[str, tuple[int, ...]]:
+        """Return the same as ``started`` by ``scale_set_key``, without jobs that several scale sets could take."""
+        found, self._by_scale_set = self._by_scale_set, {}
+        return {key: jobs.waits for key, jobs in found.items()}
 
     async def read(self, routing: JobRouting) -> Waiting:
         """Read waiting jobs if the budget allows as many requests as last time; otherwise return the last result.
@@ -374,8 +380,11 @@ class QueueReader:
         if since is None and started - created < PROMPT:
             since = created
         if job.id not in last.begun and now - started < HELD_FOR and since is not None:
-            known = self._started.get(job.runner_group_name, JobCounts())
-            self._started[job.runner_group_name] = known + JobCounts(waits=waited(started - since))
+            group, counted = job.runner_group_name, JobCounts(waits=waited(started - since))
+            self._started[group] = self._started.get(group, JobCounts()) + counted
+            if len(names := self._routing.candidates(job.labels).fit) == 1:
+                key = scale_set_key(group, *names)
+                self._by_scale_set[key] = self._by_scale_set.get(key, JobCounts()) + counted
         return True
 
     def _wanted(

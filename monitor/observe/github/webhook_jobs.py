@@ -24,7 +24,7 @@ import msgspec
 
 from monitor.model.errors import MonitorError, Unauthorised
 from monitor.model.flow import JobCounts, waited
-from monitor.model.github import JobFeed, JobRouting, RunnerGroup, Visibility
+from monitor.model.github import JobFeed, JobRouting, RunnerGroup, Visibility, scale_set_key
 from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import Scope
@@ -51,6 +51,7 @@ MAX_PAST = 20_000
 MAX_DELIVERIES = 20_000
 MAX_RUNNING = 20_000
 MAX_HELD = 20_000
+_MAX_SCALE_SETS = 10_000
 _MAX_GROUPS = 1000
 
 _RANKS = {"requested": 0, "waiting": 0, "pending": 0, "queued": 1, "in_progress": 2, "completed": 3}
@@ -149,6 +150,7 @@ class WorkflowJobs:
         self._starts: OrderedDict[int, _Started] = OrderedDict()
         self._counted: OrderedDict[int, JobCounts] = OrderedDict()
         self._failed_in: OrderedDict[int, str] = OrderedDict()
+        self._by_scale_set: OrderedDict[str, JobCounts] = OrderedDict()
         self._skew = 0.0
         self._feed = JobFeed()
         self._steady_since = 0.0
@@ -253,6 +255,7 @@ class WorkflowJobs:
         # A job has started, and no delivery tells of it: webhooks fail.
         deaf = heard_at + CONFIRM_AFTER < self._start_seen_at <= now - CONFIRM_AFTER
         whole = warm and now - heard_at < QUIET_AFTER and not deaf and not self.overflowed
+        feed = replace(feed, by_scale_set=dict(self._by_scale_set))
         return replace(feed, whole=whole, waiting=len(self.waiting()), starts=starts, created=created, ended=ended)
 
     async def confirm(self, client: GitHubClient) -> None:
@@ -387,32 +390,35 @@ class WorkflowJobs:
 
     def _count_start(self, job: WorkflowJobShape, started: float) -> None:
         """Count a job for the runner group that runs it, by how long it waited if that is known."""
-        group, known = job.runner_group_id or 0, self._waiting.get(job.id)
+        known = self._waiting.get(job.id)
         since = known.job.created_at if known else None if job.id in self._held else self._ours_at(job.created_at)
         waits = () if since is None else waited(started - since)
-        self._counted[group] = self._counted.get(group, JobCounts()) + JobCounts(started=1, waits=waits)
-        _shorten(self._counted, _MAX_GROUPS)
+        self._count(job, JobCounts(started=1, waits=waits))
 
     def _note_end(self, job: WorkflowJobShape, repository: str) -> None:
         """Count a job for the runner group that served it to its end."""
         group = job.runner_group_id
         if not job.runner_id or not group or job.started_at is None or job.completed_at is None:
             return
-        counted = self._counted.get(group, JobCounts())
         ran = (job.completed_at - job.started_at).total_seconds()
-        _shorten(self._counted, _MAX_GROUPS)
         match job.conclusion:
             case "success":
-                self._counted[group] = replace(counted, succeeded=counted.succeeded + 1)
+                self._count(job, JobCounts(succeeded=1))
             case "failure":
-                self._counted[group] = replace(
-                    counted,
-                    failed=counted.failed + 1,
-                    failed_seconds=counted.failed_seconds + max(0.0, ran),
-                    failed_alike=counted.failed_alike + (self._failed_in.get(group, repository) == repository),
-                )
+                alike = int(self._failed_in.get(group, repository) == repository)
+                self._count(job, JobCounts(failed=1, failed_seconds=max(0.0, ran), failed_alike=alike))
                 self._failed_in[group] = repository
                 _shorten(self._failed_in, _MAX_GROUPS)
+
+    def _count(self, job: WorkflowJobShape, more: JobCounts) -> None:
+        """Add to the counts of a job's runner group, and of its scale set if only one could take it."""
+        group = job.runner_group_id or 0
+        self._counted[group] = self._counted.get(group, JobCounts()) + more
+        _shorten(self._counted, _MAX_GROUPS)
+        if len(names := self._routing.candidates(job.labels).fit) == 1:
+            key = scale_set_key((job.runner_group_name or "")[:255], *names)
+            self._by_scale_set[key] = self._by_scale_set.get(key, JobCounts()) + more
+            _shorten(self._by_scale_set, _MAX_SCALE_SETS)
 
     def _ours_at(self, timestamp: datetime | None) -> float | None:
         """Return a GitHub timestamp in our clock's time."""

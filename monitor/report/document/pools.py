@@ -53,6 +53,7 @@ def flow_doc(flow: Flow | None, now: float) -> FlowDoc | None:
     ledger = flow.ledger(now)
     return FlowDoc(
         state=flow.state,
+        service=flow.service,
         waiting=flow.waiting,
         oldest=flow.oldest,
         running=flow.running,

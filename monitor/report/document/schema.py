@@ -299,8 +299,9 @@ class FlowDoc(Struct, frozen=True):
     """Whether a member's jobs run. Values are null if no source reports them.
 
     ``state`` is ``serves``, ``serves less than asked``, ``does not serve``, ``nothing asked`` or ``not known``.
-    ``oldest`` is how many seconds the oldest job has waited. ``succeeded`` and ``failed`` are the jobs that ended in
-    the last ``window`` seconds; they need webhooks or ``listener_metrics``.
+    ``service`` is finer: ``down``, ``stalled``, ``slow``, ``full``, ``serving``, ``idle`` or ``unknown``. ``waiting``
+    and ``oldest``, the seconds that the oldest job has waited, are lower bounds. ``succeeded`` and ``failed`` are the
+    jobs that ended in the last ``window`` seconds; they need webhooks or ``listener_metrics``.
 
     A restarted daemon continues to count from ``jobs`` and ``listed``, those that GitHub's lists showed.
     """
@@ -315,6 +316,7 @@ class FlowDoc(Struct, frozen=True):
     window: float = 0.0
     jobs: TallyDoc = TallyDoc()
     listed: TallyDoc = TallyDoc()
+    service: str = "unknown"
 
 
 class PoolFlowDoc(Struct, frozen=True):

@@ -2,17 +2,20 @@
 
 from collections.abc import Mapping, Sequence
 
+from monitor.model.records import IncidentState, JobIncident
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, PoolState, SwitchKind, onset_of
 from monitor.model.text import clock, date, duration, quoted
 from monitor.report.incident.report import NOTHING, code, left, names, prose, remarked
 from monitor.report.incident.timeline import (
     Milestone,
+    Stage,
     of_incident,
     of_switch,
     oldest_first,
     ordered,
     proposals,
 )
+from monitor.report.records.overview import incident_doc
 
 _CAUSES = frozenset({IncidentEvent.BEGAN, IncidentEvent.CHANGED})
 _OF_JOBS = frozenset({IncidentEvent.WAITS, IncidentEvent.EASED})
@@ -24,8 +27,9 @@ def outage(
     switches: Sequence[Intent],
     pools: Mapping[str, PoolState],
     now: float,
+    recorded: Sequence[JobIncident] = (),
 ) -> str:
-    """Return the page of an incident as Markdown; empty if the history does not have it.
+    """Return the page of an incident as Markdown; empty if neither the history nor the records have it.
 
     Args:
         incident: its id.
@@ -33,37 +37,124 @@ def outage(
         switches: those that began since its onset, oldest first.
         pools: current desired state.
         now: current time.
+        recorded: the incidents of the records, which know what happened to the jobs.
     """
     own = [entry for entry in oldest_first(history) if entry.incident == incident]
     onset = onset_of(incident)
-    if not own or onset is None:
+    if onset is None:
         return ""
-    over = own[-1].at if own[-1].what == IncidentEvent.OVER else None
+    over = own[-1].at if own and own[-1].what == IncidentEvent.OVER else None
+    if (jobs := _of_jobs(incident, own, onset, over or now, recorded)) is not None:
+        return _measured(jobs, incident, history, switches, pools, now)
+    if not own:
+        return ""
     affected = () if any(not entry.pool for entry in own) else tuple({name: 0 for one in own for name in one.pools})
     whose = affected or tuple({name: 0 for one in switches for name in one.pools})
     during = [one for one in switches if {*one.pools} & {*whose} and onset <= one.created_at <= (over or now)]
-    between = [entry for entry in history if onset <= entry.at <= (over or now)]
-    found = [*of_incident(incident, history), *proposals(between, whose)]
-    for number, switch in enumerate(during):
-        found += of_switch(switch, [*during[number + 1 :], *(one for one in switches if one not in during)], history)
+    found = _milestones(incident, history, switches, during, whose, (onset, over or now))
     causes = [entry for entry in own if entry.what in _CAUSES]
     parts = [
         f"# {prose(causes[-1].sentence.partition('. ')[0] if causes else 'Incident')}",
         _state(own, onset, over, affected, now),
         _to_do(causes[-1] if causes else own[-1], during, pools, over),
         "## Timeline (UTC)\n\n" + _table(ordered(found), onset),
-        *(
-            ["## Switches\n\n" + "\n".join(f"- `arc-monitor report {code(one.id)}`" for one in during)]
-            if during
-            else []
-        ),
+        _switches(during),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
 
 
+def _of_jobs(
+    incident: str, own: Sequence[HistoryEntry], onset: float, end: float, recorded: Sequence[JobIncident]
+) -> JobIncident | None:
+    """Return the record with this id, or else the worst one of the same pools and time."""
+    pools = {name for entry in own for name in entry.pools}
+    same = [one for one in recorded if one.id == incident] or [
+        one for one in recorded if pools.intersection(one.pools) and one.started_at <= end and one.affected_at >= onset
+    ]
+    return max(same, key=lambda one: one.impact.job_seconds, default=None)
+
+
+def _measured(
+    jobs: JobIncident,
+    incident: str,
+    history: Sequence[HistoryEntry],
+    switches: Sequence[Intent],
+    pools: Mapping[str, PoolState],
+    now: float,
+) -> str:
+    """Return the page of an incident that affected jobs; its start and end are theirs."""
+    doc, end = incident_doc(jobs), jobs.affected_at if jobs.resolved else now
+    during = [one for one in switches if {*one.pools} & {*jobs.pools} and jobs.started_at <= one.created_at <= end]
+    # The notifications' own start and end follow the daemon's verdicts.
+    told = [entry for entry in history if entry.incident != incident or entry.what in _CAUSES]
+    found = [
+        Milestone(jobs.started_at, Stage.ONSET, "the first job was affected"),
+        *(
+            one
+            for one in _milestones(incident, told, switches, during, jobs.pools, (jobs.started_at, end))
+            if one.stage is not Stage.ONSET and one.at >= jobs.started_at
+        ),
+    ]
+    if jobs.resolved:
+        found.append(Milestone(end, Stage.RECOVERY, "the last affected job started or ended"))
+    state = (
+        f"**Resolved** after {duration(doc.duration)}, at {date(end)}."
+        if jobs.resolved
+        else f"**{_STATES[jobs.state]}**, as of {clock(jobs.updated_at)}."
+    )
+    to_do = [*([remarked(jobs.next_step)] if jobs.next_step else []), *_left_by(during, pools)]
+    parts = [
+        f"# {prose(doc.title)}",
+        f"{state} Since {date(jobs.started_at)}. Pools: {_pools(doc.pools)}.",
+        f"**Impact:** {prose(doc.impact.sentence)}",
+        f"**Cause:** {prose(doc.cause_title)}. {prose(doc.cause)}",
+        _list_to_do(to_do),
+        "## Timeline (UTC)\n\n" + _table(ordered(found), jobs.started_at),
+        _switches(during),
+    ]
+    return "\n\n".join(filter(None, parts)) + "\n"
+
+
+_STATES = {
+    IncidentState.ONGOING: "Jobs are affected",
+    IncidentState.UNKNOWN: "It is not known whether jobs start again",
+    IncidentState.RECOVERING: "Jobs are starting again",
+}
+
+
+def _milestones(
+    incident: str,
+    history: Sequence[HistoryEntry],
+    switches: Sequence[Intent],
+    during: Sequence[Intent],
+    pools: Sequence[str],
+    period: tuple[float, float],
+) -> list[Milestone]:
+    between = [entry for entry in history if period[0] <= entry.at <= period[1]]
+    found = [*of_incident(incident, history), *proposals(between, pools)]
+    for number, switch in enumerate(during):
+        found += of_switch(switch, [*during[number + 1 :], *(one for one in switches if one not in during)], history)
+    return found
+
+
+def _switches(during: Sequence[Intent]) -> str:
+    return "## Switches\n\n" + "\n".join(f"- `arc-monitor report {code(one.id)}`" for one in during) if during else ""
+
+
+def _pools(pools: Sequence[str]) -> str:
+    return names(pools[:5]) + (f" and {len(pools) - 5} more" if len(pools) > 5 else "") if pools else "all pools"
+
+
+def _left_by(during: Sequence[Intent], pools: Mapping[str, PoolState]) -> list[str]:
+    return [line for one in during if one.kind is SwitchKind.FAILOVER for line in left(one, pools) if line != NOTHING]
+
+
+def _list_to_do(lines: Sequence[str]) -> str:
+    return "## What is left to do\n\n" + "\n".join(f"- {line}" for line in dict.fromkeys(lines)) if lines else ""
+
+
 def _state(own: Sequence[HistoryEntry], onset: float, over: float | None, pools: Sequence[str], now: float) -> str:
-    whose = names(pools[:5]) + (f" and {len(pools) - 5} more" if len(pools) > 5 else "") if pools else "all pools"
-    since = f"Since {date(onset)}. Pools: {whose}."
+    since = f"Since {date(onset)}. Pools: {_pools(pools)}."
     if over is not None:
         return f"**Over** after {duration(over - onset)}, at {date(over)}. {since}"
     jobs = next((entry for entry in reversed(own) if entry.what in _OF_JOBS), None)
@@ -76,16 +167,14 @@ def _state(own: Sequence[HistoryEntry], onset: float, over: float | None, pools:
 
 def _to_do(newest: HistoryEntry, during: Sequence[Intent], pools: Mapping[str, PoolState], over: float | None) -> str:
     """Return what is left to do after the switches; while none has helped, the way out as it was reported last."""
-    lines = [line for one in during if one.kind is SwitchKind.FAILOVER for line in left(one, pools) if line != NOTHING]
+    lines = _left_by(during, pools)
     remedy = newest.sentence.partition(". ")[2]
     if remedy and over is None and not lines:
         lines.insert(0, f"Reported at {clock(newest.at)}: {remarked(remedy)}")
     if not lines and over is None:
-        whose = f" {quoted(newest.pools[0])}" if newest.pools else ""
-        lines = [
-            f"What it needs now: `arc-monitor {'explain' if whose else 'status'}{code(whose)}`, or the status page."
-        ]
-    return "## What is left to do\n\n" + "\n".join(f"- {line}" for line in dict.fromkeys(lines)) if lines else ""
+        command = f"explain {quoted(newest.pools[0])}" if newest.pools else "status"
+        lines = [f"What it needs now: `arc-monitor {code(command)}`, or the status page."]
+    return _list_to_do(lines)
 
 
 def _table(found: Sequence[Milestone], onset: float) -> str:

@@ -8,7 +8,7 @@ from enum import StrEnum
 from monitor.model.board import Frame
 from monitor.model.fleet import Fleet, Member
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, StepAction, SwitchKind, onset_of
-from monitor.model.text import listed
+from monitor.model.text import listed, name_list
 from monitor.model.verdict import Evidence, Finding, GateState, Health
 from monitor.replay import ReplayedCycle, replay_frames
 from monitor.report.document.pools import pool_flow_doc
@@ -25,6 +25,7 @@ class Stage(StrEnum):
     UPDATE = "Update"
     DECISION = "Decision"
     SWITCH = "Switch"
+    RECOVERY = "Recovery"
     REPAIR = "Repair"
     RETURN = "Return"
     END = "End"
@@ -130,10 +131,14 @@ def of_switch(switch: Intent, later: Iterable[Intent], history: Sequence[History
 
 
 def proposals(history: Iterable[HistoryEntry], pools: Collection[str]) -> Iterator[Milestone]:
-    """Yield the switches that were proposed for these pools."""
+    """Yield the switches that were proposed for these pools; pools that were proposed at once share a line."""
+    at_once: dict[float, list[HistoryEntry]] = {}
     for entry in history:
         if entry.what == _PROPOSED and concerns(entry, pools):
-            yield Milestone(entry.at, Stage.DECISION, f"proposed: {entry.sentence}")
+            at_once.setdefault(entry.at, []).append(entry)
+    for at, (first, *others) in at_once.items():
+        also = f" Also for {name_list([entry.pool for entry in others])}." if others else ""
+        yield Milestone(at, Stage.DECISION, f"proposed: {first.sentence.removeprefix('proposed: ')}{also}")
 
 
 def ordered(found: Iterable[Milestone]) -> list[Milestone]:

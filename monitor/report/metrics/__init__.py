@@ -7,13 +7,14 @@ from itertools import chain
 from types import ModuleType
 
 from monitor.model.status import Status
-from monitor.report.metrics import github, health, members, pools, process, switches
+from monitor.report.metrics import github, health, members, pools, process, records, switches
 from monitor.report.metrics.exposition import Kind, Metric, Rendered, Samples, rendered
 
 FAMILIES = {
     "The daemon itself": process,
     "Verdicts and findings": health,
     "Pools and decisions": pools,
+    "Queue time, runner hours and incidents": records,
     "Members": members,
     "Switches": switches,
     "GitHub": github,

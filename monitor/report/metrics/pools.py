@@ -46,7 +46,7 @@ TAKEOVER = gauge(
 START = gauge(
     "job_start_seconds",
     "Seconds within which most of the pool's jobs started in the last 15 minutes (recent) and weeks (usual); its "
-    "runners where no source times jobs. Absent if not known.",
+    "runners where GitHub's times are not known; see also pool_queue_time_seconds. Absent if not known.",
     "pool",
     "period",
 )

@@ -2,6 +2,7 @@
 
 An incident begins with its first alert. It ends when its faults are gone and the jobs of its pools run. Until its
 failovers are taken back, and for some minutes in any case, further alerts of the same pools belong to it.
+Chores never open, join or prolong one. What an incident did to jobs is measured in ``report.records``.
 """
 
 import hashlib
@@ -15,7 +16,7 @@ from monitor.model.status import Service, Status, Stretch
 from monitor.model.switch import HistoryEntry, IncidentEvent, SwitchKind, incident_id, onset_of
 from monitor.model.text import listed
 from monitor.model.verdict import Health, Severity, Subject, SubjectKind
-from monitor.report.alerts import INCIDENT, LOUDNESS, STANDBY_NOT_READY
+from monitor.report.alerts import INCIDENT, LOUDNESS
 from monitor.report.notify.alert import (
     Alert,
     AlertUpdate,
@@ -27,6 +28,7 @@ from monitor.report.notify.alert import (
     thread_of,
     urgency,
 )
+from monitor.report.notify.chores import of_chore
 
 RELAPSE = 900.0
 """Seconds after its end for which a fault of the same pools belongs to the same incident."""
@@ -200,6 +202,8 @@ class Incidents:
 
     def _placed(self, alert: Alert, thread: Key, places: "_Places", known: "_Index", status: Status) -> Alert:
         """Return the alert with its incident, which begins now if there is none yet."""
+        if of_chore(alert):
+            return alert
         course = self._courses.get(self._of.get(thread, ""))
         if course is not None and course.ended_at is None and course.recalled_at is None and course.incident.group:
             return self._joined(alert, course)
@@ -208,7 +212,7 @@ class Incidents:
         if not _lasts(alert):
             return self._joined(alert, course) if course else alert
         if course is None:
-            course = self._begin(alert, scope, status.at)
+            course = self._begin(alert, scope, status)
         elif course.ended_at is not None or not course.incident.group:
             course.ended_at = None
             course.incident = replace(course.incident, group=group_of(alert.key))
@@ -243,11 +247,20 @@ class Incidents:
             course.known = True
             course.told.add(title)
 
-    def _begin(self, alert: Alert, scope: _Scope, now: float) -> _Course:
-        """Begin an incident. Its id sorts by time and follows from the alert, so that all replicas make the same."""
+    def _begin(self, alert: Alert, scope: _Scope, status: Status) -> _Course:
+        """Begin an incident, under the id that the records have for its jobs.
+
+        Any other id sorts by time and follows from the alert, so that all replicas make the same.
+        """
         group = group_of(alert.key)
         mark = hashlib.sha256(repr((group, sorted(scope.pools))).encode()).hexdigest()[:4]
-        incident = Incident(incident_id(min(alert.since, now), mark), group)
+        recorded = (
+            one.id
+            for one in status.records.incidents
+            if scope.pools.intersection(one.open_pools) and one.id not in self._courses
+            if scope.clusters.intersection(one.clusters) or not one.clusters
+        )
+        incident = Incident(next(recorded, incident_id(min(alert.since, status.at), mark)), group)
         return self._courses.setdefault(incident.id, _Course(incident, alert.since, {*scope.pools}, {*scope.clusters}))
 
     def _held(
@@ -271,7 +284,7 @@ class Incidents:
         loudness = {name: LOUDNESS.index(loudest(alerts)) for name, alerts in told.items() if alerts}
         for alert in sorted(missing, key=urgency):
             course = self._courses.get(alert.incident.id if alert.incident else "")
-            if course is None or alert.severity is Severity.INFO:
+            if course is None or not _lasts(alert):
                 continue
             if alike := kept.get(course.incident.id):
                 if (alert.title, alert.severity) == (alike[0].title, alike[0].severity):
@@ -337,7 +350,7 @@ def merged(alerts: Iterable[Alert], labels: Mapping[str, str]) -> list[Alert]:
 
 def _lasts(alert: Alert) -> bool:
     """Return whether an incident lasts as long as this alert."""
-    return alert.ends and alert.severity is not Severity.INFO
+    return alert.ends and alert.severity is not Severity.INFO and not of_chore(alert)
 
 
 def _stood_still(day: Sequence[Stretch], since: float) -> bool:
@@ -396,7 +409,9 @@ class _Index:
             return found
         for pool in sorted(scope.pools):
             for course in self._by_pool.get(pool, ()):
-                if not course.clusters or course.clusters & scope.clusters or pool in course.waiting:
+                # A fault of GitHub or of the daemon may show in any cluster, but only for as long as it lasts.
+                anywhere = not course.clusters and (course.ended_at is None or not scope.clusters)
+                if anywhere or course.clusters & scope.clusters or pool in course.waiting:
                     return course
         return None
 
@@ -444,7 +459,7 @@ class _Places:
         def by_pool() -> Mapping[str, set[str]]:
             clusters: dict[str, set[str]] = {}
             for alert in faults:
-                if _lasts(alert) and alert.labels["alertname"] != STANDBY_NOT_READY:
+                if _lasts(alert):
                     scope = self.scope(alert)
                     for pool in scope.pools:
                         clusters.setdefault(pool, set()).update(scope.clusters)

@@ -22,12 +22,14 @@ from monitor.report.notify.alert import (
     unexplained,
     without_lead,
 )
+from monitor.report.notify.chores import CHECKLIST, ChoreTickets
 from monitor.report.notify.collect import alerts_of, ended_well, runs_again
 from monitor.report.notify.delivery import Channel, EventReceiver, OpenHttp
 from monitor.report.notify.escalation import Escalations
 from monitor.report.notify.incidents import Incidents, merged
 from monitor.report.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
 from monitor.report.notify.slack import Slack
+from monitor.report.records.checklist import FOUND_AGAIN_WITHIN
 
 
 def _itself(key: Key) -> Key:
@@ -131,6 +133,11 @@ class NoticeStore:
         self._left: dict[Key, Alert] = {}
         self._unsure: frozenset[Key] = frozenset()
         self._opened_at = 0.0
+        self._continued: set[Key] = set()
+
+    def as_known(self, update: AlertUpdate) -> AlertUpdate:
+        """Return the update marked as sent before if it is about a chore that an earlier process has sent."""
+        return replace(update, again=True) if thread_of(update.alert.key) in self._continued else update
 
     def shut(self, active: Iterable[Key]) -> None:
         """Stop writing, as another process sends now; ``keep`` later checks whether it has sent ``active``."""
@@ -154,9 +161,13 @@ class NoticeStore:
             return ()
         unsent, self._unsure = self._unsure, frozenset()
         begun = tuple(AlertUpdate(alert, now) for key, alert in active.items() if key in unsent)
-        if now - self._opened_at < grace:
-            return begun
-        over, self._left = self._left, {}
+        waited = now - self._opened_at
+        over = {
+            key: one
+            for key, one in self._left.items()
+            if waited >= (FOUND_AGAIN_WITHIN if CHECKLIST in one.labels else grace)
+        }
+        self._left = {key: alert for key, alert in self._left.items() if key not in over}
         return (*begun, *(AlertUpdate(alert, now, over=True, again=True) for alert in over.values()))
 
     async def _write(self, active: Mapping[Key, Alert], now: float, *, delivered: bool) -> None:
@@ -164,6 +175,8 @@ class NoticeStore:
             self._written = {thread_of(alert.key): alert for alert in map(_alert, await self._store.notices())}
             self._left, self._opened_at = self._written, now
             self._unsure -= self._written.keys()
+        self._continued &= self._written.keys()
+        self._continued |= {key for key, one in self._left.items() if key in active and CHECKLIST in one.labels}
         self._left = {key: alert for key, alert in self._left.items() if key not in active}
         wanted = {**({} if delivered else self._written), **self._left, **active}
         if _incidents(wanted) != _incidents(self._written):
@@ -240,6 +253,7 @@ class Notifications:
         self._direct = direct(settings, http)
         self._direct_ledger = Ledger(RESEND, thread_of)
         self._incidents = Incidents(settings.alertmanager.page_url)
+        self._chores = ChoreTickets(self._labels)
         pagerduty = settings.notify.pagerduty
         self._escalations = Escalations(pagerduty.severity if pagerduty else Severity.PAGE)
         self._store = store
@@ -274,6 +288,7 @@ class Notifications:
         loud, faults = (
             [alert for alert in found if not runs_again(alert, status)] for found in (self._unexplained(alerts), alerts)
         )
+        loud = self._chores.merged(loud, status)
         attached = self._incidents.attach([*loud, *events], faults, self._direct_ledger.active, status)
         moving = {pool for intent in status.running for pool in intent.pools} | self._incidents.waiting
         return self._direct_ledger.update(attached, status.at, moving, GATHERED * status.fleet.timing.cycle)
@@ -295,6 +310,7 @@ class Notifications:
         if sends:
             pages = await self._escalated(updates, status.at)
             left = await self._left_behind(status, news=bool(pages))
+            updates, pages = (tuple(map(self._notices.as_known, found)) for found in (updates, pages))
             updates += left
             pages += tuple(replace(one, alert=self._escalations.numbered(one.alert)) for one in left)
         else:

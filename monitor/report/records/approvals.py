@@ -14,8 +14,8 @@ def approvals(status: Status) -> list[ApprovalDoc]:
     waiting = {one.pool: one for one in status.proposals if one.expires_at > status.at and not one.denied}
     incidents = {pool: one.id for one in status.records.incidents for pool in one.open_pools}
     found, covered = [], set[str]()
-    for name, proposal in sorted(waiting.items()):
-        if name in covered:
+    for name in status.fleet.pools:
+        if name in covered or (proposal := waiting.get(name)) is None:
             continue
         decision = status.decisions.get(name)
         pools = sorted({name, *(decision.scope if decision and decision.proposal == proposal.id else ())})

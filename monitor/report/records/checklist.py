@@ -7,10 +7,14 @@ from monitor.model.records import Chore, JobIncident
 from monitor.model.status import Status
 from monitor.model.text import one_line, quoted
 from monitor.model.verdict import Finding, Health, Reaction, Severity, Subject, SubjectKind
-from monitor.report.alerts import LOUDNESS, is_chore, severity_of, title_of
+from monitor.report.alerts import LOUDNESS, finding_title, is_chore, severity_of
 from monitor.report.records.harm import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
+UNTESTED = "StandbyUntested"
+
+FOUND_AGAIN_WITHIN = 3600.0
+"""Seconds in which a chore is found again after a gap or a restart; a standby is watched for half an hour first."""
 
 
 class _Item(NamedTuple):
@@ -26,21 +30,32 @@ class Checklist:
 
     def __init__(self) -> None:
         self._items: dict[tuple[str, Subject], _Item] = {}
+        self._unjudged_at: dict[tuple[str, Subject], float] = {}
 
     def update(self, status: Status, incidents: Iterable[JobIncident]) -> tuple[Chore, ...]:
         """Return the checklist, most urgent first, without what the open ``incidents`` say."""
         found = dict(_items(status, [incident for incident in incidents if not incident.resolved]))
+        unjudged_at = {}
         for key, item in self._items.items():
             if key in found:
                 found[key] = found[key]._replace(since=min(item.since, found[key].since))
-            elif is_chore(key[0]) and not judged(status, key[1]):
-                found[key] = item
-        self._items = found
+            elif is_chore(key[0]) and (at := self._unjudged(status, key, item)) is not None:
+                found[key], unjudged_at[key] = item, at
+        self._items, self._unjudged_at = found, unjudged_at
         by_code: dict[str, list[tuple[str, _Item]]] = {}
         for (code, subject), item in found.items():
             by_code.setdefault(code, []).append((subject.name, item))
         chores = (_chore(code, items) for code, items in by_code.items())
         return tuple(sorted(chores, key=lambda one: (-LOUDNESS.index(one.severity), is_chore(one.code), one.code)))
+
+    def _unjudged(self, status: Status, key: tuple[str, Subject], item: _Item) -> float | None:
+        """Return when the subject of a chore without a finding could last not be judged; None if the chore is done."""
+        if not judged(status, key[1]):
+            return status.at
+        at = self._unjudged_at.get(key)
+        if at is None or key[0] != UNTESTED or (status.assessment.last_job_at.get(key[1].name) or 0.0) > item.since:
+            return None
+        return at if status.at - at < FOUND_AGAIN_WITHIN else None
 
 
 def judged(status: Status, subject: Subject) -> bool:
@@ -101,7 +116,7 @@ _NOT_COUNTED = _Item(
     "Failed jobs are not counted",
     Severity.INFO,
     "A cluster that starts jobs and fails them looks healthy.",
-    "Set listener_metrics for the clusters, or receive GitHub's workflow_job webhooks.",
+    "Set listener_metrics for the clusters. Webhooks also work for a scale set that has a runner group to itself.",
     0.0,
 )
 
@@ -118,5 +133,5 @@ def _told_by(incidents: Iterable[JobIncident]) -> set[str]:
 
 
 def _of_finding(status: Status, finding: Finding) -> _Item:
-    title, since = title_of(finding.code, finding.subject.kind), min(finding.since or status.at, status.at)
+    title, since = finding_title(finding), min(finding.since or status.at, status.at)
     return _Item(title, severity_of(finding, status), one_line(finding.sentence), first_step(finding.hints), since)

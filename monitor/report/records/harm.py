@@ -10,13 +10,14 @@ from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.records import Cause, PoolLoad
 from monitor.model.service import Service
 from monitor.model.status import Status
-from monitor.model.switch import Intent
+from monitor.model.switch import Intent, StrandedJob
 from monitor.model.text import is_command, listed, one_line, quoted
 from monitor.model.verdict import Finding, Health, Severity, Subject, SubjectKind
-from monitor.report.alerts import is_chore, severity_of, title_of
+from monitor.report.alerts import finding_title, is_chore, severity_of
 from monitor.report.records.load import BEHIND, open_clusters
 
 JOBS_FAIL = "JobsFail"
+_RAN = "in_progress"
 
 _CODES = [rule.code for rule in RULES]
 SYMPTOMS = frozenset(_CODES[_CODES.index("Unexplained") :])
@@ -31,7 +32,8 @@ class Harm:
         since: when the oldest of them was queued, or else when the cause began.
         members: where they are.
         queued: including the ``stranded`` ones.
-        finding: the cause; None if no rule names one.
+        lost: those that were running when their runners went away.
+        finding: the cause; None if no rule names one. ``cause`` is its stored form.
     """
 
     pool: Pool
@@ -39,8 +41,10 @@ class Harm:
     members: tuple[Member, ...]
     queued: int
     stranded: int
+    lost: int
     oldest: float
     finding: Finding | None
+    cause: Cause
 
     @property
     def clusters(self) -> tuple[str, ...]:
@@ -49,14 +53,12 @@ class Harm:
             return ()
         return tuple(member.cluster for member in self.members)
 
-    @property
-    def cause(self) -> Cause:
-        """The finding as it is stored."""
-        if self.finding is None:
-            return Cause()
-        code, kind = self.finding.code, self.finding.subject.kind
-        wide = kind in {SubjectKind.CLUSTER, SubjectKind.GITHUB}
-        return Cause(code, title_of(code, kind), one_line(self.finding.sentence)[:_LONGEST], wide)
+
+def _stored(finding: Finding | None) -> Cause:
+    if finding is None:
+        return Cause()
+    wide = finding.subject.kind in {SubjectKind.CLUSTER, SubjectKind.GITHUB}
+    return Cause(finding.code, finding_title(finding), one_line(finding.sentence)[:_LONGEST], wide)
 
 
 _LONGEST = 600
@@ -74,7 +76,8 @@ def harm_of(status: Status, pool: Pool, load: PoolLoad, switches: Sequence[Inten
         lasting: whether it is in an incident, which goes on until the longest wait has halved.
     """
     opened = open_clusters(status.assessment, pool, status.pools.get(pool.name))
-    stranded, stranded_in, stranded_since = _stranded(pool, switches)
+    stranded = _stranded(pool, switches)
+    stranded_in = {job.member for job in stranded}
     members = [
         member
         for member in pool.members
@@ -89,12 +92,13 @@ def harm_of(status: Status, pool: Pool, load: PoolLoad, switches: Sequence[Inten
         return None
     members.sort(key=lambda member: member.cluster not in opened)
     finding = _cause(status, pool, members)
-    oldest = max(load.oldest or 0.0, status.at - stranded_since if stranded_since else 0.0)
+    oldest = max(load.oldest or 0.0, *(status.at - since for since in stranded.values()), 0.0)
     began = finding.since if finding is not None and finding.since is not None else status.at
-    queued = max(load.queued or 0, stranded)
+    queued = max(load.queued or 0, len(stranded))
     failing = finding is not None and finding.code == JOBS_FAIL
     since = status.at - oldest if queued and not failing else min(began, status.at)
-    return Harm(pool, since, tuple(members), queued, stranded, oldest, finding)
+    lost = sum(job.status == _RAN for job in stranded)
+    return Harm(pool, since, tuple(members), queued, len(stranded), lost, oldest, finding, _stored(finding))
 
 
 def can_tell(status: Status, pool: Pool, switches: Sequence[Intent]) -> bool:
@@ -130,16 +134,16 @@ def _left_with_jobs(status: Status, member: Member, switches: Iterable[Intent]) 
     return left is None or left.undecided > 0
 
 
-def _stranded(pool: Pool, switches: Iterable[Intent]) -> tuple[int, frozenset[str], float | None]:
-    """Return the number of a pool's stranded jobs, their members, and when the oldest was queued."""
+def _stranded(pool: Pool, switches: Iterable[Intent]) -> dict[StrandedJob, float]:
+    """Return a pool's stranded jobs, and since when each waits; one that had started waits since the switch."""
     jobs = {
-        job.id: job
+        job.id: (job, max(job.since, switch.created_at) if job.status == _RAN else job.since)
         for switch in switches
         if switch.stranded is not None
         for job in switch.stranded.standing
         if not job.superseded and job.member.rpartition("@")[0] == pool.name
-    }.values()
-    return len(jobs), frozenset(job.member for job in jobs), min((job.since for job in jobs), default=None)
+    }
+    return dict(jobs.values())
 
 
 def _cause(status: Status, pool: Pool, members: Iterable[Member]) -> Finding | None:
@@ -168,7 +172,7 @@ def severity(status: Status, harms: Iterable[Harm]) -> Severity:
 def next_step(status: Status, harms: Sequence[Harm]) -> str:
     """Return the one thing to do next about an incident's pools."""
     names = {harm.pool.name for harm in harms}
-    decisions = [status.decisions[name] for name in sorted(names) if name in status.decisions]
+    decisions = [status.decisions[name] for name in status.decisions if name in names]
     if remedies := [decision for decision in decisions if decision.remedy]:
         return one_line(joint_remedy(status.fleet, status.pools, remedies) or remedies[0].remedy)
     if running := next((switch for switch in status.running if switch.target and names & {*switch.pools}), None):
@@ -186,10 +190,11 @@ def next_step(status: Status, harms: Sequence[Harm]) -> str:
 
 
 def first_step(hints: Sequence[str]) -> str:
-    """Return the first step of a finding's hints, with its command in backticks; empty if there are none."""
+    """Return the first advice in a finding's hints, or else its first command; commands are in backticks."""
     if not hints:
         return ""
-    first = one_line(hints[0])
-    if is_command(first):
-        return f"Run `{first}`"
-    return f"{first} `{one_line(hints[1])}`" if first.endswith(":") and len(hints) > 1 else first
+    index = next((index for index, hint in enumerate(hints) if not is_command(hint)), None)
+    if index is None:
+        return f"See the details: `{one_line(hints[0])}`"
+    advice, *rest = map(one_line, hints[index:])
+    return f"{advice} `{rest[0]}`" if advice.endswith(":") and rest else advice

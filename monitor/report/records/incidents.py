@@ -139,12 +139,13 @@ class IncidentTracker:
             return replace(incident, state=state, next_step=_QUIET_STEPS[state])
         worst = max(own, key=lambda harm: (harm.cause.code not in {"", *SYMPTOMS}, harm.queued))
         weak = worst.cause.code in {"", *SYMPTOMS} and incident.cause.code not in {"", *SYMPTOMS}
+        past_peak = worst.cause.code == incident.cause.code and incident.impact.queued < incident.impact.delayed
         return replace(
             incident,
             state=IncidentState.ONGOING,
             affected_at=now,
             clusters=_with(incident.clusters, () if weak else (name for harm in own for name in harm.clusters)),
-            cause=incident.cause if weak or not worst.cause.code else worst.cause,
+            cause=incident.cause if weak or past_peak or not worst.cause.code else worst.cause,
             severity=Severity.PAGE if incident.severity is Severity.PAGE else severity(status, own),
             next_step=next_step(status, own),
             switches=_with(incident.switches, begun)[:MOST_SWITCHES],
@@ -158,6 +159,8 @@ class IncidentTracker:
         lost = before.lost
         for member in (member for harm in harms for member in harm.members):
             lost = add_known(lost, step.failed.get(member.name))
+        if cut_off := sum(harm.lost for harm in harms):
+            lost = max(lost or 0, cut_off)
         return Impact(
             delayed=max(before.delayed, queued, late),
             longest_wait=max(before.longest_wait, *(harm.oldest for harm in harms), 0.0),

@@ -45,7 +45,7 @@ def queues(assessment: Assessment, pool: Pool, state: PoolState | None) -> tuple
     GitHub lists a queued job under the name of its scale set, so that all members with that name report it. A fenced
     member counts for as long as it has jobs.
     """
-    opened = open_clusters(assessment, pool, state)
+    opened = (*open_clusters(assessment, pool, state), *(state.shed if state else ()))
     longest: dict[str, Flow] = {}
     for member in pool.members:
         flow = assessment.flows.get(member.name)

@@ -20,6 +20,7 @@ from monitor.model.text import count, listed, name_list, span
 from monitor.model.verdict import Severity
 from monitor.report.alerts import BASE_URL, CODES, runbook_path
 from monitor.report.records.approvals import approvals
+from monitor.report.records.checklist import UNTESTED
 from monitor.report.records.harm import JOBS_FAIL
 from monitor.report.records.load import open_clusters
 from monitor.report.records.objective import objective_doc
@@ -32,9 +33,8 @@ from monitor.report.records.schema import (
     OverviewDoc,
     PoolRowDoc,
 )
-from monitor.report.records.trends import achieved, sparkline, with_sample
+from monitor.report.records.trends import P95, achieved, recent_queue_time, sparkline, with_sample
 
-_UNTESTED = "StandbyUntested"
 _NO_LOAD = PoolLoad(Service.UNKNOWN)
 
 
@@ -43,7 +43,7 @@ def overview(status: Status) -> OverviewDoc:
     waiting = approvals(status)
     incidents = open_incidents(status.records.incidents)
     inside = {name: incident.id for incident in incidents for name in incident.open_pools}
-    untested = {name for chore in status.records.checklist if chore.code == _UNTESTED for name in chore.subjects}
+    untested = {name for chore in status.records.checklist if chore.code == UNTESTED for name in chore.subjects}
     return OverviewDoc(
         incidents=[incident_doc(incident, waiting) for incident in incidents],
         approvals=waiting,
@@ -115,7 +115,7 @@ def incident_title(incident: JobIncident) -> str:
 
 def impact_sentence(impact: Impact) -> str:
     """Return what an incident did to jobs."""
-    lost = f" {count(impact.lost, 'job')} failed." if impact.lost else ""
+    lost = f" {count(impact.lost, 'job')} lost." if impact.lost else ""
     if not impact.delayed:
         return f"No queued job was seen.{lost}"
     minutes = count(round(impact.job_seconds / 60), "job-minute")
@@ -160,7 +160,6 @@ def pool_objective(status: Status, pool: Pool, trend: Trend) -> ObjectiveDoc:
 def _row(status: Status, pool: Pool, incident: str, untested: set[str]) -> PoolRowDoc:
     state, load = status.pools.get(pool.name), status.records.loads.get(pool.name, _NO_LOAD)
     trend = current_trend(status.records, pool.name)
-    hours = sparkline(trend, status.at)
     overflow = state.overflow if state else ()
     active = state.active if state else open_clusters(status.assessment, pool, None)
     standby, clusters = ("open", list(overflow)) if overflow else _standby(status, pool, active, untested)
@@ -175,8 +174,8 @@ def _row(status: Status, pool: Pool, incident: str, untested: set[str]) -> PoolR
         oldest=load.oldest,
         running=load.running,
         limit=load.limit,
-        queue_time=hours[-1] or hours[-2],
-        sparkline=hours,
+        queue_time=recent_queue_time(trend, P95, status.at),
+        sparkline=sparkline(trend, status.at),
         objective=pool_objective(status, pool, trend),
         incident=incident,
     )

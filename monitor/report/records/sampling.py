@@ -4,16 +4,22 @@ Queue time runs from a job's creation, which only GitHub reports. A listener's h
 assigned, so it misses the wait for a free runner. Without GitHub's times, queue time is estimated from the queue.
 """
 
-from collections import Counter
-from collections.abc import Mapping
+import math
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from functools import reduce
+from typing import NamedTuple
 
 from monitor.model.fleet import Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, WAITS, Flow, JobCounts, Tally, waited
+from monitor.model.github import GitHubObservation, scale_set_key
 from monitor.model.records import PoolLoad, Sample, Usage, add_usage, add_waits
 from monitor.model.status import Status
 from monitor.report.records.load import BEHIND, Runners
 from monitor.report.records.objective import objective_seconds
+
+LISTS_COUNT_FOR = 6 * 3600.0
+"""Seconds after a member's last job in a sentinel repository for which only those jobs count, and no estimates."""
 
 LONGEST_STEP = 4
 """Cycles that one sample may cover. What happened in a longer pause was not watched."""
@@ -33,38 +39,52 @@ class Step:
     failed: Mapping[str, int]
 
 
+class _Jobs(NamedTuple):
+    """The jobs of a member in one cycle; ``ended`` is None if no source counts them."""
+
+    waits: tuple[int, ...]
+    estimated: bool
+    ended: JobCounts | None
+
+
 class Sampler:
-    """Remembers the flows of the previous cycle."""
+    """Remembers the counters of the previous cycle."""
 
     def __init__(self) -> None:
         self._at: int | None = None
         self._flows: Mapping[str, Flow] = {}
+        self._github: Mapping[str, GitHubObservation] = {}
+        self._listed_at: dict[str, float] = {}
 
     def step(self, status: Status, loads: Mapping[str, PoolLoad], runners: Mapping[str, Runners]) -> Step:
         """Return what has happened since the previous call."""
-        now, flows = int(status.at), status.assessment.flows
-        longest = round(LONGEST_STEP * status.fleet.timing.cycle)
+        now, longest = int(status.at), round(LONGEST_STEP * status.fleet.timing.cycle)
         seconds = 0 if self._at is None else max(0, min(now - self._at, longest))
-        sources = Sources(status)
         samples, failed = {}, {}
         for pool in status.fleet.pools.values():
-            jobs: tuple[int, ...] = ()
-            ended: JobCounts | None = None
-            estimated = 0
-            for member in pool.members:
-                flow = flows.get(member.name, UNKNOWN_FLOW)
-                before = self._flows.get(member.name, flow)
-                counted = _since(before.jobs, flow.jobs)
-                if flow.jobs.read is not None:
-                    ended, failed[member.name] = counted + (ended or _NONE), counted.failed
-                waits = sources.reported(member, before, flow)
-                if waits is None:
-                    waits = _estimated(status, member, before, flow, counted)
-                    estimated += sum(waits)
-                jobs = add_waits(jobs, waits)
-            samples[pool.name] = _sample(status, pool, loads[pool.name], runners, seconds, jobs, estimated, ended)
-        self._at, self._flows = now, flows
+            jobs = {member.name: self._jobs(status, member) for member in pool.members}
+            failed.update({name: own.ended.failed for name, own in jobs.items() if own.ended is not None})
+            samples[pool.name] = _sample(status, pool, loads[pool.name], runners, seconds, jobs.values())
+        self._at, self._flows, self._github = now, status.assessment.flows, status.snapshot.github
         return Step(seconds, samples, failed)
+
+    def _jobs(self, status: Status, member: Member) -> _Jobs:
+        """Return a member's jobs from the best source: webhooks, GitHub's lists of jobs, or the member's flow."""
+        key = scale_set_key(member.gate.group, member.scale_set)
+        seen, earlier = (found.get(member.gate.connection) for found in (status.snapshot.github, self._github))
+        if seen is not None and seen.feed is not None and key in seen.feed.by_scale_set:
+            known = earlier.feed.by_scale_set.get(key, _NONE) if earlier and earlier.feed else _NONE
+            counted = seen.feed.by_scale_set[key].since(known)
+            return _Jobs(counted.waits, estimated=False, ended=counted)
+        flow = status.assessment.flows.get(member.name, UNKNOWN_FLOW)
+        before = self._flows.get(member.name, flow)
+        ended = None if flow.jobs.read is None else _since(before.jobs, flow.jobs)
+        if seen is not None and key in seen.scale_set_waits and (earlier is None or earlier.at != seen.at):
+            self._listed_at[member.name] = status.at
+            return _Jobs(seen.scale_set_waits[key], estimated=False, ended=ended)
+        if status.at - self._listed_at.get(member.name, -math.inf) < LISTS_COUNT_FOR:
+            return _Jobs((), estimated=False, ended=ended)
+        return _Jobs(_estimated(status, member, before, flow, ended), estimated=True, ended=ended)
 
 
 _NONE = JobCounts()
@@ -78,32 +98,10 @@ def _since(before: Tally, tally: Tally) -> JobCounts:
     return _NONE if min(passed.started, passed.succeeded, passed.failed, *passed.waits) < 0 else passed
 
 
-class Sources:
-    """Knows for which members GitHub reports queue times."""
-
-    def __init__(self, status: Status) -> None:
-        self._status = status
-        self._in_group = Counter(map(_group, status.fleet.members))
-
-    def reported(self, member: Member, before: Flow, flow: Flow) -> tuple[int, ...] | None:
-        """Return GitHub's queue times of the jobs that have started since ``before``; None if it reports none."""
-        group = _group(member)
-        if self._in_group[group] > 1 or group in self._status.assessment.strangers:
-            return None
-        seen = self._status.snapshot.github.get(member.gate.connection)
-        if seen is not None and seen.feed is not None and member.gate.group in seen.feed.ended:
-            return _since(before.jobs, flow.jobs).waits
-        return _since(before.listed, flow.listed).waits if flow.listed.total.waits else None
-
-
-def _group(member: Member) -> tuple[str, str]:
-    return member.gate.connection, member.gate.group.casefold()
-
-
-def _estimated(status: Status, member: Member, before: Flow, flow: Flow, counted: JobCounts) -> tuple[int, ...]:
+def _estimated(status: Status, member: Member, before: Flow, flow: Flow, counted: JobCounts | None) -> tuple[int, ...]:
     """Return the queue times of the jobs that have started since ``before``, taking the oldest to start first."""
     behind = before.service in BEHIND and before.oldest is not None
-    if flow.jobs.read is not None:
+    if counted is not None:
         if counted.waits and not behind:
             return counted.waits
         started = counted.started
@@ -124,10 +122,10 @@ def _sample(
     load: PoolLoad,
     runners: Mapping[str, Runners],
     seconds: int,
-    waits: tuple[int, ...],
-    estimated: int,
-    ended: JobCounts | None,
+    jobs: Collection[_Jobs],
 ) -> Sample:
+    waits = reduce(add_waits, (own.waits for own in jobs), ())
+    ended = [own.ended for own in jobs if own.ended is not None]
     state, clusters = status.pools.get(pool.name), status.fleet.clusters
     usage = [
         Usage(clusters[member.cluster].region, found.up * seconds, found.idle * seconds)
@@ -138,13 +136,13 @@ def _sample(
         seconds=seconds,
         waits=waits,
         on_time=sum(waits[: WAITS.index(objective_seconds(status.fleet, pool)) + 1]) if waits else 0,
-        estimated=estimated,
+        estimated=sum(sum(own.waits) for own in jobs if own.estimated) if waits else 0,
         queued=load.queued,
         oldest=round(load.oldest or 0.0),
         running=load.running,
         limit=load.limit,
         usage=add_usage(usage),
-        succeeded=ended.succeeded if ended else None,
-        failed=ended.failed if ended else None,
+        succeeded=sum(own.succeeded for own in ended) if ended else None,
+        failed=sum(own.failed for own in ended) if ended else None,
         overflow_seconds=seconds if state is not None and state.overflow else 0,
     )

@@ -6,8 +6,8 @@ from msgspec import Struct
 class ImpactDoc(Struct, frozen=True):
     """What an incident did to jobs. All numbers are lower bounds; ``sentence`` says them.
 
-    ``jobs_lost`` failed in the affected scale sets; null if failures are not counted. ``queued`` jobs wait now,
-    including the ``stranded`` ones, which have to be re-run.
+    ``jobs_lost`` failed in the affected scale sets or lost their runners; null if that is unknown. ``queued`` jobs wait
+    now, including the ``stranded`` ones, which have to be re-run.
     """
 
     sentence: str

@@ -32,6 +32,11 @@ def sparkline(trend: Trend, now: float) -> list[int | None]:
     return [trend.hourly.get(start) for start in range(hour_at - (SPARKLINE - 1) * HOUR, hour_at + 1, HOUR)]
 
 
+def recent_queue_time(trend: Trend, share: float, now: float) -> int | None:
+    """Return the seconds within which this share of the jobs started in the current hour, or else in the one before."""
+    return trend.hour.started_within(share) if now - trend.hour_at < 2 * HOUR else None
+
+
 def objective_since(now: float) -> int:
     """Return the start of the period over which the status shows an objective."""
     return int(now) - int(now) % DAY - (OBJECTIVE_DAYS - 1) * DAY
