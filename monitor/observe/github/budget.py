@@ -33,7 +33,7 @@ RUNNERS: Final = Share(0.2, 100)
 ACCESS_LISTS: Final = Share(0.1, 100)
 LONG_ACCESS_LISTS: Final = Share(0.05, 100)
 
-MONITORING: Final = 0.42
+MONITORING: Final = 0.4
 """Fraction of the hourly limit for all monitoring together; the sentinel repositories get what the rest leaves."""
 
 SENTINELS_AT_LEAST: Final = 0.1
