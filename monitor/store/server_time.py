@@ -48,6 +48,8 @@ class _ByServerTime:
 
 def moved(value: Any, seconds: float) -> Any:
     """Return a stored value with all its moments moved by ``seconds``."""
+    if value is None or isinstance(value, str | int) or value == ():
+        return value
     if isinstance(value, float):
         return value + seconds
     if isinstance(value, tuple | list):
@@ -58,7 +60,8 @@ def moved(value: Any, seconds: float) -> Any:
         return _request(value, seconds)
     if is_dataclass(value) and not isinstance(value, type):
         before = {one.name: getattr(value, one.name) for one in fields(value)}
-        return replace(value, **{name: moved(one, seconds) for name, one in before.items()})
+        changed = {name: after for name, one in before.items() if (after := moved(one, seconds)) is not one}
+        return replace(value, **changed) if changed else value
     return value
 
 

@@ -256,7 +256,9 @@ def _alert(labels: Mapping[str, str], title: str, description: str, since: float
 
 def _policies(fleet: Fleet, name: str) -> list[Policy]:
     """Return the policy of the named pool, or of every pool if the name is empty."""
-    return [pool.policy for pool in fleet.pools.values() if name in {"", pool.name}]
+    if name:
+        return [fleet.pools[name].policy] if name in fleet.pools else []
+    return [pool.policy for pool in fleet.pools.values()]
 
 
 def _passes(verdict: Verdict, finding: Finding, *, early: bool, target: bool) -> bool:
