@@ -1,6 +1,6 @@
 id: A3
 title: A listener is killed, and its session outlives it for a while
-why: An abandoned session expires within minutes, before a switch would be complete.
+why: An abandoned session expires within minutes, so the standby opens meanwhile and no failover follows.
 catalogue: [A3]
 timeline:
   - {at: 0s, fault: listener_oom, cluster: eu-west, scale_set: linux}
@@ -10,7 +10,7 @@ expect:
     - {code: StaleSession, subject: linux@eu-west, within: 35s}
   open: [eu-west]
 never:
-  write: true
+  closed: [eu-west]
   switch: true
   codes: [SessionStuck, ConflictEverywhere, Unexplained]
 sources: [ARC#4285, garm#700]

@@ -1,6 +1,6 @@
 id: B1b
 title: One of two pools behind a gate has no listener, and some API answers are lost
-why: The other pool is healthy, so an operator decides whether it moves too. Occasional missed polls do not prove that the region is down.
+why: The other pool is healthy, so only the standby opens, and an operator decides whether both move. Occasional missed polls do not prove that the region is down.
 catalogue: [B1]
 fleet:
   pools: [linux, gpu]
@@ -20,9 +20,9 @@ expect:
     - {code: ListenerPodMissing, subject: linux@eu-west, within: 3m30s}
   decided:
     - {pool: linux, kind: propose, code: ListenerPodMissing, blocks: [shared-gate]}
-  open: [eu-west]
+  open: [eu-west, us-east]
 never:
-  write: true
+  closed: [eu-west]
   switch: true
   codes: [RegionDark]
 sources: [ARC#4331]

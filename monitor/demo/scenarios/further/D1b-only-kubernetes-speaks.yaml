@@ -1,6 +1,6 @@
 id: D1b
 title: Runner pods can't be scheduled, and no GitHub source shows whether jobs start or wait
-why: One source alone never moves a pool. The fault is reported, the block names the missing source, and an operator decides.
+why: One source alone never fences a member. The standby opens, the block names the missing source, and an operator decides.
 catalogue: [D1]
 fleet:
   config: {github: {acme: {sentinel_repositories: []}}}
@@ -13,9 +13,9 @@ expect:
     - {code: RunnersPending, subject: linux@eu-west, within: 3m30s}
   decided:
     - {pool: linux, kind: hold, code: RunnersPending, blocks: [one-path-only]}
-  open: [eu-west]
+  opened: {us-east: 2m}
 never:
-  write: true
+  fenced: [eu-west]
   switch: true
   codes: [GitHubUnwell]
 sources: ["design: two independent paths must agree"]

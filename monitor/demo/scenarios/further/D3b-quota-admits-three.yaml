@@ -1,6 +1,6 @@
 id: D3b
 title: A quota admits three runner pods, and the other runners have failed for good
-why: Some jobs still start there, but users wait ever longer, and the other region has room.
+why: Some jobs still start there, but users wait ever longer, so the other region opens too.
 catalogue: [D3]
 fleet:
   jobs_every: 10s
@@ -11,8 +11,8 @@ expect:
   found:
     - {code: SlotsLost, subject: linux@eu-west, within: 5m}
   switches:
-    - {kind: failover, source: [eu-west], target: [us-east], outcome: done, within: 16m}
-  open: [us-east]
+    - {kind: overflow, target: [us-east], outcome: done, within: 11m}
 never:
   codes: [GitHubUnwell]
+  fenced: [eu-west]
 sources: [ARC#3191, ARC#3629]

@@ -8,13 +8,13 @@ timeline:
   - {at: 0s, fault: assignment_race, cluster: eu-west}
   - {at: 0s, fault: nodes_full, cluster: eu-west, runners: 3}
   - {at: 6m, clear: nodes_full}
-lasts: 18m
+lasts: 20m
 expect:
   switches:
     - {kind: overflow, target: [us-east], outcome: done, within: 4m}
     - {kind: shed, source: [eu-west], outcome: done, within: 5m}
-    - {kind: shed-end, target: [eu-west], outcome: done, within: 9m}
-    - {kind: overflow-end, source: [us-east], outcome: done, within: 15m}
+    - {kind: shed-end, target: [eu-west], outcome: done, within: 14m}
+    - {kind: overflow-end, source: [us-east], outcome: done, within: 19m}
   wait: {at_most: 4m}
   open: [eu-west]
 never:
