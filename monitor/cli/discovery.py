@@ -17,7 +17,7 @@ from monitor.config.draft import FoundCluster, GitHubAnswers, draft, short_names
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Pool, Thresholds, Timing
-from monitor.model.github import GitHubObservation, JobRouting, RunnerGroup
+from monitor.model.github import FurtherLabels, GitHubObservation, JobRouting, RunnerGroup
 from monitor.model.kubernetes import ClusterObservation, ExitCause
 from monitor.model.ports import Clock
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
@@ -27,6 +27,7 @@ from monitor.model.urls import Scope
 from monitor.observe.github.auth import GhToken, Rights
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe
+from monitor.observe.github.user_token import EnvironmentToken, user_token
 from monitor.observe.github.workflows import read_users
 from monitor.observe.kubernetes.kubeconfig import context_names
 from monitor.observe.kubernetes.probe import KubernetesProbe
@@ -187,7 +188,7 @@ async def _ask_github(
                 why = f"GitHub refuses the token in {wanted.token_file} for {access.url.url}"
                 raise Permanent(f"{why}: {seen.signal.detail}")
             if refused:
-                notes.append(_permit(access, seen.signal.detail))
+                notes.append(_permit(access, logins[access.name], seen.signal.detail))
             else:
                 github[access.name] = seen
             if not refused and seen.signal.answer is not Answer.OK:
@@ -197,20 +198,20 @@ async def _ask_github(
             tell(f"reading the newest runs at {access.url.url}")
             users = await read_users(client, access.url, groups, JobRouting.of(pools, labels), clock.now())
         answers = answers.plus(access.name, seen.groups, users)
-    files = token_files(logins)
+    files = token_files({name: login for name, login in logins.items() if not isinstance(login, EnvironmentToken)})
     text = draft(drafted, wanted.token_file, replace(answers, token_files=files), missing)
     settings = parse(text, SOURCE)
     for name in [name for name, seen in github.items() if seen.signal.answer is Answer.OK]:
         access = settings.connections[name]  # with sentinel repositories, whose waiting jobs are read now
         async with _client(access, logins.get(name), clock, seams) as client:
-            github[name] = await _poll_github(client, access, settings, clock)
+            github[name] = await _poll_github(client, access, settings, clock, labels)
     tokens = {file: logins[name].host for name, file in files.items()}
     return replace(found, github=github, text=text, settings=settings, notes=tuple(notes), tokens=tokens)
 
 
 async def _logins(settings: Settings) -> dict[str, GhToken]:
-    """Return the tokens of GitHub's command line tool by connection; connections without one are missing."""
-    found = [(name, await GhToken.of(access.url)) for name, access in settings.connections.items()]
+    """Return the user's own tokens by connection; connections without one are missing."""
+    found = [(name, await user_token(access.url)) for name, access in settings.connections.items()]
     return {name: login for name, login in found if login is not None}
 
 
@@ -220,8 +221,10 @@ def token_files(logins: Mapping[str, GhToken]) -> dict[str, str]:
     return {name: "github-token" if len(hosts) == 1 else f"{login.host}-token" for name, login in logins.items()}
 
 
-def _permit(access: GitHubAccess, why: str) -> str:
+def _permit(access: GitHubAccess, login: GhToken, why: str) -> str:
     """Return what the token of ``gh`` lacks. Its login has no right to read an organisation's runners by default."""
+    if isinstance(login, EnvironmentToken):
+        return f"GitHub does not show the runners of {access.url.url} to the token in the environment: {why}."
     scope = "manage_runners:enterprise" if access.url.scope is Scope.ENTERPRISE else "admin:org"
     command = "login" if ": 401 " in why else f"refresh --scopes {scope}"
     return (
@@ -252,10 +255,10 @@ async def _client(
 
 
 async def _poll_github(
-    client: GitHubClient, access: GitHubAccess, settings: Settings, clock: Clock
+    client: GitHubClient, access: GitHubAccess, settings: Settings, clock: Clock, labels: FurtherLabels | None = None
 ) -> GitHubObservation:
     pools = tuple(settings.fleet.pools.values())
-    return await RestProbe(access, client, pools, clock, settings.fleet.timing, None).complete()
+    return await RestProbe(access, client, pools, clock, settings.fleet.timing, None).complete(labels)
 
 
 async def judge(found: Discovery, probes: Mapping[str, KubernetesProbe], clock: Clock, tell: Tell) -> Discovery:

@@ -12,12 +12,12 @@ from monitor.assess.matching import group_of, place
 from monitor.assess.rule import COMPARE_CLUSTERS
 from monitor.assess.rules.sessions import SHARED_SCALE_SET_ID
 from monitor.assess.view import steady_after
-from monitor.model.fleet import Thresholds
-from monitor.model.github import GitHubObservation
+from monitor.model.fleet import GateRef, Member, Thresholds
+from monitor.model.github import GitHubObservation, Visibility
 from monitor.model.kubernetes import NO_POD, ClusterObservation, RunnerTrouble, ScaleSet
 from monitor.model.settings import Settings
 from monitor.model.signal import Answer, UnknownCause
-from monitor.model.text import count, duration, listed, quoted
+from monitor.model.text import count, duration, listed, name_list, quoted
 from monitor.model.verdict import Assessment, Finding, Severity, SubjectKind
 from monitor.report.document.switches import finding_doc
 from monitor.report.explain.sections import HEAD, QUIET, hints
@@ -209,6 +209,8 @@ def problems(found: Discovery) -> tuple[Problem, ...]:
         *_clocks(found),
         *(problem for name in found.facts for problem in _access(found, name)),
         *_findings(found),
+        *_without_scale_sets(found),
+        *_closed_groups(found),
         *(problem for name, seen in found.clusters.items() for problem in _runners(seen, _kubectl(found, name))),
     )
 
@@ -303,6 +305,50 @@ def _findings(found: Discovery) -> Iterator[Problem]:
         advice = tuple(_to_paste(hint, found) for hint in useful)
         minor = finding.severity is Severity.INFO
         yield Problem(_TITLES[finding.code], finding.sentence, finding.code, facts, advice, minor=minor)
+
+
+def _without_scale_sets(found: Discovery) -> Iterator[Problem]:
+    """Report controllers that have no scale set; that is only worth knowing while another cluster has some."""
+    elsewhere = any(seen.scale_sets for seen in found.clusters.values())
+    for name, seen in found.clusters.items():
+        if seen.scale_sets == () and seen.controllers:
+            kubectl, controller = _kubectl(found, name), seen.controllers[0]
+            yield Problem(
+                f"Cluster {name} has no scale set",
+                f"ARC {controller.version} is installed, but can't run any job. If there were scale sets, they have "
+                "been deleted. An upgraded controller deletes those of another minor version.",
+                hints=(
+                    "Install the scale sets in the controller's version. To see whether the controller deleted them:",
+                    f"{kubectl} -n {quoted(controller.namespace)} logs deployment/{quoted(controller.name)} --tail=500",
+                ),
+                minor=elsewhere,
+            )
+
+
+def _closed_groups(found: Discovery) -> Iterator[Problem]:
+    """Report runner groups that admit no repository or organisation, so that their scale sets get no job."""
+    fleet = found.settings.fleet if found.settings else None
+    closed: dict[GateRef, list[Member]] = {}
+    for member in fleet.members if fleet else ():
+        seen = found.github.get(member.gate.connection)
+        groups = seen.groups.values() if seen and seen.groups else ()
+        group = next((one for one in groups if one.name.casefold() == member.gate.group.casefold()), None)
+        if group is not None and group.visibility is Visibility.SELECTED and group.repositories == ():
+            closed.setdefault(member.gate, []).append(member)
+    shut = {member.name for members in closed.values() for member in members}
+    for gate, members in closed.items():
+        pools = [fleet.pools[member.pool] for member in members if fleet]
+        standby = all(any(other.name not in shut for other in pool.members) for pool in pools)
+        kind = "organisation" if gate.enterprise else "repository"
+        places = name_list([f"{member.scale_set} in {member.cluster}" for member in members])
+        yield Problem(
+            f"Runner group {gate.group} admits no {kind}",
+            f"No job can reach {places}." + " That is right only for a standby." * standby,
+            hints=(
+                f"If it should run jobs, an owner of {gate.organization} adds a {kind} to the group's access list.",
+            ),
+            minor=standby,
+        )
 
 
 def _to_paste(hint: str, found: Discovery) -> str:

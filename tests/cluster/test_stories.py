@@ -1,13 +1,15 @@
 """Stories on a real node: what Kubernetes does, and what arc-monitor says in its pod."""
 
+import json
 import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 from cluster.images import RUNNER
-from cluster.installed import STALE_SESSION, Installed, cluster
+from cluster.installed import RUNNERS, STALE_SESSION, URL, Installed, cluster
 from helm.chart import NAMESPACE
 from integration.daemon import findings, summary
 from kube.controlplane import until
@@ -95,6 +97,26 @@ def test_a_quota_that_is_used_up(with_jobs: Installed) -> None:
 
 def test_runners_that_need_more_memory_than_they_may_have(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "memory@here", "its pod has failed")
+
+
+def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed) -> None:
+    queued = here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "linux", "seconds": 1800})
+    address = f"{URL}/web/actions/runs/{queued['runs'][0]}/job/{queued['jobs'][0]}"
+
+    def explain() -> dict[str, Any]:
+        done = here.arc_monitor("explain", address, "-o", "json")
+        assert done.stdout, done.stderr
+        return {**json.loads(done.stdout), "exit": done.returncode}
+
+    until(lambda: explain()["state"] == "running", "the job runs", WAITS)
+    pod = explain()["runner"]
+    # What kubectl drain sends for each pod; the node itself also runs the daemon.
+    eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod, "namespace": RUNNERS}}
+    here.node.plane.request("POST", f"/api/v1/namespaces/{RUNNERS}/pods/{pod}/eviction", eviction)
+    until(lambda: pod not in {one["metadata"]["name"] for one in here.pods(RUNNERS)}, "its pod is gone", WAITS)
+    answer = explain()
+    assert (answer["state"], answer["cluster"], answer["exit"]) == ("lost", "here", 6), answer
+    assert answer["step"][-1].startswith(f"gh run rerun --job {queued['jobs'][0]} ")
 
 
 def test_a_listener_that_is_killed(here: Installed) -> None:

@@ -1,5 +1,6 @@
 """An organisation that a test builds cluster by cluster, with the commands and the daemon on it, in simulated time."""
 
+import json
 from dataclasses import replace
 
 from e2e.rig import STATUS_PAGE, Rig
@@ -7,6 +8,7 @@ from e2e.rig import STATUS_PAGE, Rig
 from monitor.cli.discovery import Wanted, discover
 from monitor.cli.job import Sources, find
 from monitor.config import parse
+from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
 from monitor.report import discovery
 from monitor.report.explain.text import job_text
@@ -20,6 +22,18 @@ MINUTE = 60.0
 def address_of(github, job):
     """Return the web address of a simulated job."""
     return f"{github.url.rpartition('/')[0]}/{job.repository.full_name}/actions/runs/{job.run_id}/job/{job.id}"
+
+
+async def stranded(rig):
+    """Run ``stranded`` at a rig's daemon, and return its jobs by id; None if it gives no list."""
+    name = f"stranded-{rig.clock.now()}"
+    await rig.store.submit(Request(name, Verb.STRANDED, "ann", rig.clock.now(), "", {}))
+    for _ in range(20):
+        await rig.daemon.cycle()
+        request = await rig.store.request(name)
+        if request.state is RequestState.DONE:
+            return {job["job"]: job for job in json.loads(request.arguments["jobs"])}
+    return None
 
 
 def waiting(container, reason, message=""):

@@ -4,14 +4,13 @@ import json
 from dataclasses import replace
 
 import pytest
-from e2e.installation import address_of
+from e2e.installation import address_of, stranded
 from e2e.rig import AWAY, HOME, SETTLED, Rig
 from web.test_openapi import validator
 
 from monitor import job_lookup
 from monitor.cli.job import Sources, find
 from monitor.model.github import RateBudget
-from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
 from monitor.observe.http import HttpClient
 from monitor.report.document.build import document
@@ -48,16 +47,6 @@ async def explain(rig, job, *, configured):
     beside = Sources(rig.settings, records=member_records(document(rig.status), rig.clock.now()))
     sources = beside if configured else Sources(None, (HOME, AWAY), "", str(rig.folder / "token"))
     return (await find(JobAddress.parse(address_of(rig.world.github, job)), sources, rig.clock, rig.seams()))[1]
-
-
-async def stranded(rig):
-    """Run ``stranded``, and return its jobs by id."""
-    name = f"stranded-{rig.clock.now()}"
-    await rig.store.submit(Request(name, Verb.STRANDED, "ann", rig.clock.now(), "", {}))
-    while (request := await rig.store.request(name)).state is not RequestState.DONE:
-        assert request.state is not RequestState.REFUSED, request.answer
-        await rig.run(rig.settings.fleet.timing.cycle)
-    return {job["job"]: job for job in json.loads(request.arguments["jobs"])}
 
 
 def queue(rig, *labels, repository="web", lasts=60.0, **more):

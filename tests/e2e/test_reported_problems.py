@@ -7,6 +7,7 @@ import pytest
 from e2e.installation import MINUTE, Installation
 from sim import published
 
+from monitor.cli.discovery import Wanted, discover
 from monitor.sim import shapes
 
 pytestmark = pytest.mark.anyio
@@ -116,3 +117,32 @@ async def test_job_whose_pod_is_gone_is_lost(site, fault, cause):
     site.wait(2 * MINUTE)
     place = await site.explain(job)
     assert (place.state, place.stuck, place.cluster, place.cause) == ("lost", True, "north", cause), site.text
+
+
+async def test_check_reports_a_controller_whose_scale_sets_are_gone(site):
+    site.single().uninstall("linux")
+    site.wait(5 * MINUTE)
+    assert [(problem.title, problem.minor) for problem in await site.check()] == [
+        ("Cluster north has no scale set", False)
+    ]
+
+
+async def test_check_names_an_enterprise_group_that_admits_no_organisation(site):
+    enterprise = site.github.add_enterprise("corp", "acme")
+    site.github.add_group("second", account=enterprise)
+    site.install(site.world.add_cluster("north", arc_version="0.14.1"), "linux", account=enterprise)
+    site.install(site.world.add_cluster("south", arc_version="0.14.1"), "linux", "second", account=enterprise)
+    site.jobs("linux")
+    site.wait(10 * MINUTE)
+    await site.check()
+    assert "Runner group second admits no organisation No job can reach linux in south." in site.text
+
+
+async def test_check_reads_github_with_a_token_from_the_environment(site, monkeypatch):
+    site.single()
+    site.wait(MINUTE)
+    for name, value in {"PATH": "", "GH_HOST": "github.example", "GH_TOKEN": site.github.token}.items():
+        monkeypatch.setenv(name, value)
+    found = await discover(Wanted(("north",)), site.clock, site.rig.seams())
+    assert found.github
+    assert not found.tokens, "gh can't write a token file"

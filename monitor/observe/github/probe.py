@@ -356,9 +356,9 @@ class RestProbe:
             lists_read_at={one.name: read for one in used if (read := self._groups.lists.read_at(one.id)) is not None},
         )
 
-    async def complete(self) -> GitHubObservation:
+    async def complete(self, labels: FurtherLabels | None = None) -> GitHubObservation:
         """Poll once and finish reading long access lists, for commands that look only once."""
-        seen = await self.poll()
+        seen = await self.poll(labels)
         for _ in range(_POLLS_FOR_LISTS):
             if not any(gap.part == ACCESS_LISTS and gap.cause is UnknownCause.STALE for gap in seen.gaps):
                 break

@@ -12,11 +12,15 @@ _VARIABLES = ("GH_TOKEN", "GITHUB_TOKEN")
 _SERVER_VARIABLES = ("GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN")
 
 
+class EnvironmentToken(GhToken):
+    """A token from an environment variable, on a machine where ``gh`` has none."""
+
+
 async def user_token(url: GitHubUrl) -> GhToken | None:
     """Return the user's token for the host of ``url``; None if there is none."""
     login = await GhToken.of(url)
     variable = token_variable(url)
-    return login or (GhToken(url.host, os.environ[variable].strip()) if variable else None)
+    return login or (EnvironmentToken(url.host, os.environ[variable].strip()) if variable else None)
 
 
 def token_variable(url: GitHubUrl) -> str:

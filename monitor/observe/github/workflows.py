@@ -242,7 +242,9 @@ async def read_users(
     users: dict[str, dict[str, float]] = defaultdict(lambda: defaultdict(float))
     for name, jobs in found:
         for labels, an_hour in jobs or ():
-            for pool in routing.candidates(labels).pools:
+            # Jobs that name a scale set and fit none are meant for its pool too, and are worth watching.
+            meant = (routing.candidates([scale_set]).pools for scale_set in routing.misaddressed(labels))
+            for pool in routing.candidates(labels).pools.union(*meant):
                 users[pool][name] += an_hour
     return users
 
