@@ -22,6 +22,9 @@ BETWEEN = """
 pod. What ARC's kinds, nodes or secrets hold beside this is never read. No right to write is ever used: the transport
 to a watched cluster has no verb but GET.
 
+**Optional: `list namespaces`.** If the credentials have this right, a scale set that is being deleted is reported with
+the state of its namespace. The shipped role does not have it, and no check fails without it.
+
 **By namespace instead.** Where a ClusterRole is too much, bind the same rules with Roles in `controller_namespace`
 and in each of `runner_namespaces`, and name those in the configuration: a list is then asked for namespace by
 namespace. `arc-monitor check` tries each right in each namespace.
@@ -53,7 +56,7 @@ FOR_WATCHING = {
     "ephemeralrunners": "why runners do not come up; which of them have a job",
     "deployments": "the controller: its version, and whether it is up",
     "pods": "listeners: running or dying, and how often",
-    "events": "how often listeners started in the last hour; whether nodes are being added; where a job ran",
+    "events": "how often listeners started in the last hour; what runner pods wait for; where a job ran",
     "pods/log": "why a listener dies, such as a session conflict",
 }
 WATCH_PODS = "the last words of a listener that dies between two polls"

@@ -8,32 +8,26 @@ from monitor.assess.job_routing import Refusal, refusal
 from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
 from monitor.assess.matching import group_of, in_group, same_name
 from monitor.assess.rule import REMOVE_IDLE
+from monitor.assess.runner_causes import cause, main_trouble, short_cause
 from monitor.assess.stranding import Alternative, Demand, Holding
 from monitor.model.fleet import Fleet, Member, Thresholds
 from monitor.model.github import Job, folded
 from monitor.model.job_place import Fault, InstalledScaleSet, JobReading, MemberRecord, Option
 from monitor.model.kubernetes import (
+    CREATING,
     NO_POD,
-    NO_ROOM,
     POD_FAILED,
+    PULLING,
     SCALING_UP,
     ClusterObservation,
     RunnerTrouble,
     ScaleSet,
 )
-from monitor.model.text import count, is_command, quoted, span
+from monitor.model.text import count, is_command, quoted
 from monitor.model.verdict import Assessment, Health
 
-_REASONS = {
-    NO_ROOM: "no node has room for its runner",
-    NO_POD: "the cluster refuses to create its runner, such as for a quota that is used up",
-    POD_FAILED: "its runner fails at the start, and is tried again",
-    "TooManyPodFailures": "its runners have failed too often at the start",
-    "ImagePullBackOff": "the image of its runner can't be fetched",
-    "ErrImagePull": "the image of its runner can't be fetched",
-}
-_PROGRESS = {SCALING_UP: "a new node for its runner is being added", "Pulling": "its runner's image is being pulled"}
-_STARTING = frozenset({"", "ContainerCreating"})
+_PROGRESS = frozenset({SCALING_UP, PULLING})
+_STARTING = frozenset({"", CREATING})
 
 RAN_LATELY = 3600.0
 """A group that ran a similar job this many seconds before a job was queued may have been open to that job too."""
@@ -104,23 +98,25 @@ def _prospect(
 ) -> Prospect:
     """Return the condition of a scale set; ``active_at`` is when a job last started or ended there."""
 
-    def result(condition: Condition, cause: str = "", trouble: RunnerTrouble | None = None) -> Prospect:
-        return Prospect(installed, refused, condition, cause, trouble)
+    def result(condition: Condition, text: str = "", trouble: RunnerTrouble | None = None) -> Prospect:
+        return Prospect(installed, refused, condition, text, trouble)
 
     limit = installed.scale_set.max_runners
-    stuck = next((trouble for trouble in installed.troubles if not _is_temporary(trouble, limits, now)), None)
+    stuck = main_trouble(trouble for trouble in installed.troubles if not _is_temporary(trouble, limits, now))
     if failure := _failure(installed):
+        # A finding about the runners has their cause in its sentence, among numbers that a job's owner does not need.
+        failure = cause(stuck) if stuck and short_cause(stuck) in failure else failure
         return result(Condition.FAILED, failure, stuck if installed.listens is not False else None)
     if stuck:
         starts_jobs = now - (installed.started_at or 0.0) < limits.pending_after
-        return result(Condition.SHORT if starts_jobs else Condition.FAILED, _cause(stuck, now), stuck)
+        return result(Condition.SHORT if starts_jobs else Condition.FAILED, cause(stuck), stuck)
     if installed.running and installed.busy == 0 and now - active_at >= limits.pending_after and not installed.troubles:
         return result(Condition.IDLE, f"it has {count(installed.running, 'idle runner')}")
     if _at_limit(installed) and installed.running:
         busy = "" if installed.busy is None else f", with {installed.busy} busy"
         return result(Condition.FULL, f"it is at its limit of {count(limit or 0, 'runner')}{busy}")
     if slow := next((trouble for trouble in installed.troubles if trouble.reason in _PROGRESS), None):
-        return result(Condition.PROGRESSING, _PROGRESS[slow.reason], slow)
+        return result(Condition.PROGRESSING, short_cause(slow), slow)
     if (installed.wanted or 0) > installed.running:
         return result(Condition.STARTING, "a runner is starting")
     return result(Condition.READY)
@@ -139,15 +135,10 @@ def _failure(installed: InstalledScaleSet) -> str:
 
 def _is_temporary(trouble: RunnerTrouble, limits: Thresholds, now: float) -> bool:
     """Return whether pods are on their way, and have not taken longer than such a step does."""
-    allowed = OFFERED_FOR if trouble.reason in _PROGRESS else limits.queue_age if trouble.reason in _STARTING else None
-    return trouble.phase == "Pending" and allowed is not None and now - trouble.since < allowed
-
-
-def _cause(trouble: RunnerTrouble, now: float) -> str:
-    if trouble.reason in _REASONS and "PersistentVolumeClaim" not in trouble.message:
-        return _REASONS[trouble.reason]
-    why = ": ".join(filter(None, (trouble.reason or trouble.phase, trouble.message.rstrip("."))))
-    return f"its runner has not started for {span(now - trouble.since)} ({why})"
+    if trouble.reason in _PROGRESS:
+        return now - trouble.since < OFFERED_FOR
+    starting = trouble.phase == "Pending" and trouble.reason in _STARTING and not trouble.message
+    return starting and now - trouble.since < limits.queue_age
 
 
 def _at_limit(installed: InstalledScaleSet) -> bool:

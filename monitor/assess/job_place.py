@@ -123,7 +123,9 @@ class _Queued:
                 sentence, limit = f"it waits for a runner of {title}", limits.pending_after
                 sentence += f"; {seen} for one" if young >= limit else ""
                 following = "A scale set usually asks for a runner within seconds."
-        messages = tuple(trouble.message for trouble in installed.troubles if trouble.message not in sentence)
+        messages = tuple(
+            trouble.message for trouble in installed.troubles if trouble.message.rstrip(". ") not in sentence
+        )
         place = JobPlace(stage, sentence, messages, following, unknown=self._unknown_group(), **_at(prospect))
         place = place.expected(since + limit if limit else 0.0, self.now)
         return replace(place, step=step if place.stuck or prospect.condition is Condition.FULL else ())

@@ -222,6 +222,7 @@ class Rule:
         severity: Severity | None = None,
         hints: tuple[str, ...] | None = None,
         kind: SubjectKind | None = None,
+        cause: str = "",
     ) -> Finding:
         """Return a finding of this rule about the subject called ``name``; hints are filled in from ``names``.
 
@@ -246,4 +247,5 @@ class Rule:
             impact=impact,
             traits=self.traits,
             family=self.family,
+            cause=cause,
         )

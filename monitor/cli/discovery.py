@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 from monitor.assess import assess
 from monitor.assess.memory import Memory, suspects
+from monitor.assess.one_look import assess_once
 from monitor.cli.check_facts.cluster import facts_of
 from monitor.components import Seams
 from monitor.config import parse
@@ -270,7 +271,7 @@ async def judge(found: Discovery, probes: Mapping[str, KubernetesProbe], clock: 
     while True:
         now = clock.now()
         snapshot = Snapshot(now, ObserverObservation(began, None), clusters, found.github)
-        memory, assessment = assess(memory, snapshot, fleet, {}, now)
+        memory, assessment = assess_once(memory, snapshot, fleet)
         if now - began >= LISTEN_FOR or not _unexplained(memory, fleet.thresholds):
             return replace(found, clusters=clusters, memory=memory, assessment=assessment)
         tell("waiting for the log of a crashing listener")

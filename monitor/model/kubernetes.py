@@ -206,6 +206,7 @@ class ScaleSet:
         uid: of the object; unique across clusters.
         labels: ``spec.runnerScaleSetLabels`` (ARC 0.14), which jobs may use in addition to its name.
         runner_image: image of container ``runner`` in its pod template; empty if there is none.
+        namespace_deleting: whether its namespace is being deleted; None unless it is ``deleting`` and that was read.
     """
 
     name: str
@@ -225,6 +226,7 @@ class ScaleSet:
     uid: str = ""
     labels: tuple[str, ...] = ()
     runner_image: str = ""
+    namespace_deleting: bool | None = None
 
 
 @dataclass(frozen=True, slots=True)

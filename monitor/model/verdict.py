@@ -130,6 +130,7 @@ class Finding:
         since: when the fault began, as far as known.
         impact: whether the evidence includes user impact (jobs wait or are stuck) or total loss.
         traits: of its rule; ``family`` likewise.
+        cause: a few words for the first line of a notification; empty if the rule's title names the cause.
     """
 
     code: str
@@ -145,6 +146,7 @@ class Finding:
     impact: bool = False
     traits: Trait = Trait.NONE
     family: str = ""
+    cause: str = ""
 
     @property
     def paths(self) -> frozenset[Path]:

@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from monitor.assess import RULES, Memory
-from monitor.assess.matching import group_of, place
+from monitor.assess.matching import group_of, in_group, place, same_name
 from monitor.assess.rule import COMPARE_CLUSTERS
 from monitor.assess.rules.sessions import SHARED_SCALE_SET_ID
 from monitor.assess.view import steady_after
@@ -18,7 +18,7 @@ from monitor.model.kubernetes import NO_POD, ClusterObservation, RunnerTrouble, 
 from monitor.model.settings import Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, duration, listed, name_list, quoted
-from monitor.model.verdict import Assessment, Finding, Severity, SubjectKind
+from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
 from monitor.report.document.switches import finding_doc
 from monitor.report.explain.sections import HEAD, QUIET, hints
 from monitor.report.layout import Line
@@ -37,6 +37,8 @@ _NOTED = frozenset({"VersionSkew", "UntestedRelease"})
 """Findings without urgency that matter before the daemon is set up."""
 _TOLD = frozenset({"ClusterAccessDenied"})
 """Findings that the checks of each cluster describe with the exact rule."""
+_ABOUT_RUNNERS = frozenset({"RunnersPending", "SlotsLost"})
+"""Findings that name the reasons why runners do not start."""
 _RANK = {rule.code: number for number, rule in enumerate(RULES)}
 _SHOWN = 3
 """Facts that are printed for each problem."""
@@ -211,7 +213,7 @@ def problems(found: Discovery) -> tuple[Problem, ...]:
         *_findings(found),
         *_without_scale_sets(found),
         *_closed_groups(found),
-        *(problem for name, seen in found.clusters.items() for problem in _runners(seen, _kubectl(found, name))),
+        *(problem for name in found.clusters for problem in _without_finding(found, name)),
     )
 
 
@@ -298,13 +300,20 @@ def _findings(found: Discovery) -> Iterator[Problem]:
                 # Both scale sets with one id have a finding, with the same repair.
                 shared = finding.code == SHARED_SCALE_SET_ID.code
                 shown.setdefault((finding.code, str(finding.hints if shared else finding.subject)), finding)
-    for finding in sorted(shown.values(), key=lambda one: (_RANK[one.code], str(one.subject))):
+    for finding in sorted(shown.values(), key=_order):
         facts = tuple(item.text for item in finding.evidence[:_SHOWN])
         # These ask the daemon, which does not run yet.
         useful = [hint for hint in finding.hints if not hint.startswith(("arc-monitor explain ", "arc-monitor status"))]
         advice = tuple(_to_paste(hint, found) for hint in useful)
         minor = finding.severity is Severity.INFO
-        yield Problem(_TITLES[finding.code], finding.sentence, finding.code, facts, advice, minor=minor)
+        title = _TITLES[finding.code] + (f": {finding.cause}" if finding.cause else "")
+        yield Problem(title, finding.sentence, finding.code, facts, advice, minor=minor)
+
+
+def _order(finding: Finding) -> tuple[bool, bool, int, str]:
+    """Sort causes before what follows from them for a pool, and notes last."""
+    kind = finding.subject.kind
+    return finding.severity is Severity.INFO, kind is SubjectKind.POOL, _RANK[finding.code], str(finding.subject)
 
 
 def _without_scale_sets(found: Discovery) -> Iterator[Problem]:
@@ -363,11 +372,26 @@ def _to_paste(hint: str, found: Discovery) -> str:
     return hint
 
 
-def _runners(seen: ClusterObservation, kubectl: str) -> Iterator[Problem]:
-    for one in seen.runner_troubles or ():
-        lasted = seen.at - one.since
-        if lasted >= SLOW:
-            yield _trouble(one, seen, kubectl, lasted)
+def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
+    """Report stuck runners and missing listeners of a cluster that no finding covers."""
+    seen, kubectl = found.clusters[name], _kubectl(found, name)
+    members = [one for one in found.settings.fleet.members if one.cluster == name] if found.settings else []
+    for scale_set in seen.scale_sets or ():
+        own = [member for member in members if same_name(scale_set, member) and in_group(scale_set, member)]
+        findings = [one for member in own if found.assessment for one in found.assessment.member(member.name).findings]
+        if not {finding.code for finding in findings} & _ABOUT_RUNNERS:
+            for trouble in seen.runner_troubles or ():
+                lasted = seen.at - trouble.since
+                if (trouble.namespace, trouble.scale_set) == (scale_set.namespace, scale_set.name) and lasted >= SLOW:
+                    yield _trouble(trouble, seen, kubectl, lasted)
+        explained = scale_set.deleting or any(finding.health is not Health.HEALTHY for finding in findings)
+        if own and not explained and _listener(seen, scale_set, found.memory) in {"no listener", "listener is down"}:
+            yield Problem(
+                f"{scale_set.scale_set_name} in {name} has no running listener",
+                "It gets no jobs now. A restart takes seconds, and one look can't tell how long this has lasted.",
+                hints=("Run this check again. If the listener is still missing, read the controller's log.",),
+                minor=True,
+            )
 
 
 def _trouble(one: RunnerTrouble, seen: ClusterObservation, kubectl: str, lasted: float) -> Problem:

@@ -203,11 +203,11 @@ CASES = {
     ),
     "a new node": (
         {"sets": [scale_set(troubles=trouble("ScalingUp"))]},
-        ("blocked", False, "a new node for its runner is being added", ""),
+        ("blocked", False, "a new node is being added", ""),
     ),
     "an unknown reason": (
         {"sets": [scale_set(troubles=trouble("CreateContainerConfigError"))]},
-        ("blocked", True, "has not started for 0 s (CreateContainerConfigError)", "describe pod"),
+        ("blocked", True, "stay in CreateContainerConfigError", "describe pod"),
     ),
     "a listener": ({"sets": [scale_set(listens=False)]}, ("blocked", True, "its listener", "get pods -A")),
     "a fault": (
@@ -230,11 +230,11 @@ CASES = {
     "no runner requested for minutes": ({"job": old(200)}, ("queued", True, "it has not asked for one", "get pods")),
     "a container that is created for too long": (
         {"job": old(20), "sets": [scale_set(wanted=1, troubles=trouble("ContainerCreating", 600))]},
-        ("blocked", True, "has not started for 10 min (ContainerCreating)", "describe pod"),
+        ("blocked", True, "but can't: runners stay in ContainerCreating", "describe pod"),
     ),
     "a node that does not come": (
         {"sets": [scale_set(wanted=1, troubles=trouble("ScalingUp", 1000))]},
-        ("blocked", True, "has not started for 16 min", "describe pod"),
+        ("blocked", True, "but can't: a new node is being added", "describe pod"),
     ),
     "wanted runners are not busy runners": (
         {"sets": [scale_set(max_runners=2, wanted=2, troubles=trouble("ContainerCreating", 20))]},

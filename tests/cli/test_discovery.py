@@ -50,7 +50,7 @@ pytestmark = pytest.mark.anyio
             {"fault": "orphan_listener", "cluster": EU, "scale_set": "linux"},
             "Two listeners for one scale set in one cluster",
         ),
-        ({"fault": "runners_pending", "cluster": EU}, "Runners of linux in eu do not start"),
+        ({"fault": "runners_pending", "cluster": EU}, "Runners do not start: no node has room"),
     ],
     ids=["all is well", "no controller", "an orphaned listener", "runners that do not start"],
 )

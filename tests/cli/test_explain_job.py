@@ -79,17 +79,17 @@ def publish(here):
 
 FAULTS = [
     # What is wrong, for how long the job has waited, the stage, words of the answer, words of the one step.
-    ("runners_pending", {"cluster": EU}, 60, "blocked", "no node has room", "describe pod linux-"),
+    ("runners_pending", {"cluster": EU}, 60, "blocked", "no node has room", "get pods"),
     (
         "runners_pending",
         {"cluster": EU, "reason": "ImagePullBackOff"},
         60,
         "blocked",
         "can't be fetched",
-        "describe pod",
+        "get pods",
     ),
-    ("runner_quota", {"cluster": EU, "runners": 0}, 60, "blocked", "refuses to create", "get resourcequota"),
-    ("runners_failing", {"cluster": EU}, 60, "blocked", "runner fails at the start", "describe ephemeralrunner"),
+    ("runner_quota", {"cluster": EU, "runners": 0}, 60, "blocked", "refuses to create", "logs deployment/"),
+    ("runners_failing", {"cluster": EU}, 60, "blocked", "runner fails at the start", "get ephemeralrunners"),
     ("max_runners_zero", {"cluster": EU, "scale_set": "linux"}, 60, "blocked", "maxRunners is 0", "raise maxRunners"),
     ("controller_down", {"cluster": EU}, 60, "blocked", "controller", "kubectl --context eu"),
     ("bad_credentials", {"cluster": EU}, 200, "blocked", "linux in cluster eu should run it", ""),

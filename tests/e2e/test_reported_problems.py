@@ -1,14 +1,19 @@
 """Problems that users of ARC have reported: ``explain``, ``check`` and the daemon name the true cause."""
 
+import json
 import re
 from dataclasses import replace
 
 import pytest
-from e2e.installation import MINUTE, Installation
+from e2e.installation import MINUTE, Installation, waiting
+from e2e.rig import SETTLED, Rig
 from sim import published
 
 from monitor.cli.discovery import Wanted, discover
+from monitor.demo.scenario import named
+from monitor.report.notify.collect import alerts_of
 from monitor.sim import shapes
+from monitor.sim.in_process import InProcessKube
 
 pytestmark = pytest.mark.anyio
 
@@ -146,3 +151,134 @@ async def test_check_reads_github_with_a_token_from_the_environment(site, monkey
     found = await discover(Wanted(("north",)), site.clock, site.rig.seams())
     assert found.github
     assert not found.tokens, "gh can't write a token file"
+
+
+@pytest.mark.parametrize(
+    ("reason", "message", "cause"),
+    [
+        ("FailedCreatePodSandBox", "no free IP address for this pod", "network or sandbox can't be set up"),
+        ("FailedMount", 'secret "cache" not found', "a volume can't be mounted"),
+    ],
+)
+async def test_warning_event_of_a_pod_that_is_never_created_is_the_cause_everywhere(site, reason, message, cause):
+    arc = site.single(max_runners=10)
+    site.jobs("linux")
+    site.wait(5 * MINUTE)
+    status = {"phase": "Pending", "containerStatuses": [waiting("runner", "ContainerCreating")]}
+    site.pods_stay(arc, status, (reason, message))
+    site.wait(MINUTE)
+    job = site.job("linux")
+    site.wait(20 * MINUTE)
+    place = await site.explain(job)
+    assert place.stuck
+    assert f"{cause} ({reason}: {message})" in place.sentence
+    assert "busy" not in site.text
+    first = (await site.check())[0]
+    assert (first.code, cause in first.title, message in first.sentence) == ("RunnersPending", True, True), site.text
+    await site.daemon(5 * MINUTE)
+    alerts = alerts_of(site.rig.status, {}, site.clock.now())
+    assert any(cause in alert.annotations["summary"] for alert in alerts), alerts
+
+
+async def test_check_leads_with_the_sidecar_image_that_cannot_be_pulled(site):
+    arc = site.single()
+    site.jobs("linux")
+    site.wait(5 * MINUTE)
+    sidecar = waiting("dind", "ImagePullBackOff", 'Back-off pulling image "docker:dind"')
+    runner = waiting("runner", "PodInitializing")
+    site.pods_stay(arc, {"phase": "Pending", "initContainerStatuses": [sidecar], "containerStatuses": [runner]})
+    site.wait(12 * MINUTE)
+    found = await site.check()
+    assert "docker:dind" in found[0].sentence, site.text
+    assert sum("docker:dind" in problem.sentence for problem in found if problem.code != "NoHealthyMember") == 1
+    assert "Unexplained" not in site.text
+    assert "stale" not in site.text
+
+
+async def test_jobs_with_an_additional_label_are_reported_by_all(site):
+    site.single(min_runners=1)
+    before = site.jobs("linux")
+    site.wait(5 * MINUTE)
+    await site.daemon(2 * MINUTE)
+    before.stop()
+    site.jobs("self-hosted", "linux", every=60)
+    alerts = await site.watch(20 * MINUTE)
+    assert "self-hosted" in alerts["JobsUnroutable", "linux"].sentence
+    assert [problem.code for problem in await site.check()] == ["JobsUnroutable"], site.text
+    place = await site.explain(site.world.jobs.live()[0])
+    assert place.step[0].endswith("remove the label self-hosted.")
+
+
+async def test_scale_set_in_a_namespace_that_no_controller_watches(site):
+    arc = site.single()
+    site.world.faults.start("second_controller", cluster="north", replicas=1)
+    site.jobs("linux")
+    site.wait(MINUTE)
+    resource = arc.objects.runner_set("gpu", "team-gpu", site.github.url, group="ci", max_runners=5)
+    arc.cluster.put("autoscalingrunnersets", resource)
+    job = site.job("gpu")
+    site.wait(10 * MINUTE)
+    cause = "no controller watches namespace team-gpu"
+    assert cause in (await site.check())[0].title, site.text
+    assert "stale" not in site.text
+    assert cause in (await site.explain(job)).sentence
+    finding = (await site.daemon(4 * MINUTE))["ListenerPodMissing", "gpu@north"]
+    assert cause in finding.sentence
+    assert "GitHub" not in " ".join(finding.hints)
+
+
+@pytest.mark.parametrize(
+    ("namespace", "said", "secret"),
+    [
+        ({"deletionTimestamp": "2027-01-15T08:00:00Z"}, "Its whole namespace is being deleted.", False),
+        ({}, "Probably its GitHub secret was deleted first, which", True),
+        (None, "The cause was not read.", True),
+    ],
+)
+async def test_stuck_deletion_names_the_namespace_if_it_may_be_read(tmp_path, monkeypatch, namespace, said, secret):
+    plain = InProcessKube.get
+
+    async def get(self, path, *arguments, **options):
+        answer = await plain(self, path, *arguments, **options)
+        if path != "/api/v1/namespaces":
+            return answer
+        item = {"metadata": {"name": "arc-runners", **(namespace or {})}}
+        body = json.dumps({"kind": "NamespaceList", "metadata": {}, "items": [item]})
+        return replace(answer, status=403 if namespace is None else 200, body=body.encode())
+
+    monkeypatch.setattr(InProcessKube, "get", get)
+    rig = Rig(tmp_path)
+    await rig.run(SETTLED)
+    [event] = [one for one in named("C7").events if one.does == "fault"]
+    rig.world.faults.start(event.what, **event.arguments)
+    status = await rig.run(300, until=rig.found("DeletionStuck"))
+    finding = rig.found("DeletionStuck")(status)
+    assert said in finding.sentence
+    assert any("create it again" in hint for hint in finding.hints) is secret
+    assert "ClusterAccessDenied" not in rig.codes()
+
+
+async def test_healthy_cluster_is_not_blamed_for_the_jobs_of_its_neighbour(site):
+    for name in ("north", "south"):
+        site.group(name, "web")
+        arc = site.world.add_cluster(name, arc_version="0.14.1")
+        for pool in ("linux", "windows", "nightly"):
+            site.install(arc, pool, name, namespace=pool, max_runners=16)
+    site.jobs("linux", every=60, lasts=10 * MINUTE)
+    site.wait(20 * MINUTE)
+    await site.daemon(3 * MINUTE, "defaults: {mode: auto}")
+    site.world.faults.start("runners_pending", cluster="south")
+    early = await site.watch(5 * MINUTE)
+    assert ("RunnersPending", "linux@south") in early
+    assert not [key for key in early | await site.watch(8 * MINUTE) if "north" in key[1]]
+
+
+async def test_uneven_load_alerts_nobody(site):
+    for name in ("north", "south"):
+        site.group(name)
+        site.install(site.world.add_cluster(name), "linux", name, max_runners=500)
+    site.world.faults.start("assignment_race", cluster="north")
+    site.jobs("linux", every=10, lasts=5 * MINUTE)
+    site.wait(10 * MINUTE)
+    assert not await site.daemon(6 * MINUTE)
+    assert "UnevenLoad" in site.rig.codes()

@@ -31,8 +31,18 @@ _NONE = (
     REMOVE_IDLE,
     *RESTART_CONTROLLER,
 )
+_UNWATCHED = (
+    (
+        "If no controller watches the namespace, install the scale set in one that a controller watches, or install a "
+        "controller for it. The chart's flags.watchSingleNamespace limits a controller to one namespace:"
+    ),
+    (
+        "kubectl --context {context} get deployments -A -l app.kubernetes.io/part-of=gha-rs-controller "
+        "-L actions.github.com/controller-watch-single-namespace"
+    ),
+)
 _UNREGISTERED = (
-    "If a scale set never got an id, GitHub refused it, and the controller's log shows why:",
+    "If a scale set never got an id, GitHub has probably refused its registration. The controller's log shows why:",
     CONTROLLER_LOG,
     "The App must be installed for {organization} and may manage self-hosted runners; runner group {group} must exist:",
     "{gh_api}/actions/runner-groups --jq '.runner_groups[].name'",
@@ -55,18 +65,27 @@ def _listener_pod_missing(view: View) -> Iterator[Finding]:
         blame = "the controller does not create it again" if listener else "the controller has not created one"
         if _node_lost(listener):
             blame = "ARC creates no other one until that pod is deleted"
+        unwatched = f"no controller watches namespace {member.scale_set.namespace}" if _unwatched(member) else ""
         yield LISTENER_POD_MISSING.finding(
             member.name,
-            f"{member.name} has had no working listener for {span(lasted)}: {text}; {blame}.",
+            f"{member.name} has had no working listener for {span(lasted)}: {unwatched or f'{text}; {blame}'}.",
             (member.cluster_fact(f"{text}, for {span(lasted)}"),),
             health=Health.FAILED,
             names=member.names,
             since=since,
             hints=_missing_hints(member),
+            cause=unwatched,
         )
 
 
+def _unwatched(member: MemberView) -> bool:
+    """Return whether the cluster's controllers all watch other namespaces."""
+    return bool(member.cluster.controllers) and not member.controllers
+
+
 def _missing_hints(member: MemberView) -> tuple[str, ...]:
+    if _unwatched(member):
+        return _UNWATCHED
     if _node_lost(member.listener):
         return _NODE_LOST
     if member.listener is not None:
@@ -119,7 +138,7 @@ LISTENER_POD_MISSING = Rule(
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_listener_pod_missing,
-    hints=(*_POD, *_NODE_LOST, *_NONE, *_UNREGISTERED),
+    hints=(*_POD, *_NODE_LOST, *_NONE, *_UNWATCHED, *_UNREGISTERED),
     sources=("ARC#4331", "ARC#4432", "ARC#4200", "ARC#4469"),
     runbook="listener-pod-missing",
     alert="ArcMonitorMemberFailed",

@@ -16,6 +16,7 @@ from monitor.assess.rule import (
     Rule,
     for_runners,
 )
+from monitor.assess.runner_causes import cause, main_trouble, short_cause
 from monitor.assess.runner_facts import left_over, unregistered
 from monitor.assess.service import JobFlow
 from monitor.assess.view import MemberView, View
@@ -43,21 +44,23 @@ def _runners_pending(view: View) -> Iterator[Finding]:
         if member.wanted <= member.running or member.scale_set is None:
             continue
         created = any(one.pending or one.failed for one in member.runner_sets or ())
+        trouble = main_trouble(member.troubles) if created else None
+        why = f": {cause(trouble)}" if trouble else ""
         if flow.backlog is not None and flow.backlog.source is Path.KUBERNETES:
             lasted, since = flow.stalled_for, flow.backlog.stalled_since
             if lasted >= member.thresholds.pending_after and not flow.holding:
                 jobs, none = count(flow.backlog.count, "job"), "none has started" if created else "ARC has created none"
                 sentence = (
-                    f"Runners of {member.name} aren't starting, with {jobs} queued: {_counts(member)}, and {none} for "
-                    f"{span(lasted)}."
+                    f"Runners of {member.name} aren't starting, with {jobs} queued{why}. It has {_counts(member)}; "
+                    f"{none} for {span(lasted)}."
                 )
             elif flow.overdue and not flow.at_limit:
-                sentence, since = _too_few(member, flow), member.at - flow.waited
+                sentence, since = _too_few(member, flow, why), member.at - flow.waited
             else:
                 continue
         elif stuck is not None and not member.listener_down and _only_spares(member, stuck.since):
             since = stuck.since
-            sentence = f"The idle runners of {member.name} aren't starting: {_counts(member)}. No job needs them yet."
+            sentence = f"The idle runners of {member.name} aren't starting{why}. No job needs them yet."
         else:
             continue
         yield RUNNERS_PENDING.finding(
@@ -68,6 +71,7 @@ def _runners_pending(view: View) -> Iterator[Finding]:
             names=member.names,
             since=since,
             hints=(*for_runners(member.troubles), _EXPLAIN) if created else _NONE_CREATED,
+            cause=short_cause(trouble) if trouble else "",
         )
 
 
@@ -75,9 +79,11 @@ def _only_spares(member: MemberView, since: float) -> bool:
     return member.at - max(since, member.last_job_at or since) >= member.thresholds.pending_after
 
 
-def _too_few(member: MemberView, flow: JobFlow) -> str:
-    why = "Nodes are being added or images pulled" if flow.progressing else "The cluster can't start enough runners"
-    return f"Jobs of {member.name} are queued for {span(flow.waited)}. {why}: {_counts(member)}."
+def _too_few(member: MemberView, flow: JobFlow, why: str) -> str:
+    what = (
+        "Nodes are being added or images pulled" if flow.progressing else f"The cluster can't start enough runners{why}"
+    )
+    return f"Jobs of {member.name} are queued for {span(flow.waited)}. {what}. It has {_counts(member)}."
 
 
 def _counts(member: MemberView) -> str:

@@ -137,6 +137,30 @@ NAME_TAKEN = Rule(
 )
 
 
+_FINALIZERS = "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} -o yaml"
+_SECRET_DELETED = (
+    "If the GitHub secret is gone, create it again under its old name; the controller then completes the deletion.",
+    _FINALIZERS,
+    CONTROLLER_LOG,
+)
+_NAMESPACE_DELETED = (
+    (
+        "If the namespace is being deleted, nothing can be created in it, and the controller may have lost its rights "
+        "there. Remove the finalizers of ARC's objects in it, wait until it is gone, and install the scale set again."
+    ),
+    _FINALIZERS,
+)
+_DELETION_CAUSES = {
+    True: ("Its whole namespace is being deleted.", _NAMESPACE_DELETED),
+    False: ("Probably its GitHub secret was deleted first, which its finalizer needs.", _SECRET_DELETED),
+    None: (
+        "The cause was not read. Probably its GitHub secret was deleted first, or its namespace is being deleted.",
+        tuple(dict.fromkeys((*_SECRET_DELETED, *_NAMESPACE_DELETED))),
+    ),
+}
+"""The cause and the hints, by whether the namespace is being deleted."""
+
+
 def _deletion_stuck(view: View) -> Iterator[Finding]:
     """Report that the deletion of a member's AutoscalingRunnerSet hangs, because a finalizer can't complete."""
     for member in view.members:
@@ -148,13 +172,15 @@ def _deletion_stuck(view: View) -> Iterator[Finding]:
             f"the deletion of AutoscalingRunnerSet {own.namespace}/{own.name} has not finished for "
             f"{span(view.now - since)}"
         )
+        why, hints = _DELETION_CAUSES[own.namespace_deleting]
         yield DELETION_STUCK.finding(
             member.name,
-            f"In cluster {member.member.cluster} {text}: its GitHub secret was probably deleted first, which its "
-            "finalizer needs; its scale set stays at GitHub.",
+            f"In cluster {member.member.cluster} {text}. {why} Its scale set stays at GitHub.",
             (member.cluster_fact(text),),
             health=Health.FAILED,
             names=member.names | {"scale_set": own.name, "namespace": own.namespace},
+            hints=hints,
+            cause="its namespace is being deleted" if own.namespace_deleting else "",
         )
 
 
@@ -180,11 +206,7 @@ DELETION_STUCK = Rule(
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_deletion_stuck,
-    hints=(
-        "Create the GitHub secret again under its old name; the controller then completes the deletion.",
-        "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} -o yaml",
-        CONTROLLER_LOG,
-    ),
+    hints=_DELETION_CAUSES[None][1],
     sources=("ARC#4655", "ARC#2941"),
     runbook="deletion-stuck",
     alert="ArcMonitorFinding",

@@ -1,4 +1,4 @@
-"""Read Events about pods: when listeners were started, and for which pods a node is added or an image is pulled.
+"""Read Events about pods: when listeners were started, and what runner pods wait for.
 
 Events exist for about an hour. They are the most expensive list for the API server: they come from etcd, all of a
 namespace whatever the selector. While every listener has a running pod, they are rarely read, and the others only for
@@ -7,7 +7,7 @@ namespaces with pods that wait. Cluster Autoscaler records ``TriggeredScaleUp`` 
 """
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -16,6 +16,7 @@ from monitor.model.kubernetes import Listener, ListenerPod, ListenerStart
 from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.failures import Failure, combined
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
+from monitor.observe.log import clean
 
 EVENTS = Query(
     "listener_starts",
@@ -116,3 +117,30 @@ async def pods_with(reader: Reader, namespace: str, reasons: Sequence[str]) -> f
         events = await reader.part(Query("runner_troubles", list_reader.EVENTS, _PODS, selector), (namespace,))
         found |= frozenset(events.items or ())
     return found
+
+
+class _Warning(api_types.Event, frozen=True):
+    message: str | None = None
+
+
+def _warning(source: _Warning, _: float) -> tuple[str, str, str]:
+    text = clean(f"{source.reason}: {source.message or ''}")
+    return source.last_timestamp or source.event_time or "", source.involved_object.name, text
+
+
+_WARNINGS = Query(
+    "runner_troubles",
+    list_reader.EVENTS,
+    decode.decoder(_Warning, _warning),
+    {"fieldSelector": "type=Warning,involvedObject.kind=Pod"},
+    most_pages=4,
+)
+
+_BEFORE_A_NODE = "FailedScheduling:"
+
+
+async def newest_warning(reader: Reader, namespace: str, pods: Collection[str]) -> str:
+    """Return the newest Warning Event of these scheduled pods as ``REASON: MESSAGE``; empty if none can be read."""
+    events = (await reader.part(_WARNINGS, (namespace,))).items or ()
+    own = (event for event in events if event[1] in pods and not event[2].startswith(_BEFORE_A_NODE))
+    return max(own, default=("", "", ""))[2]

@@ -39,6 +39,7 @@ from monitor.observe.kubernetes.failures import Failure, combined, of_error, unk
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.listener_log_reader import ListenerWatch
 from monitor.observe.kubernetes.listener_metrics import ListenerMetricsReader
+from monitor.observe.kubernetes.namespaces import with_namespaces
 from monitor.observe.kubernetes.runner_jobs import RunnerJobReader, trace
 from monitor.observe.kubernetes.runners import RunnerReader
 from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport
@@ -241,6 +242,7 @@ class KubernetesProbe:
             starts,
         )
         gauges, gauge_gaps = await self._gauges(reader, examined, controllers.result().items or ())
+        installed = await with_namespaces(reader, scale_sets.result().items)
         jobs, job_gaps = working.result()
         gaps = (*(gap for part in parts for gap in part.gaps), *log_gaps, *why_gaps, *job_gaps, *gauge_gaps)
         ended = self._clock.now()
@@ -249,7 +251,7 @@ class KubernetesProbe:
             cluster=self._access.name,
             at=ended,
             signal=self._signal(parts, gaps, began, ended),
-            scale_sets=scale_sets.result().items,
+            scale_sets=installed,
             listeners=listeners.result().items,
             listener_pods=examined,
             listener_starts=starts.items,

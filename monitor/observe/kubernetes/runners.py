@@ -456,6 +456,9 @@ class RunnerReader:
                 if creating := {name for name, reason in pods.starting.items() if reason == CREATING}:
                     pulling = await events.pods_with(reader, one.namespace, events.IMAGE_PULL)
                     pods.on_their_way(creating & pulling, PULLING)
+                    # A pod's status does not say why its network or volumes are not ready.
+                    if (stuck := pods.counts.get(("Pending", CREATING))) and now - stuck.since >= SHORT:
+                        stuck.message = await events.newest_warning(reader, one.namespace, creating - pulling)
                 _add_pods(tally, pods)
             known.troubles = tuple(tally.troubles(one))
         return tuple(gaps)

@@ -283,7 +283,7 @@ def _of_finding(finding: Finding, labels: Mapping[str, str], now: float) -> Aler
     since = now if finding.since is None else min(finding.since, now)
     return _alert(
         {**labels, **own},
-        title_of(finding.code, finding.subject.kind),
+        title_of(finding.code, finding.subject.kind) + (f" ({finding.cause})" if finding.cause else ""),
         description,
         since,
         BASE_URL + runbook_path(finding.code),

@@ -1,0 +1,56 @@
+"""Rules about jobs that reach no scale set."""
+
+from collections.abc import Iterator
+
+from monitor.assess.rule import EXPLAIN_JOB, Rule
+from monitor.assess.view import View
+from monitor.model.text import count, span
+from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind
+
+
+def _jobs_unroutable(view: View) -> Iterator[Finding]:
+    """Report jobs that name a pool's scale set together with a label that it lacks."""
+    if not any(github.observation and github.observation.unroutable for github in view.github.values()):
+        return
+    for pool, members in view.pools.items():
+        for member in members:
+            seen = member.github.observation if member.github else None
+            jobs = seen.unroutable.get(member.member.scale_set) if seen else None
+            if jobs is None or jobs.oldest_at is None or view.now - jobs.oldest_at < view.thresholds.queue_age:
+                continue
+            asked = " or ".join(f"[{', '.join(labels)}]" for labels in jobs.contested)
+            age = span(view.now - jobs.oldest_at)
+            queued = f"{count(jobs.count, 'job')} for {pool} can't start, the oldest queued for {age}"
+            yield JOBS_UNROUTABLE.finding(
+                pool,
+                f"{queued}. No monitored scale set has all labels of runs-on: {asked}.",
+                (member.github_fact(f"queued jobs ask for {asked}"),),
+                health=Health.DEGRADED,
+                names={"label": member.member.scale_set} | ({"job": jobs.urls[0]} if jobs.urls else {}),
+                since=jobs.oldest_at,
+                impact=True,
+            )
+            break
+
+
+JOBS_UNROUTABLE = Rule(
+    code="JobsUnroutable",
+    catalogue=("E5",),
+    title="Jobs ask for labels that no scale set has",
+    looks_for="jobs of a sentinel repository, queued for queue_age, that name a scale set and a label that it lacks",
+    evidence_against="the jobs start, on a runner that is not monitored, or are cancelled",
+    reaction=Reaction.ALERT,
+    severity=Severity.TICKET,
+    kind=SubjectKind.POOL,
+    find=_jobs_unroutable,
+    hints=(
+        (
+            "Write 'runs-on: {label}' in the workflow. A scale set has only its name as a label, and from ARC 0.14 on "
+            "the scaleSetLabels that it was created with. It does not have self-hosted by default."
+        ),
+        EXPLAIN_JOB,
+    ),
+    sources=("ARC#4408",),
+    runbook="jobs-unroutable",
+    alert="ArcMonitorFinding",
+)

@@ -1,0 +1,85 @@
+"""In every scenario, ``explain ADDRESS``, ``stranded``, ``status``, ``check`` and the daemon's API agree."""
+
+from contextlib import suppress
+
+import pytest
+from e2e.installation import address_of, stranded
+from e2e.play import ScenarioRig, happen, run_until
+
+from monitor.cli.discovery import Wanted, discover
+from monitor.cli.job import Sources, find
+from monitor.config.units import parse_duration
+from monitor.demo.scenario import library, named
+from monitor.model.errors import MonitorError
+from monitor.model.urls import JobAddress
+from monitor.report.discovery import problems
+from monitor.report.document.build import document
+from monitor.report.explain.job_records import member_records
+from monitor.sim.jobs import JobState
+
+pytestmark = pytest.mark.anyio
+
+QUICK = {"D1", "F1", "M1"}
+"""The scenarios that `make test` plays."""
+
+ASKED_AFTER = 7 * 60.0
+"""Seconds after the last event of a scenario, if it lasts that long: jobs have then waited for longer than is usual."""
+
+CAUSES = {"RunnersPending", "ControllerDown", "MaxRunnersZero", "ListenerNotStarting", "DeletionStuck"}
+"""Findings that follow from one look at a cluster."""
+
+
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=() if name in QUICK else pytest.mark.full) for name in sorted(library())]
+)
+async def test_commands_and_daemon_agree_on_place_cause_and_remedy(name, tmp_path):
+    scenario = named(name)
+    if scenario.expect.refused:
+        return
+    rig = ScenarioRig(tmp_path, fleet=scenario.fleet)
+    await rig.run(parse_duration(scenario.settle))
+    began, asked = rig.clock.now(), {}
+    for event in scenario.events:
+        await run_until(rig, began + event.at, None)
+        await happen(rig, event, asked)
+    await run_until(rig, min(rig.clock.now() + ASKED_AFTER, began + parse_duration(scenario.lasts)), None)
+    await rig.look()
+    rig.status = await rig.daemon.cycle()
+    listed = await stranded(rig)
+    queued = [job for job in rig.world.jobs.live() if job.status == "queued" and job.repository.name == "web"]
+    for job in queued[:1] + queued[1:][-1:]:
+        with suppress(MonitorError):  # GitHub may be down
+            await agree_on_job(rig, job, listed)
+    with suppress(MonitorError):
+        await check_agrees(rig)
+
+
+async def agree_on_job(rig, job, listed):
+    address, status = JobAddress.parse(address_of(rig.world.github, job)), document(rig.status)
+    answer = await rig.daemon.jobs.answer(address)
+    sources = Sources(rig.settings, records=member_records(status, rig.clock.now()))
+    _, place = await find(address, sources, rig.clock, rig.seams())
+    if job.state is JobState.STRANDED:
+        assert (answer.stuck, place.stuck) == (True, True), place
+    if listed is not None and job.id in listed:
+        cluster = listed[job.id]["member"].rpartition("@")[2]
+        assert (answer.state, place.state) == ("stranded", "stranded"), (answer, place)
+        assert answer.cluster == place.cluster
+        assert cluster == place.cluster or not place.certain
+        assert place.stage == "blocked" or place.step[-1] == answer.step[-1] == listed[job.id]["command"]
+    if answer.finding and answer.cluster == place.cluster:
+        members = {member.name: member for pool in status.pools for member in pool.members}
+        finding = next(one for one in members[place.member].verdict.findings if one.code == answer.finding)
+        assert place.finding == answer.finding
+        assert place.stage != "blocked" or place.step[-1] in finding.hints, place
+
+
+async def check_agrees(rig):
+    wanted = Wanted(tuple(rig.world.clusters), every=True, token_file=str(rig.folder / "token"))
+    found = await discover(wanted, rig.clock, rig.seams())
+    codes = {problem.code for problem in problems(found)}
+    lasting = {one.code for one in rig.status.assessment.findings if rig.clock.now() - one.since >= 180}
+    assert lasting & CAUSES <= codes, rig.told()
+    findings = found.assessment.findings if found.assessment else ()
+    explained = {finding.subject for finding in findings if finding.code in CAUSES}
+    assert not [one for one in findings if one.code == "Unexplained" and one.subject in explained]
