@@ -22,7 +22,7 @@ CATALOGUE = {
 IDS = {f"{letter}{number}" for letter, numbers in CATALOGUE.items() for number in numbers}
 
 
-TELLING = {"A1", "A4", "A9", "B1", "C5", "D1", "D12", "F11", "M3", "P01", "P18", "P39"}
+TELLING = {"A1", "A4", "A9", "B1", "C5", "D1", "D12", "F11", "K2", "K14", "M3", "P01", "P18", "P39"}
 """The scenarios that `make test` plays; `make test-all` plays every one."""
 
 
