@@ -134,6 +134,10 @@ def _look(wanted: "Wanted", output: Output) -> None:
     wrong = problems(found)
     if output is Output.TABLE:
         print_lines(lines(found, wrong, next_commands(found, wanted)))
+        if len(found.clusters) > 1 and any(problem.code == "DuplicateScaleSet" for problem in wrong):
+            print(
+                f"For a plan that fixes the 409: $ {wanted.command('setup', () if wanted.every else wanted.contexts)}"
+            )
     else:
         print_data(data(found, wrong), output)
     raise typer.Exit(Exit.CHECK_FAILED if any(not one.minor for one in wrong) else Exit.OK)

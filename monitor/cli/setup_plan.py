@@ -58,6 +58,8 @@ async def write_plan(
     found = await discover(wanted, clock, seams, tell)
     access = _connection(found, wanted)
     survey = _survey(found, wanted, access)
+    survey = replace(survey, clusters=tuple(_with_steady_metrics(each, folder) for each in survey.clusters))
+    choices = replace(choices, metrics=tuple(cluster.name for cluster in survey.clusters if cluster.metrics))
 
     http = seams.http(access.url.api, Timing().request_timeout, TlsFiles(access.ca_file))
     client = GitHubClient(access, http, clock, None if wanted.token_file else await GhToken.of(access.url))
@@ -127,6 +129,12 @@ def _survey(found: Discovery, wanted: Wanted, access: GitHubAccess) -> Survey:
     owner = f"{access.url.owner}/" if access.url.scope is not Scope.ENTERPRISE else ""
     sentinels = tuple(sorted(name.removeprefix(owner) for name in access.sentinel_repositories))
     return Survey(access.name, access.url, tuple(clusters), {}, sentinels, wanted.kubeconfig, wanted.token_file)
+
+
+def _with_steady_metrics(cluster: Cluster, folder: PlanFolder) -> Cluster:
+    """Keep ``metrics`` while a listener restarts, and once the cluster's access is granted with or without them."""
+    before = cluster.name in folder.choices.metrics
+    return replace(cluster, metrics=before or (cluster.metrics and not folder.has(kubeconfig_of(cluster))))
 
 
 def _server(kubeconfig: str, context: str) -> str:

@@ -66,12 +66,14 @@ class Choices:
         layout: None to choose by what is installed.
         order: cluster names, the preferred one first.
         app_id: of the GitHub App; empty before it is registered, as ``app_installation`` is 0.
+        metrics: names of the clusters whose listeners' metrics are read.
     """
 
     layout: Layout | None = None
     order: tuple[str, ...] = ()
     app_id: str = ""
     app_installation: int = 0
+    metrics: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,10 +3,12 @@
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
+from commands.kubectl import Failed
 from docs.pages import DOCS
 from setup_plan.site import CONFLICT
 
 from monitor.cli.options import UsageError
+from monitor.config import load
 from monitor.model.errors import Permanent
 from monitor.setup.plan import LAYOUTS
 
@@ -55,6 +57,26 @@ async def test_second_run_keeps_choices_and_edits(open_site):
     assert "installation: 7" in (site.plan / "config.yaml.new").read_text()
     assert "mode: observe" in (site.plan / "values.yaml").read_text()
     assert "was kept" not in await site.setup()
+
+
+async def test_listener_metrics_stay_as_the_access_was_granted(open_site):
+    site = await open_site()
+    await site.setup()
+    (site.plan / "kubeconfigs").mkdir()
+    (site.plan / "kubeconfigs" / "us").write_text("granted while its listener was crashing")
+    site.world.arcs["eu"].scale_set("arc-runner-set").wedge(wedged=True)
+    await site.wait(60.0)  # the listener in us gets the session
+    site.world.arcs["eu"].scale_set("arc-runner-set").wedge(wedged=False)
+    await site.wait(60.0)
+    assert "active in eu" in await site.setup()
+    clusters = load(site.plan / "config.yaml").clusters
+    assert {name: access.listener_metrics for name, access in clusters.items()} == {"eu": True, "us": False}
+
+
+async def test_check_points_from_a_409_to_setup(open_site):
+    site = await open_site()
+    with pytest.raises(Failed, match=r"DuplicateScaleSet(?s:.*)\$ arc-monitor setup --context us --context eu\n"):
+        await site.arc_monitor(["check", "--context", "us", "--context", "eu"])
 
 
 async def test_script_of_another_layout_is_removed(open_site):

@@ -21,6 +21,7 @@ from packaging.utils import canonicalize_name
 from supply.lock import LOCKS, extras, pins, text
 
 from monitor import __version__
+from monitor.cli.setup_folder import shipped_files
 from monitor.report.alerts import FOLDERS
 from tools import audit
 
@@ -61,6 +62,7 @@ def test_a_wheel_has_everything_that_commands_print_and_write(tmp_path):
         wanted = {str(one.relative_to(ROOT / folder)) for one in (ROOT / folder).rglob("*") if one.is_file()}
         place = f"monitor/shipped/{name}/"
         assert {one.removeprefix(place) for one in names if one.startswith(place)} == wanted
+    assert {f"monitor/shipped/{name}" for name in shipped_files()} <= set(names)
 
 
 def test_the_sbom_holds_what_is_locked_with_its_hashes(tmp_path: Path) -> None:

@@ -1,0 +1,144 @@
+"""The plan, carried out word for word while jobs run, ends in automatic failover."""
+
+import re
+
+import pytest
+from commands.kubectl import Failed
+from setup_plan.site import CONFLICT
+
+from monitor.model.switch import Outcome, SwitchKind
+from monitor.sim.github import SessionConflict
+from monitor.sim.jobs import JobState
+
+pytestmark = [pytest.mark.anyio, pytest.mark.real("jq")]
+
+CHART_STEP = "Move the daemon to a management cluster"
+ONE_CLUSTER = CONFLICT.replace("us: {region: us, arc: 0.12.1, scale_sets: {arc-runner-set: {}}}", "us: {arc: none}")
+TWO_GROUPS = """
+organizations:
+  northwind:
+    repositories: [api, shop, ml]
+    runner_groups: {ML team: [ml]}
+clusters:
+  eu: {scale_sets: {arc-runner-set: {min_runners: 2}, gpu: {runner_group: ML team}}}
+  us: {scale_sets: {arc-runner-set: {min_runners: 2}, gpu: {runner_group: ML team}}}
+workloads:
+  arc-runner-set: {repositories: [api, shop], every: 12, lasts: 50}
+  gpu: {repositories: [ml], every: 30, lasts: 50}
+"""
+
+
+def count_conflicts(site, monkeypatch):
+    """Return a list that gets the cluster of each listener that is refused with a 409."""
+    refused, open_session = [], site.world.github.open_session
+
+    def counting(*arguments, **options):
+        try:
+            return open_session(*arguments, **options)
+        except SessionConflict:
+            refused.append(options["cluster"])
+            raise
+
+    monkeypatch.setattr(site.world.github, "open_session", counting)
+    return refused
+
+
+def next_steps(printed):
+    return [int(number) for number in re.findall(r"step (\d+)", printed.splitlines()[-1])]
+
+
+def unfinished_runs(site, before):
+    """Return the runs from before a time whose newest attempt has not succeeded."""
+    newest = {job.run_id: job for job in site.world.jobs.all()}
+    began = {job.run_id for job in site.world.jobs.all() if job.created_at < before}
+    return [newest[run] for run in began if newest[run].conclusion != "success"]
+
+
+@pytest.mark.parametrize(
+    ("world", "layout", "proof"),
+    [
+        (CONFLICT, "standby", SwitchKind.DRILL),
+        (CONFLICT, "variable", SwitchKind.SWITCHOVER),
+        (CONFLICT, "active-active", SwitchKind.DRAIN),
+        (TWO_GROUPS, "standby", SwitchKind.DRILL),
+        (ONE_CLUSTER, "standby", SwitchKind.DRILL),
+    ],
+    ids=["409", "409 without runner groups", "409 to active-active", "two groups on ARC 0.14", "one cluster"],
+)
+async def test_plan_ends_in_automatic_failover_without_a_lost_job(open_site, monkeypatch, world, layout, proof):
+    site = await open_site(world)
+    default = site.world.github.groups.named("Default")
+    conflicts = count_conflicts(site, monkeypatch)
+    printed = await site.setup("--layout", layout)
+    for number, title in enumerate(list(site.steps())[:-1], 1):
+        if site.steps()[title].strip() != "Done.":
+            assert number in next_steps(printed), printed
+            await site.do(title)
+            if title == "Set up the scale sets in us":
+                conflicts.clear()
+            await site.wait(10.0)
+            printed = await site.setup()
+    assert next_steps(printed) == [list(site.steps()).index(CHART_STEP) + 1]
+    assert conflicts == []
+    assert site.world.github.groups.named("Default") == default
+    metrics = {name for name, access in site.settings.clusters.items() if access.listener_metrics}
+    binding = ("ClusterRoleBinding", "arc-monitor-listener-metrics")
+    assert "eu" in metrics
+    assert {name for name, applied in site.tools.applied.items() if binding in applied} == metrics
+    assert {switch.outcome for switch in site.switches()} == {Outcome.DONE}
+    assert proof in {switch.kind for switch in site.switches()}
+
+    await site.run(360.0)
+    failed_at = site.clock.now()
+    assert unfinished_runs(site, failed_at - 120.0) == []
+    assert {job.attempt for job in site.world.jobs.all()} == {1}
+    assert max(job.started_at - job.created_at for job in site.world.jobs.all() if job.started_at) < 90.0
+
+    site.world.faults.start("runners_pending", cluster="eu")
+    await site.run(900.0, lambda status: any(switch.kind is SwitchKind.FAILOVER for switch in status.switches))
+    await site.run(900.0, lambda _: not unfinished_runs(site, failed_at + 300.0))
+    failovers = [switch for switch in site.switches() if switch.kind is SwitchKind.FAILOVER]
+    assert {(switch.automatic, switch.outcome) for switch in failovers} == {(True, Outcome.DONE)}
+    assert {job.cluster for job in site.world.jobs.all() if job.state is JobState.RUNNING} == {"us"}
+
+
+async def test_script_changes_nothing_before_the_runner_group_exists(open_site):
+    site = await open_site()
+    await site.setup()
+    with pytest.raises(Failed, match="The runner group arc-eu does not exist"):
+        await site.do("Set up the scale sets in eu")
+    assert site.world.arcs["eu"].scale_set("arc-runner-set").group == ""
+    assert not site.world.arcs["eu"].idle
+
+
+async def test_failed_upgrade_restarts_the_controller_and_spares_the_serving_scale_set(open_site):
+    site = await open_site()
+    serving = site.world.scale_set("eu", "arc-runner-set")
+    await site.setup()
+    await site.do("Add the canary workflow")
+    await site.do("Create a runner group for each cluster")
+    site.tools.failing = True
+    with pytest.raises(Failed, match="UPGRADE FAILED"):
+        await site.do("Set up the scale sets in us")
+    assert not site.world.arcs["us"].idle
+    assert (site.world.github.group_of(serving).name, serving.session.cluster) == ("Default", "eu")
+    assert next_steps(await site.setup()) == [3]
+
+
+async def test_open_standby_group_is_closed_and_the_active_one_keeps_its_repositories(open_site):
+    site = await open_site("""
+        organizations: {northwind: {repositories: [api, shop], runner_groups: {west: [api, shop], east: [api, shop]}}}
+        clusters:
+          eu: {scale_sets: {linux: {runner_group: west}}}
+          us: {scale_sets: {linux: {runner_group: east}}}
+    """)
+    assert "--layout active-active" in await site.setup()
+    await site.setup("--layout", "standby")
+    await site.do("Add the canary workflow")
+    await site.do("Create a runner group for each cluster")
+    github = site.world.github
+    lists = [
+        {github.repositories[id_].name for id_ in github.groups.named(name).repositories} for name in ("east", "west")
+    ]
+    assert sorted(lists, key=len) == [{"arc-monitor-canary"}, {"api", "shop", "arc-monitor-canary"}]
+    assert next_steps(await site.setup()) == [5]
