@@ -131,7 +131,9 @@ def _describe(gate: Gate, present: RunnerGroup | None, canary: str) -> str:
         text += " The canary repository is added." if canary else ""
     else:
         text = f"`{name}` has the visibility `{gate.visibility.value}`, as `{model}` has today."
-    return text if present is None else f"{text} **The group exists, and these commands replace its access list.**"
+    if present is None:
+        return text
+    return f"{text} **The group exists. These commands replace its access list, which affects every runner in it.**"
 
 
 def _group(survey: Survey, target: Target, gate: Gate, file: str) -> Iterator[str]:

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from monitor.config.draft import valid_name
@@ -151,17 +151,17 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
     families = _families(survey, by_suffix=layout is Layout.VARIABLE)
     clusters = _by_preference(survey, families, choices.order)
     new = [cluster for cluster in clusters if not cluster.scale_sets]
-    owners = _group_owners(survey, clusters)
+    left_out = {label: family[0] for label, family in families.items() if len(family) + len(new) < 2}
+    owners = _group_owners(survey, clusters, left_out.values())
     taken = {name.casefold() for cluster in clusters for name in (cluster.name, cluster.region)}
-    pools, notes, gates = list[Pool](), list[str](), dict[str, Gate]()
+    pools, gates = list[Pool](), dict[str, Gate]()
     for label, family in families.items():
+        if label in left_out:
+            continue
         installed = sorted(family, key=lambda each: clusters.index(each.cluster))
         if layout is Layout.STANDBY:  # a pool that is active in another cluster stays there
             installed.sort(key=lambda each: _width(_group(survey, each)), reverse=True)
         _refuse_twins(label, installed)
-        if len(installed) + len(new) < 2:
-            notes.append(_alone(label, installed[0]))
-            continue
         if layout is Layout.VARIABLE:
             members = tuple(_named_members(label, installed, new))
         else:
@@ -169,7 +169,9 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
             members = tuple(_grouped_members(survey, installed, new, owners))
             for member in members:
                 serves = layout is Layout.ACTIVE_ACTIVE or member is members[0]
-                gates.setdefault(member.group.casefold(), Gate(member.group, model, serves))
+                known = gates.get(member.group.casefold())
+                if known is None or (serves and not known.open):  # never close a group that a pool depends on
+                    gates[member.group.casefold()] = Gate(member.group, model, serves)
         name = valid_name(label)
         pools.append(Pool(f"{name}-runners" if name.casefold() in taken else name, label, members))
     if not pools:
@@ -178,7 +180,8 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
         )
     involved = {member.cluster.name for pool in pools for member in pool.members}
     used = tuple(cluster for cluster in clusters if cluster.name in involved)
-    return Target(layout, used, tuple(pools), tuple(gates.values()), _canary(survey), tuple(notes))
+    notes = tuple(_alone(label, installation) for label, installation in left_out.items())
+    return Target(layout, used, tuple(pools), tuple(gates.values()), _canary(survey), notes)
 
 
 def _installations(clusters: Sequence[Cluster]) -> list[Installation]:
@@ -245,9 +248,13 @@ def _by_preference(survey: Survey, families: Mapping[str, list[Installation]], o
     )
 
 
-def _group_owners(survey: Survey, clusters: Sequence[Cluster]) -> dict[str, str]:
-    """Return the cluster that may keep each runner group. None keeps the Default group or an enterprise's."""
-    owners: dict[str, str] = {}
+def _group_owners(survey: Survey, clusters: Sequence[Cluster], left_out: Iterable[Installation]) -> dict[str, str]:
+    """Return the cluster that may keep each runner group as its gate.
+
+    None keeps the Default group or an enterprise's. A group with a scale set that is left out has the owner ``""``,
+    because closing it would stop that scale set's jobs.
+    """
+    owners = {installation.group.casefold(): "" for installation in left_out}
     for installation in _installations(clusters):
         group = survey.groups.get(installation.group.casefold())
         if group is not None and not group.default and not group.inherited:
@@ -264,8 +271,10 @@ def _grouped_members(
         group = _group(survey, source)
         if owners.get(group.name.casefold()) == cluster.name:
             return group.name
-        stem = "arc" if group.default else valid_name(group.name).removesuffix(f"-{installed[0].cluster.name}")
-        return f"{stem}-{cluster.name}"
+        stem = "arc" if group.default else valid_name(group.name).removesuffix(f"-{source.cluster.name}")
+        stem = stem.removesuffix(f"-{installed[0].cluster.name}")
+        name = f"{stem}-{cluster.name}"
+        return name if owners.get(name.casefold(), cluster.name) == cluster.name else f"{name}-failover"
 
     name = installed[0].scale_set.scale_set_name
     for number, each in enumerate(installed):

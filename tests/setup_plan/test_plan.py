@@ -106,6 +106,26 @@ def test_pool_in_one_cluster_is_left_out_with_a_note():
     assert "gpu" not in plan.files["arc/eu.sh"]
 
 
+@pytest.mark.parametrize(
+    ("alone_in", "gates"), [("eu", ["arc-eu-failover", "arc-us"]), ("us", ["arc-eu", "arc-us-failover"])]
+)
+def test_group_of_a_pool_that_is_left_out_is_no_gate(alone_in, gates):
+    clusters = [
+        cluster(name, *(scale_set(pool, f"arc-{name}") for pool in ["linux", *["gpu"] * (name == alone_in)]))
+        for name in ("eu", "us")
+    ]
+    found = survey(*clusters, groups=[group(2, "arc-eu", "web"), group(3, "arc-us", "web")])
+    assert [gate.name for gate in choose_target(found, Choices(Layout.STANDBY)).gates] == gates
+
+
+def test_group_that_one_pool_is_active_in_stays_open():
+    eu = cluster("eu", scale_set("arm", "west"), scale_set("linux", "east"))
+    us = cluster("us", scale_set("arm", "ci"), scale_set("linux", "ci"))
+    found = survey(eu, us, groups=[WEST, CI, group(3, "east")])
+    gates = choose_target(found, Choices(Layout.STANDBY)).gates
+    assert {gate.name: gate.open for gate in gates} == {"west": True, "ci": True, "east": False}
+
+
 def test_new_groups_serve_no_more_than_the_old_one():
     workflow = "acme/web/.github/workflows/deploy.yaml@refs/heads/main"
     old = group(1, "Default", "web", default=True, restricted_to_workflows=True, selected_workflows=(workflow,))
