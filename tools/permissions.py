@@ -26,7 +26,7 @@ END = """
 | for | permission |
 |---|---|
 | a pool's `canary_workflow` | `actions=write` on its repository |
-| `arc-monitor stranded --rescue` on `automation.rescue_repositories` | `actions=write` on those |
+| `rescue: auto`, and `arc-monitor stranded --rescue` | `actions=write` on the repositories whose jobs are re-run |
 | an enterprise's runner groups | `manage_runners:enterprise` of a classic token; GitHub accepts no other kind |
 | a classic token instead | `admin:org` for an organisation; `repo` for a repository and private sentinels |
 

@@ -10,6 +10,7 @@ import structlog
 
 from monitor.assess.stranding import time_scale
 from monitor.decide.demand import DemandRecord, readings, with_reading
+from monitor.decide.rescue import PastRescues
 from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError
@@ -59,6 +60,7 @@ class PoolUsage:
         from_runners: by pool, the repositories whose jobs its runners have run.
         from_webhooks: by connection, the repositories that webhooks have reported jobs of.
         stranded: ids of the jobs that were found to be stranded by the last search for each member.
+        rescues: the runs that the daemon has tried to re-run, as of the last search that followed a switch.
     """
 
     def __init__(self) -> None:
@@ -66,6 +68,7 @@ class PoolUsage:
         self.from_runners: dict[str, RecentRepositories] = defaultdict(RecentRepositories)
         self.from_webhooks: dict[str, RecentRepositories] = defaultdict(RecentRepositories)
         self.stranded: dict[str, frozenset[int]] = {}
+        self.rescues = PastRescues()
         self._observed_at: dict[str, float] = {}
         self._sampled_at: dict[str, float] = {}
         self._sample_due: dict[str, None] = {}

@@ -57,8 +57,8 @@ class _Progress:
     """How far the search for one switch has come in this process.
 
     Attributes:
-        read_at: when each repository was last read completely.
-        runs: the runs that had a stranded or undecided job.
+        read_at: when each repository was last read completely, by its case-folded name.
+        runs: the runs that had a stranded or undecided job, each with the name of its member.
         rescues: the daemon's requests to re-run its jobs, oldest first.
     """
 
@@ -81,6 +81,7 @@ class StrandedJobFollowUp:
         self._progress: dict[str, _Progress] = {}
         self._rescues_seen = 0
         self._not_before = 0.0
+        self._pause = 0.0
         self._spent_until = 0.0
 
     def update(self, snapshot: Snapshot, assessment: Assessment, situation: Situation, *, leads: bool) -> None:
@@ -107,8 +108,11 @@ class StrandedJobFollowUp:
             try:
                 await self._look(switches, self._search.evidence(assessment, situation))
             except MonitorError as error:
-                self._not_before = self._clock.now() + self._fleet.timing.poll
+                self._pause = min(max(2 * self._pause, self._fleet.timing.cycle), self._fleet.thresholds.queue_age / 2)
+                self._not_before = self._clock.now() + self._pause
                 log.warning("stranded jobs not known", switches=names, reason=str(error))
+            else:
+                self._pause = 0.0
             finally:
                 self._latest = None  # data that a cycle stored meanwhile do not include this search
 
@@ -126,7 +130,9 @@ class StrandedJobFollowUp:
         requests = sorted(
             (one for intent in switches for one in self._progress[intent.id].rescues), key=lambda one: one.at
         )
-        past = PastRescues((request.at, run) for request in requests for run in runs_of(request))
+        past = self._search.usage.rescues = PastRescues(
+            (request.at, run) for request in requests for run in runs_of(request)
+        )
         members = {intent.id: members_of(intent, evidence) for intent in switches}
         found, repositories = Found(), dict[str, list[str]]()
         for connection in sorted({member.gate.connection for own in members.values() for member in own}):
@@ -162,7 +168,9 @@ class StrandedJobFollowUp:
             *(run for one in progress for run, member in one.runs.items() if member in names),
             *past.unfinished(names),
         ])  # fmt: skip
-        read_at = {name: min(one.read_at.get(name, 0.0) for one in progress) for name in coverage.repositories}
+        read_at = {
+            name: min(one.read_at.get(name.casefold(), 0.0) for one in progress) for name in coverage.repositories
+        }
         conclusive = max(conclusive_at(intent, evidence) for intent in switches)
         pending = sorted((name for name, at in read_at.items() if at < conclusive), key=read_at.__getitem__)
         undecided = any(intent.stranded and intent.stranded.undecided for intent in switches)
@@ -184,7 +192,7 @@ class StrandedJobFollowUp:
         jobs = [job for job in found.jobs if job.member in names and (job.since <= until or job.status == "completed")]
         undecided = [one for one in found.undecided if one.member.name in names and one.job.created_at <= until]
         progress.searched_at = now
-        progress.read_at |= dict.fromkeys(found.complete, now)
+        progress.read_at |= {name.casefold(): now for name in found.complete}
         progress.runs = {
             **{run: member for run, member in progress.runs.items() if run in found.unread},
             **{(job.repository, job.run_id): job.member for job in jobs},
@@ -203,7 +211,7 @@ class StrandedJobFollowUp:
         left = replace(
             looked_after(intent, jobs, unread, unknown, now),
             undecided=len(undecided),
-            partial=any(progress.read_at.get(name, 0.0) < needed for name in repositories),
+            partial=any(progress.read_at.get(name.casefold(), 0.0) < needed for name in repositories),
             kept_up={holder.name: holder.kept_up for holder in holders if holder.kept_up and not holder.serves},
         )
         if worth_storing(intent.stranded, left):

@@ -8,20 +8,25 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+import structlog
+
 from monitor.act.pool_usage import PoolUsage
 from monitor.assess.stranding import StrandingState
-from monitor.decide.rescue import LISTED, PastRescues, RunDecision, decide_runs
+from monitor.decide.rescue import LISTED, PastRescues, RunDecision, decide_runs, with_runs_at_work
 from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Run, Visibility
 from monitor.model.ports import ClusterProbe, Jobs
-from monitor.model.runs import RunQuery, RunSearch
+from monitor.model.runs import RunQuery
 from monitor.model.settings import RescueSettings
 from monitor.model.switch import StrandedJob
 from monitor.model.text import count, name_list
 from monitor.model.verdict import Assessment, Health
+from monitor.observe.concurrency import gather_all
+
+log = structlog.get_logger(__name__)
 
 MOST_REPOSITORIES = 100
 """Most repositories per connection that one search reads."""
@@ -153,7 +158,7 @@ class StrandedJobSearch:
             coverage = await self.coverage(own, evidence)
             repositories = distinct([*(name for name, _ in runs), *coverage.repositories])
             query = RunQuery(tuple(repositories), runs, since=evidence.now - self._settings.max_age)
-            found = merged(found, await self.read(own, evidence, coverage, query, PastRescues()))
+            found = merged(found, await self.read(own, evidence, coverage, query, self.usage.rescues))
         return found
 
     async def coverage(self, members: Sequence[Member], evidence: StrandingEvidence) -> Coverage:
@@ -196,7 +201,11 @@ class StrandedJobSearch:
         connection, names = members[0].gate.connection, {member.name for member in members}
         repositories, skipped = query.repositories[:MOST_REPOSITORIES], query.repositories[MOST_REPOSITORIES:]
         seen = await self._jobs.search(connection, replace(query, repositories=repositories))
-        judged = [one for one in self._judge(connection, seen, evidence, past, names) if one.member.name in names]
+        known = frozenset[int]().union(*(self.usage.stranded.get(name, ()) for name in names))
+        owed = [one for run in seen.runs for one in past.owed(run, self._fleet)]
+        judged = [one for one in (*owed, *evidence.judge(connection, seen.runs, known)) if one.member.name in names]
+        if any(one.stranding.state in LISTED and one.job.status == "queued" and not one.run.running for one in judged):
+            judged = with_runs_at_work(judged, await self._runs_at_work(members, evidence), known)
         stranded = {one.job.id for one in judged if one.stranding.state in LISTED}
         for name in names:
             certain = (one for one in judged if one.member.name == name and one.stranding.state is StrandingState.YES)
@@ -226,12 +235,21 @@ class StrandedJobSearch:
             requests=seen.requests,
         )
 
-    def _judge(
-        self, connection: str, seen: RunSearch, evidence: StrandingEvidence, past: PastRescues, members: Iterable[str]
-    ) -> list[Judged]:
-        known = frozenset[int]().union(*(self.usage.stranded.get(name, ()) for name in members))
-        owed = [one for run in seen.runs for one in past.owed(run, self._fleet)]
-        return [*owed, *evidence.judge(connection, seen.runs, known)]
+    async def _runs_at_work(self, members: Sequence[Member], evidence: StrandingEvidence) -> frozenset[Run]:
+        """Return the runs that have a job on a runner in the clusters where the members' pools are open."""
+        others = (other for member in members for other in self._fleet.pools[member.pool].members)
+        clusters = {other.cluster for other in others if evidence.serves(other) and evidence.holding(other).demand}
+        found = await gather_all(self._runs_in(cluster, evidence.now) for cluster in sorted(clusters))
+        return frozenset[Run]().union(*found)
+
+    async def _runs_in(self, cluster: str, now: float) -> frozenset[Run]:
+        try:
+            runs = await self._clusters[cluster].runs()
+        except MonitorError as error:
+            log.warning("runs on runners not known", cluster=cluster, reason=str(error))
+            return frozenset()
+        self.usage.note_runs(self._fleet, cluster, runs, now)
+        return frozenset[Run]().union(*runs.values())
 
     async def _ask_clusters(self, members: Sequence[Member], evidence: StrandingEvidence) -> Found:
         """Learn the repositories of the jobs that run on unhealthy and closed members, which may not finish."""

@@ -19,6 +19,9 @@ from monitor.model.text import clock, span
 ASSIGNED_LATE = 120.0
 """Seconds after a gate has closed for which GitHub may still assign jobs to the member."""
 
+SEEN_ASSIGNED_LATE = 900.0
+"""The same, as long as its cluster asks for more runners. Later requests are for canaries or warm runners."""
+
 DEMAND_LAG = 20.0
 """Seconds from queueing a job until the cluster that it is assigned to asks for a runner."""
 
@@ -104,7 +107,9 @@ class Holding:
 
     def assigned_until(self, scale: float = 1.0) -> float:
         """Return the last time at which GitHub may have assigned a job to the closed member."""
-        return max((self.closed_at or 0.0) + ASSIGNED_LATE * scale, self.assigned_at or 0.0)
+        closed_at = self.closed_at or 0.0
+        seen = min(self.assigned_at or 0.0, closed_at + SEEN_ASSIGNED_LATE * scale)
+        return max(closed_at + ASSIGNED_LATE * scale, seen)
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,7 +24,6 @@ class DemandRecord:
         demand: the newest reading.
         scale_sets: namespace and name of its AutoscalingRunnerSets.
         wanted: the runners that its listener has asked for.
-        clear_at: when it was last healthy with no job waiting for a runner.
         kept_up: it has started every job that it was assigned before this time.
         assigned_at: when its listener last asked for more runners.
     """
@@ -32,7 +31,6 @@ class DemandRecord:
     demand: Demand
     scale_sets: tuple[tuple[str, str], ...] = ()
     wanted: int = 0
-    clear_at: float | None = None
     kept_up: float | None = None
     assigned_at: float | None = None
 
@@ -100,10 +98,12 @@ def with_reading(
     record = replace(before, demand=demand, scale_sets=reading.scale_sets, wanted=reading.wanted) if before else reading
     if before is not None and reading.wanted > before.wanted:
         record = replace(record, assigned_at=demand.at)
-    if not healthy or demand.waiting or demand.full:
+    if demand.waiting or demand.full or not serves:
         return record
-    if not serves:
-        return replace(record, clear_at=demand.at)
-    # A cluster whose listener hangs wants no runners either, so only a job start proves that it gets its jobs.
-    proven = min(demand.at, started_at or 0.0) - OVERTAKEN_BY * scale
-    return replace(record, clear_at=demand.at, kept_up=max(proven, demand.at - UNNOTICED_FOR * scale))
+    # A cluster whose listener hangs wants no runners either, so it takes a job start or a long healthy time as proof.
+    proofs = [
+        record.kept_up,
+        started_at and min(demand.at, started_at) - OVERTAKEN_BY * scale,
+        demand.at - UNNOTICED_FOR * scale if healthy else None,
+    ]
+    return replace(record, kept_up=max(filter(None, proofs), default=None))

@@ -104,6 +104,26 @@ class RunDecision:
     due: bool
 
 
+def with_runs_at_work(judged: Iterable[Judged], at_work: Collection[Run], known: Collection[int]) -> list[Judged]:
+    """Correct what GitHub's lists show by what runners are doing. The lists lag, and may call a running job queued.
+
+    Args:
+        judged: from the lists.
+        at_work: the runs that have a job on a runner.
+        known: ids of the jobs that were found to be stranded before.
+    """
+    busy = {(repository.casefold(), number) for repository, number in at_work}
+    corrected = []
+    for one in judged:
+        if one.run.running or (one.run.repository.casefold(), one.run.id) not in busy:
+            corrected.append(one)
+            continue
+        doubtful = one.job.status == "queued" and one.stranding.state in LISTED and one.job.id not in known
+        found = Stranding(StrandingState.UNDECIDED) if doubtful else one.stranding
+        corrected.append(replace(one, run=replace(one.run, on_runner=True), stranding=found))
+    return corrected
+
+
 def decide_runs(
     judged: Iterable[Judged], evidence: StrandingEvidence, settings: RescueSettings, past: PastRescues
 ) -> list[RunDecision]:
@@ -178,7 +198,7 @@ class _StrandedRun:
         return ""
 
     def _passing_obstacle(self) -> str:
-        if running := self._run.running:
+        if running := max(self._run.running, self._run.on_runner):
             return f"cancelling its run would also stop {count(running, 'running job')}"
         stranded = {one.job.id for one in self._jobs}
         if (

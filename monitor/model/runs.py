@@ -27,6 +27,7 @@ class RunJobs:
         conclusion: empty until the run has ended.
         attempt: starts at 1, and grows with each re-run.
         superseded: whether a newer run of its workflow, event and branch was seen for another commit.
+        on_runner: whether a cluster shows one of its jobs on a runner, although GitHub lists none as running.
     """
 
     repository: str
@@ -35,6 +36,7 @@ class RunJobs:
     conclusion: str = ""
     attempt: int = 1
     superseded: bool = False
+    on_runner: bool = False
 
     @property
     def key(self) -> Run:

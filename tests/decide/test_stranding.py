@@ -48,6 +48,7 @@ WANTS_TWO = {"demand": Demand(NOW, waiting=2), "assigned_at": NOW - 100}
         pytest.param({"closed_at": QUEUED - 90}, CLEAR, (), YES, id="queued shortly after the close"),
         pytest.param({"closed_at": QUEUED - 200}, CLEAR, (), NO, id="queued long after the close"),
         pytest.param({"closed_at": QUEUED - 200, "assigned_at": QUEUED + 5}, CLEAR, (), YES, id="and still assigned"),
+        pytest.param({"closed_at": QUEUED - 1000, "assigned_at": NOW}, CLEAR, (), NO, id="a canary runs there later"),
         pytest.param({"serves": True}, CLEAR, (), NO, id="the member is open"),
     ],
 )
@@ -90,13 +91,12 @@ def test_old_job_is_judged_by_its_state_and_age(job, holder, other, state) -> No
         (Demand(NOW, 0), True, True, None, NOW - 900),
         (Demand(NOW, 1), True, True, NOW, None),
         (Demand(NOW, 0, full=True), True, True, NOW, None),
-        (Demand(NOW, 0), False, True, NOW, None),
+        (Demand(NOW, 0), False, True, NOW - 1000, NOW - 1060),
+        (Demand(NOW, 0), False, True, None, None),
         (Demand(NOW, 0), True, False, NOW, None),
     ],
 )
-def test_member_keeps_up_only_while_open_healthy_and_without_backlog(
-    demand, healthy, serves, started_at, kept_up
-) -> None:
+def test_member_keeps_up_only_while_open_and_without_backlog(demand, healthy, serves, started_at, kept_up) -> None:
     record = with_reading(None, DemandRecord(demand), healthy=healthy, serves=serves, started_at=started_at)
     assert record.kept_up == kept_up
 

@@ -167,6 +167,20 @@ async def test_jobs_that_a_working_member_is_still_starting_are_not_touched(tmp_
     assert outage.writes() == []
 
 
+async def test_running_job_that_github_still_lists_as_queued_is_not_touched(tmp_path: Path) -> None:
+    outage = await Outage(tmp_path).start()
+    outage.faults.start("job_lists_lag", seconds=60.0)
+    (job,) = outage.strand()
+    await outage.fail_over()
+    running = []
+    for _ in range(5):
+        running.append(outage.queue("api", duration=400.0))
+        await outage.rig.run(15)
+    await outage.rig.run(240)
+    assert [(outage.writes(one), one.state) for one in running] == [([], JobState.RUNNING)] * 5
+    assert outage.ran_away(job)
+
+
 async def test_job_assigned_after_the_gate_closed_is_re_run(tmp_path: Path) -> None:
     outage = await Outage(tmp_path).start()
     outage.faults.start("routing_lag", seconds=90.0)
@@ -299,6 +313,26 @@ async def test_cancelled_run_is_re_run_after_a_long_outage_of_github(tmp_path: P
     outage.rig.crash()
     await outage.rig.run(420)
     assert (outage.writes(), outage.ran_away(job)) == (["cancel", "rerun"], True)
+
+
+@pytest.mark.full
+async def test_run_that_was_cancelled_and_could_not_be_re_run_stays_an_open_problem(
+    tmp_path: Path, monkeypatch
+) -> None:
+    outage = await Outage(tmp_path).start()
+
+    async def refused(*_, **__):
+        raise Unauthorised("403 This workflow run cannot be retried")
+
+    monkeypatch.setattr(GitHubJobs, "rerun", refused)
+    (job,) = outage.strand()
+    await outage.fail_over()
+    await outage.rig.run(420)
+    assert (outage.headline.title, outage.writes()) == ("1 job is stranded in eu-west", ["cancel"])
+    monkeypatch.undo()
+    assert (await ask(outage.rig, Verb.STRANDED, HOME, rescue="true")).code == "ok"
+    await outage.rig.run(90)
+    assert outage.ran_away(job)
 
 
 async def crash_at(folder: Path, request: int, *, lands: bool) -> bool:

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from monitor.model.errors import MonitorError, Permanent
+from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.github import Job, Run
 from monitor.model.runs import RunJobs, RunQuery, RunSearch
 from monitor.model.text import count
@@ -137,14 +137,15 @@ async def search_runs(client: GitHubClient, query: RunQuery) -> RunSearch:
     """Read the runs of a query. One unreadable repository or run does not hide the others.
 
     Raises:
-        MonitorError: nothing could be read.
+        Transient: no repository could be read, and a retry may work.
     """
     counted = client.counters.counted
     tried = await gather_all(_tried(_listing(client, name)) for name in query.repositories)
     listings = {name: part for name, part in zip(query.repositories, tried, strict=True) if isinstance(part, _Listing)}
     errors = [part for part in tried if isinstance(part, MonitorError)]
-    if errors and not listings:
-        raise errors[0]
+    passing = [error for error in errors if isinstance(error, Transient)]
+    if passing and not listings:
+        raise passing[0]
     listed = {(name, number): run for name, part in listings.items() for number, run in part.runs.items()}
     chosen, left_out = _chosen(query, listed, client.skew)
     read = await gather_all(_tried(_with_jobs(client, run, listings.get(run[0]))) for run in chosen)

@@ -89,8 +89,10 @@ async def test_a_repository_that_is_gone_hides_no_other(scene: Bench) -> None:
     seen = await search(scene, ("acme/web", "acme/gone"))
     assert seen.complete == {"acme/web"}
     assert any("/repos/acme/gone/actions/runs" in line for line in seen.unknown)
+    assert len((await search(scene, ("acme/gone",))).unknown) == 1
+    scene.github.on("GET /repos/acme/down/actions/runs", reply({}, 502))
     with pytest.raises(MonitorError):
-        await search(scene, ("acme/gone",))
+        await search(scene, ("acme/gone", "acme/down"))
 
 
 RUN = {"workflow_run_id": 7, "run_url": "https://api.github.com/r/7", "html_url": "https://github.com/acme/web/r/7"}
