@@ -290,7 +290,8 @@ def stranded(
     config: ConfigOption = None,
     by: AsOption = "",
     rescue: Annotated[
-        bool, typer.Option("--rescue", help="cancel and re-run their workflow runs, where the configuration allows it")
+        bool,
+        typer.Option("--rescue", help="cancel and re-run their workflow runs, within the automation.rescue_* limits"),
     ] = False,
     yes: YesOption = False,
     dry_run: DryRunOption = False,

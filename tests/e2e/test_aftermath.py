@@ -8,7 +8,7 @@ from e2e.test_verbs import SETTLED, ask
 
 from monitor.decide.stranded_jobs import shut_members
 from monitor.model.request import Verb
-from monitor.model.switch import Intent
+from monitor.model.switch import Intent, SwitchKind
 from monitor.report.document.build import document
 from monitor.report.incident import incident
 
@@ -25,7 +25,7 @@ async def left(folder: Path, until=None) -> Rig:
 
 
 def switch(rig: Rig) -> Intent:
-    (found,) = rig.switches()
+    (found,) = (one for one in rig.switches() if one.kind is SwitchKind.FAILOVER)
     return found
 
 
@@ -37,7 +37,7 @@ async def test_the_jobs_that_a_failover_left_are_kept_with_it_until_they_run_els
     assert {job.member for job in behind.standing} == {f"linux@{HOME}"}
     assert f"`arc-monitor stranded linux@{HOME}`" in incident(switch(rig))
     assert rig.status is not None
-    (told,) = document(rig.status).switches
+    (told,) = (one for one in document(rig.status).switches if one.kind == "failover")
     assert told.stranded is not None
     assert [job.job for job in told.stranded.jobs] == [job.id for job in behind.jobs]
     assert (await ask(rig, Verb.STRANDED, "", rescue="true")).code == "ok"

@@ -64,3 +64,8 @@ def test_outage_of_new_jobs_stays_in_the_title() -> None:
     before, after = headline(samples.blocked()), with_jobs(samples.blocked(), JOB)
     assert (before.level, after.title, after.attention) == ("bad", before.title, "now")
     assert after.sentence.endswith("1 job is stranded in east-1.")
+
+
+def test_jobs_of_a_pool_that_was_removed_are_not_in_the_headline() -> None:
+    switch = replace(samples.ended(NOW), pools=("gone",), stranded=LeftBehind(NOW, (JOB,)))
+    assert headline(replace(samples.well(), switches=(switch,))).title == "All is well"

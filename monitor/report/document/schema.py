@@ -557,7 +557,8 @@ class StrandedJobDoc(Struct, frozen=True):
     """A job that is assigned to a member that will not run it. ``freed_at`` is null while it is stranded.
 
     ``member`` is the most likely one. ``since`` is when the job began to wait. ``command`` is a shell command that lets
-    it run elsewhere.
+    it run elsewhere. ``automatic`` is true if the daemon re-runs it, ``superseded`` if a newer run has replaced its
+    run. ``obstacle`` is why ``arc-monitor stranded --rescue`` would skip it.
     """
 
     repository: str
@@ -571,19 +572,23 @@ class StrandedJobDoc(Struct, frozen=True):
     url: str
     command: str
     freed_at: float | None
+    automatic: bool = False
+    superseded: bool = False
+    obstacle: str = ""
 
 
 class LeftBehindDoc(Struct, frozen=True):
     """The jobs that a switch left stranded, as known ``at`` that time.
 
     ``more`` is the number of further ones that are not listed. ``unknown`` names what could not be read: an empty list
-    does not mean that there are none.
+    does not mean that there are none. ``undecided`` is the number of queued jobs of which it is too early to say.
     """
 
     at: float
     jobs: list[StrandedJobDoc]
     more: int
     unknown: list[str]
+    undecided: int = 0
 
 
 class SwitchDoc(Struct, frozen=True):

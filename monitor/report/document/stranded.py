@@ -20,7 +20,7 @@ A user may have cancelled it on purpose, and nothing else would ever resolve it.
 
 def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
     """Return the headline with the stranded jobs; they come first unless new jobs can't run either."""
-    switches = [intent for intent in status.switches if strands(intent)]
+    switches = [intent for intent in status.switches if strands(intent) and status.fleet.pools.keys() & intent.pools]
     lists = [intent.stranded for intent in switches if intent.stranded]
     jobs = list({job.id: job for left in lists for job in left.standing if _open(job, status.at)}.values())
     if not jobs:

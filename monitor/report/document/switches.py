@@ -175,10 +175,13 @@ def _left_behind(left: LeftBehind) -> LeftBehindDoc:
             url=job.url,
             command=job.command,
             freed_at=job.freed_at,
+            automatic=job.automatic,
+            superseded=job.superseded,
+            obstacle=job.obstacle,
         )
         for job in left.jobs
     ]
-    return LeftBehindDoc(left.at, jobs, left.more, list(left.unknown))
+    return LeftBehindDoc(left.at, jobs, left.more, list(left.unknown), left.undecided)
 
 
 def _steps(intent: Intent) -> list[StepDoc]:
