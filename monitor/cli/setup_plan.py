@@ -12,7 +12,7 @@ from monitor.cli.setup_folder import PlanFolder, shipped_files
 from monitor.components import Seams
 from monitor.config import parse
 from monitor.config.draft import STORE, region_of
-from monitor.model.errors import MonitorError, Permanent, Unauthorised
+from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.fleet import Timing
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.ports import Clock
@@ -24,7 +24,7 @@ from monitor.model.urls import Scope
 from monitor.observe.github.auth import GhToken, needed
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import GroupReader, Part
-from monitor.observe.kubernetes.kubeconfig import choose
+from monitor.observe.kubernetes.kubeconfig import server_of
 from monitor.report.discovery import Absence, Discovery, registered_at
 from monitor.setup.config_files import CONFIG, TOKEN, kubeconfig_of, laptop_config
 from monitor.setup.github_steps import APP_KEY
@@ -124,7 +124,7 @@ def _survey(found: Discovery, wanted: Wanted, access: GitHubAccess) -> Survey:
         if left_out is None or (not wanted.every and left_out.why in {Absence.EMPTY, Absence.NO_ARC}):
             scale_sets = registered_at(access.url.url, (seen.scale_sets if seen else None) or ())
             metrics = name in configured and configured[name].listener_metrics
-            region = region_of(context, _server(wanted.kubeconfig, context))
+            region = region_of(context, server_of(wanted.kubeconfig, context))
             clusters.append(Cluster(name, context, region, scale_sets, seen, metrics))
     owner = f"{access.url.owner}/" if access.url.scope is not Scope.ENTERPRISE else ""
     sentinels = tuple(sorted(name.removeprefix(owner) for name in access.sentinel_repositories))
@@ -135,13 +135,6 @@ def _with_steady_metrics(cluster: Cluster, folder: PlanFolder) -> Cluster:
     """Keep ``metrics`` while a listener restarts, and once the cluster's access is granted with or without them."""
     before = cluster.name in folder.choices.metrics
     return replace(cluster, metrics=before or (cluster.metrics and not folder.has(kubeconfig_of(cluster))))
-
-
-def _server(kubeconfig: str, context: str) -> str:
-    try:
-        return str(choose(kubeconfig, context).cluster["server"])
-    except MonitorError:
-        return ""
 
 
 def _groups_in_use(survey: Survey) -> set[str]:

@@ -1,6 +1,7 @@
 """Stories on a real node: what Kubernetes does, and what arc-monitor says in its pod."""
 
 import json
+import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
@@ -10,9 +11,12 @@ from typing import Any
 import pytest
 from cluster.images import RUNNER
 from cluster.installed import RUNNERS, STALE_SESSION, URL, Installed, cluster
-from helm.chart import NAMESPACE
+from cluster.planned import reinstall_as_planned
+from helm.chart import NAMESPACE, RELEASE
 from integration.daemon import findings, summary
 from kube.controlplane import until
+
+from monitor.report.document.schema import decode
 
 pytestmark = [pytest.mark.real(each) for each in ("node", "scaleset", "helm", "kubectl")]
 
@@ -137,3 +141,17 @@ def test_a_node_that_is_lost(here: Installed) -> None:
     finally:
         here.node.thaw_kubelet()
     wait_for_job(here, time.time())
+
+
+def test_chart_values_of_the_plan_run(here: Installed) -> None:
+    """It replaces the release that the other stories use, so it comes last."""
+    reinstall_as_planned(here)
+    kubectl = ["kubectl", "--kubeconfig", str(here.kubeconfig), "--namespace", NAMESPACE]
+    status = [*kubectl, "exec", f"statefulset/{RELEASE}", "--", "arc-monitor", "status", "--output", "json"]
+
+    def job_seen() -> bool:
+        printed = subprocess.run(status, capture_output=True, check=False).stdout
+        return bool(printed) and any(member.last_job_at for pool in decode(printed).pools for member in pool.members)
+
+    until(job_seen, "the planned daemon has seen a job start", WAITS)
+    assert (here.node.folder / "disk" / "recording.db").is_file()

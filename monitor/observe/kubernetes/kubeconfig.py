@@ -77,6 +77,14 @@ def choose(path: str, context: str) -> Context:
     return Context(where, cluster, user, files)
 
 
+def server_of(path: str, context: str) -> str:
+    """Return the URL of a context's API server; empty if the kubeconfig can't be read."""
+    try:
+        return str(choose(path, context).cluster["server"])
+    except Unauthorised:
+        return ""
+
+
 def context_names(path: str) -> tuple[str, ...]:
     """Return the names of all contexts, the current one first; raises what ``choose`` raises."""
     contents = _read(path)
