@@ -32,7 +32,7 @@ from monitor.model.fleet import Fleet, GateRef
 from monitor.model.ports import Clock, Store
 from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest, without_line_breaks
 from monitor.model.rescue import is_rescue
-from monitor.model.switch import Course, HistoryEntry, Intent, Outcome, Pause, StepAction
+from monitor.model.switch import Course, HistoryEntry, Intent, Outcome, Pause, Proposal, StepAction
 from monitor.model.text import date, reach
 from monitor.model.verdict import Assessment, BlockCode
 from monitor.store.situation import read_situation
@@ -464,7 +464,7 @@ class Commands:
             sentence += f"\nends the pause that {ended.owner} set at {date(ended.since)}: {ended.reason}"
         return await self._noted(request, "unpaused", sentence)
 
-    async def _deny(self, request: Request, _: CycleResult) -> Request:
+    async def _deny(self, request: Request, latest: CycleResult) -> Request:
         scheduled = await self._store.request(request.target)
         if scheduled is not None and scheduled.state is RequestState.RUNNING and not scheduled.intent:
             text = f"{scheduled.verb} of {scheduled.target} was withdrawn by {request.by}"
@@ -478,7 +478,8 @@ class Commands:
         if proposal.denied and PREMISE in request.arguments:
             raise Refused(OUTDATED, f"{proposal.denied_by} already denied {proposal.id}.")
         if not request.dry_run:
-            await self._store.save_proposal(replace(proposal, denied_by=request.by))
+            for denied in (proposal, *_same_switch(proposal, situation, latest)):
+                await self._store.save_proposal(replace(denied, denied_by=request.by))
         return await self._noted(request, "denied", f"{proposal.id} is denied: {proposal.sentence}", proposal.pool)
 
     async def _noted(self, request: Request, what: str, sentence: str, pool: str = "") -> Request:
@@ -492,6 +493,17 @@ class Commands:
     def _known_pool(self, name: str) -> None:
         if name and name not in self._fleet.pools:
             raise Refused("unknown-pool", f"no pool {name!r}; pools: {', '.join(self._fleet.pools)}")
+
+
+def _same_switch(proposal: Proposal, situation: Situation, latest: CycleResult) -> list[Proposal]:
+    """Return the open proposals of other pools for the same switch; pools behind one gate each have their own."""
+    decision = latest.decisions.get(proposal.pool)
+    return [
+        other
+        for other in situation.proposals
+        if decision is not None and other.pool in decision.scope and not other.denied
+        if (other.source, other.target) == (proposal.source, proposal.target)
+    ]
 
 
 def _check_plan(request: Request, plan: str) -> None:

@@ -88,7 +88,7 @@ async def half_dead(stage: Stage, narrator: Narrator) -> SwitchDoc:
     )
     await narrator.until("jobs run again", lambda _: _running(stage, AWAY) or None)
     narrator.note(f"GitHub does not move the jobs that it has assigned to {HOME}; the pools have rescue: auto")
-    await narrator.until("the stranded jobs are cancelled and re-run", lambda _: _rerun(stage) or None)
+    await narrator.until(f"the first stranded job is re-run in {AWAY}", lambda _: _rerun(stage) or None)
     return done
 
 
@@ -180,8 +180,8 @@ def _running(stage: Stage, cluster: str) -> bool:
 
 
 def _rerun(stage: Stage) -> bool:
-    """Return whether a run has been re-run, and no job is left in the failed region."""
-    return any(job.attempt > 1 for job in stage.world.github.jobs.all()) and not stage.world.jobs.counts(HOME).assigned
+    """Return whether a re-run has started in the standby."""
+    return any(job.attempt > 1 and job.cluster == AWAY and job.started_at for job in stage.world.github.jobs.all())
 
 
 def _steps(narrator: Narrator, done: SwitchDoc) -> None:

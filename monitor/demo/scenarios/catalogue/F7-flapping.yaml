@@ -1,6 +1,6 @@
 id: F7
 title: The active region fails and recovers every two minutes
-why: No outage lasts as long as the confirmation time, so no switch is made, and an alert reports the flapping.
+why: No outage lasts as long as the confirmation time, so only the standby opens, and an alert reports the flapping.
 catalogue: [F7]
 timeline:
   - {at: 0m, fault: controller_down, cluster: eu-west}
@@ -20,6 +20,6 @@ expect:
     - {code: Flapping, subject: linux@eu-west, reaction: alert, within: 10m}
   open: [eu-west]
 never:
-  write: true
+  closed: [eu-west]
   switch: true
 sources: [ARC#3922, ARC#4488]

@@ -14,9 +14,9 @@ expect:
     - {code: JobsBoundInVain, subject: linux@eu-west, reaction: propose, within: 4m30s}
   decided:
     - {pool: linux, kind: propose, code: JobsBoundInVain, blocks: [ask-first]}
-  open: [eu-west]
+  opened: {us-east: 4m}
 never:
-  write: true
+  fenced: [eu-west]
   switch: true
   codes: [RegionDark]
 sources: [ARC#3420]

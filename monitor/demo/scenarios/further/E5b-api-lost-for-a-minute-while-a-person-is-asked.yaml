@@ -14,8 +14,8 @@ expect:
     - {code: RegionDark, subject: eu-west, within: 9m30s}
   decided:
     - {pool: linux, kind: propose, blocks: [ask-first]}
-  open: [eu-west]
+  opened: {us-east: 4m}
 never:
-  write: true
+  fenced: [eu-west]
   switch: true
 sources: [ARC#3420]

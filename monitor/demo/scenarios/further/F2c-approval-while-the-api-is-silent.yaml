@@ -12,9 +12,8 @@ lasts: 12m
 expect:
   found:
     - {code: ClusterUnreachable, subject: eu-west, within: 2m}
-  open: [eu-west]
 never:
-  write: true
+  closed: [eu-west]
   switch: true
   codes: [RegionDark]
 sources: [CloudSnorkel/cdk-github-runners#382]
