@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from e2e.rig import Door, Killed, Rig
+from e2e.rig import ONE_STEP, Door, Killed, Rig
 from store.management import MANAGEMENT, management_lease, management_store
 
 from monitor.config import parse
@@ -76,7 +76,7 @@ class Replicas:
     lacks: Mapping[str, str] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        self.rig = Rig(self.folder, self.pools, whole=bool(self.lacks))
+        self.rig = Rig(self.folder, self.pools, changes=ONE_STEP, whole=bool(self.lacks))
         self.clock = self.rig.clock
         self.api = ManagementApi(MANAGEMENT.namespace)
         self.all = [self._replica(name) for name in self.names]

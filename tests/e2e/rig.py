@@ -34,6 +34,9 @@ CLUSTERS = frozenset({HOME, AWAY})
 SETTLED = 120.0
 """Seconds after which a new daemon has adopted its pools, and finds a world without a fault to be well."""
 
+ONE_STEP = {"defaults": {"overflow": "never"}}
+"""Configuration for tests of a failover that opens its target itself."""
+
 REGIONS = {"eu": (HOME,), "us": (AWAY,)}
 STATUS_PAGE = "https://status.example"
 GITHUB_API = "https://github.example/api/v3"
@@ -249,9 +252,9 @@ class Rig:
         return {item.code for item in self.status.assessment.findings}
 
     def switches(self) -> tuple[Intent, ...]:
-        """Every switch of the last day."""
+        """Return the last day's switches, without overflows and load shedding."""
         assert self.status is not None
-        return self.status.switches
+        return tuple(switch for switch in self.status.switches if not switch.kind.routine)
 
     def serving(self) -> set[str]:
         """The clusters whose group lets jobs in: GitHub's truth, not the daemon's belief."""

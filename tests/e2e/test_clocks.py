@@ -75,8 +75,8 @@ async def test_a_cool_down_outlives_a_change_of_clocks(tmp_path: Path, off: floa
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
-    status = await rig.run(900, lambda status: rig.serving() == {AWAY} and not status.running)
-    (switch,) = status.switches
+    await rig.run(900, lambda status: rig.serving() == {AWAY} and not status.running)
+    (switch,) = rig.switches()
     rig.world.faults.clear_all()
     restart(rig, off)
     await rig.run(900)
@@ -88,7 +88,7 @@ async def test_a_cool_down_outlives_a_change_of_clocks(tmp_path: Path, off: floa
 
 
 async def test_nothing_stored_is_judged_before_github_has_told_the_time(tmp_path: Path) -> None:
-    rig = Rig(tmp_path, changes={"defaults": {"mode": "propose"}})
+    rig = Rig(tmp_path, changes={"defaults": {"mode": "propose", "overflow": "never"}})
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(900, lambda status: status.proposals)

@@ -26,7 +26,7 @@ def rig(request: pytest.FixtureRequest, tmp_path: Path) -> GateRig:
 
 
 def ended(status: Status) -> bool:
-    return bool(status.switches) and not status.running
+    return any(not switch.kind.routine for switch in status.switches) and not status.running
 
 
 async def ask(rig: Rig, verb: Verb, target: str = "linux", *, dry_run: bool = False, **arguments: str) -> Request:
@@ -161,8 +161,8 @@ async def test_a_member_whose_scale_set_is_gone_at_github_is_left(tmp_path: Path
         await rig.run(60.0)
         answer = await ask(rig, Verb.FAILOVER, to=AWAY)
         assert answer.state is RequestState.DONE, answer.answer
-    status = await rig.run(LONG_ENOUGH, until=ended)
-    assert [one.outcome for one in status.switches] == [Outcome.DONE], rig.told()
+    await rig.run(LONG_ENOUGH, until=ended)
+    assert [one.outcome for one in rig.switches()] == [Outcome.DONE], rig.told()
     rig.world.faults.clear("scale_set_deleted")
     await rig.run(120.0)
     assert rig.serving() == {AWAY}

@@ -28,4 +28,4 @@ async def test_a_held_job_confirms_no_dark_region(tmp_path: Path, *, by_webhooks
     assert "ClusterUnreachable" in rig.codes(), rig.told()
     assert "RegionDark" not in rig.codes(), rig.told()
     assert kinds.isdisjoint({DecisionKind.SWITCH, DecisionKind.PROPOSE}), kinds
-    assert (rig.serving(), rig.switches()) == ({HOME}, ())
+    assert (HOME in rig.serving(), rig.switches()) == (True, ())

@@ -36,7 +36,9 @@ async def test_the_main_story(tmp_path: Path) -> None:
 
     rig.world.faults.start("runners_pending", cluster=HOME)
     half_dead = rig.clock.now()
-    await rig.run(600.0, lambda status: bool(status.switches) and not status.running)
+    status = await rig.run(100.0, lambda _: rig.serving() == {HOME, AWAY})
+    assert ([one.kind for one in status.switches], status.pools["linux"].fences) == ([SwitchKind.OVERFLOW], ())
+    await rig.run(600.0, lambda status: bool(rig.switches()) and not status.running)
     (left,) = rig.switches()
     assert (left.kind, left.outcome, left.automatic) == (SwitchKind.FAILOVER, Outcome.DONE, True)
     assert (left.source, left.target, rig.serving()) == ((HOME,), (AWAY,), {AWAY})
@@ -52,5 +54,5 @@ async def test_the_main_story(tmp_path: Path) -> None:
     assert started(rig, HOME, back) > 0
     assert [one.outcome for one in rig.switches()] == [Outcome.DONE, Outcome.DONE]
     stretches = (await rig.run(1.0)).last_day["linux"]
-    assert Service.DOWN in {one.state for one in stretches}
-    assert [key for key, _ in groupby(one.clusters for one in stretches)] == [(HOME,), (AWAY,), (HOME,)]
+    assert {Service.DOWN, Service.IMPAIRED} & {one.state for one in stretches}
+    assert [key for key, _ in groupby(one.clusters for one in stretches)] == [(HOME,), (HOME, AWAY), (AWAY,), (HOME,)]

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from e2e.rig import HOME, SETTLED, Rig, about_to_switch
+from e2e.rig import HOME, ONE_STEP, SETTLED, Rig, about_to_switch
 
 from monitor.model.request import Request, Verb
 from monitor.model.verdict import DecisionKind
@@ -12,7 +12,7 @@ pytestmark = pytest.mark.anyio
 
 
 async def test_a_pause_that_is_answered_holds_the_switch_of_the_same_cycle(tmp_path: Path) -> None:
-    rig = Rig(tmp_path)
+    rig = Rig(tmp_path, changes=ONE_STEP)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(900, about_to_switch)

@@ -76,8 +76,8 @@ async def test_a_fault_that_is_being_confirmed_goes_on_being_confirmed(tmp_path:
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(60.0)
     configure(rig, defaults={"cooldown": "2h"}, log={"level": "debug"})
-    status = await rig.run(260.0, lambda status: status.running)
-    (switch,) = status.running
+    await rig.run(260.0, lambda _: rig.switches())
+    (switch,) = rig.switches()
     assert (switch.source, switch.target) == ((HOME,), (AWAY,))
 
 

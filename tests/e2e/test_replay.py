@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from e2e.rig import HOME, START, Rig
+from e2e.rig import AWAY, HOME, START, Rig
 
 from monitor.model.fleet import Fleet, Mode
 from monitor.model.signal import Answer, Signal
@@ -78,6 +78,8 @@ def test_the_same_policy_decides_the_same_again(flown: Flight) -> None:
         assert gist(each.decided["linux"]) == gist(each.recorded["linux"]), f"{each.frame.at - START:.0f} s"
     assert DecisionKind.SWITCH in {each.decided["linux"].kind for each in walked}
     assert not any(change.differs for change in changes(walked))
+    opened = [one.decided.relief for one in changes(walked) if one.decided.relief and not one.decided.relief.blocks]
+    assert [(one.code, one.target) for one in opened] == [("Overflow", (AWAY,))]
     sparing = list(replay_changing_frames(frames(rig.settings.recording.path), rig.settings.fleet))
     assert len(sparing) < len(walked)
     assert brief(changes(sparing)) == brief(changes(walked))

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from e2e.gate_rigs import SharedRig
-from e2e.rig import AWAY, HOME, SETTLED
+from e2e.rig import AWAY, HOME, ONE_STEP, SETTLED
 from e2e.test_verbs import ask, landed, lists
 
 from monitor.model.flow import FlowState
@@ -19,7 +19,7 @@ BUILDS = f"builds@{AWAY}"
 
 
 async def ready(folder: Path) -> SharedRig:
-    rig = SharedRig(folder)
+    rig = SharedRig(folder, changes=ONE_STEP)
     await rig.run(SETTLED)
     return rig
 

@@ -34,7 +34,7 @@ async def test_a_region_whose_runners_start_within_30_seconds_is_left_soon(
     await experienced(rig, *(30,) * 12)
     rig.world.faults.start(fault, cluster=HOME, **more)
     broken = rig.clock.now()
-    await rig.run(600.0, lambda _: AWAY in rig.serving())
+    await rig.run(600.0, lambda _: rig.serving() == {AWAY})
     assert rig.clock.now() - broken <= within
 
 

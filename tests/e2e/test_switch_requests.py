@@ -29,7 +29,7 @@ class Counting(Door):
 
 @pytest.mark.parametrize("order", [Order.MAKE_BEFORE_BREAK, Order.FENCE_FIRST])
 async def test_no_request_of_a_switch_is_left_out_of_the_bound(tmp_path: Path, order: Order) -> None:
-    rig = Rig(tmp_path, changes={"defaults": {"order": str(order)}})
+    rig = Rig(tmp_path, changes={"defaults": {"order": str(order), "overflow": "never"}})
     door = rig.door = Counting(rig)
     rig.crash()
     await rig.run(SETTLED)

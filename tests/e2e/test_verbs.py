@@ -412,7 +412,7 @@ async def test_runners_that_come_up_and_get_no_job_prove_nothing(tmp_path: Path)
 
 
 async def test_a_proposal_outlives_a_lost_poll_with_its_end_and_goes_with_its_fault(tmp_path: Path) -> None:
-    rig = await ready(tmp_path, mode="propose")
+    rig = await ready(tmp_path, mode="propose", overflow="never")
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(600, until=lambda status: status.proposals)
     (proposal,) = await rig.store.proposals()
