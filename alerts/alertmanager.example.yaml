@@ -21,6 +21,10 @@ route:
       # Another pool that joins the group is told soon.
       group_interval: 1m
       repeat_interval: 4h
+      routes:
+        # A cluster's fault and the switch that it needs are one page.
+        - matchers: [cluster!=""]
+          group_by: [cluster]
     - matchers: [severity="ticket"]
       receiver: tickets
       repeat_interval: 3d

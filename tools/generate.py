@@ -106,6 +106,7 @@ A fault of one cluster that affects several pools is one message: the example gr
 names the pools. Alerts that begin within two cycles are sent together. A blocked or proposed switch is grouped with
 the cluster that it would leave.
 
+Upkeep is one ticket for each kind and belongs to no incident ([checklist](history.md#checklist)).
 For Slack and PagerDuty an outage is one **incident**, whatever its faults are called. PagerDuty's incident ends
 when jobs run again, not when a fault gets another name. With
 `alertmanager.page_url`, every message links to the incident's page, `/incidents/ID`: what is left to do, and the

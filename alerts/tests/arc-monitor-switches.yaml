@@ -90,6 +90,8 @@ tests:
 - name: ArcMonitorSwitchProposed
   interval: 1m
   input_series:
+  - series: arc_monitor_proposal_info{pool="linux-x64",proposal="p-2ea862f8",job="arc-monitor",instance="a:9630"}
+    values: _x5 1x20 stale
   - series: arc_monitor_decision{pool="linux-x64",job="arc-monitor",instance="a:9630"}
     values: 0x4 3x20 0x20
   - series: arc_monitor_switch_wanted{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
@@ -106,7 +108,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: a switch of linux-x64 waits for approval
-        description: A switch of linux-x64 is proposed; the proposal expires by itself. `arc-monitor explain linux-x64` shows why, `approve` or `deny` answers it.
+        description: A switch of linux-x64 is proposed; the proposal expires by itself. `arc-monitor explain linux-x64` shows why, `approve` or `deny` answers it. Its id is p-2ea862f8.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-proposed.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m

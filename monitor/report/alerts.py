@@ -75,8 +75,8 @@ def title_of(code: str, kind: SubjectKind | None = None) -> str:
 
 
 def finding_title(finding: Finding) -> str:
-    """Return the title of a finding."""
-    return title_of(finding.code, finding.subject.kind)
+    """Return the title of a finding, with its cause if the rule's title does not name it."""
+    return title_of(finding.code, finding.subject.kind) + (f" ({finding.cause})" if finding.cause else "")
 
 
 PREFIX = "ArcMonitor"

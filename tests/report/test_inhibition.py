@@ -79,6 +79,8 @@ def test_the_example_groups_as_we_do() -> None:
     assert tuple(route["group_by"]) == (*GROUP_BY, "incident")
     own = [one["group_by"] for one in route["routes"] if "group_by" in one]
     assert own == [["alertname"]], "the dead man's switch alone"
+    [pages] = [one for one in route["routes"] if one["matchers"] == ['severity="page"']]
+    assert pages["routes"] == [{"matchers": ['cluster!=""'], "group_by": ["cluster"]}], "a fault and its switch"
 
 
 def alert(name: str, **labels: str) -> Alert:

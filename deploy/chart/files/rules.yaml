@@ -316,7 +316,7 @@ groups:
       severity: page
     annotations:
       summary: a switch of {{ $labels.pool }} waits for approval
-      description: A switch of {{ $labels.pool }} is proposed; the proposal expires by itself. `arc-monitor explain {{ $labels.pool }}` shows why, `approve` or `deny` answers it.
+      description: A switch of {{ $labels.pool }} is proposed; the proposal expires by itself. `arc-monitor explain {{ $labels.pool }}` shows why, `approve` or `deny` answers it.{{ with printf "arc_monitor_proposal_info{pool=%q}" $labels.pool | query }} Its id is {{ . | first | label "proposal" }}.{{ end }}
       runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-proposed.md
       dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
   - alert: ArcMonitorSwitchRunning

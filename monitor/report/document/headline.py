@@ -11,13 +11,26 @@ from monitor.decide.manual import joint_remedy
 from monitor.decide.moves import candidates
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.flow import FlowState
+from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
 from monitor.model.text import name_list, span
-from monitor.model.verdict import Decision, DecisionKind, Finding, GateState, Health, Subject, SubjectKind, Verdict
+from monitor.model.verdict import (
+    Decision,
+    DecisionKind,
+    Finding,
+    GateState,
+    Health,
+    Severity,
+    Subject,
+    SubjectKind,
+    Verdict,
+)
+from monitor.report.alerts import LOUDNESS
 from monitor.report.document.outlook import current_step, route, stopped_because
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.document.stranded import with_stranded_jobs
+from monitor.report.records.checklist import SOURCE_LOST, UNTESTED
 
 T = TypeVar("T")
 
@@ -71,14 +84,16 @@ def _first(status: Status) -> HeadlineDoc:
         or _running(status)
         or _github(status)
         or _members(status)
-        or _ours(status, Health.FAILED, "bad")
+        or _ours(status, verdicts, Health.FAILED, "bad")
         or _needs_person(status)
-        or _ours(status, Health.DEGRADED, "warn")
+        or _not_starting(status)
+        or _ours(status, verdicts, Health.DEGRADED, "warn")
         or _blind(status)
         or _suspects(verdicts)
         or _stopped(status)
         or _refused(status)
         or _differs(status)
+        or _lost_source(status)
         or _decided(status)
         or _remarks(status)
         or _barred(status)
@@ -244,12 +259,37 @@ def _count_of(pool: str, failed: Iterable[_Failed]) -> int:
     return sum(one.pool.name == pool for one in failed)
 
 
-def _ours(status: Status, health: Health, level: str) -> HeadlineDoc | None:
+def _not_starting(status: Status) -> HeadlineDoc | None:
+    """Return the headline for members whose queued jobs do not start, before that has lasted long enough to fail."""
+    flows = status.assessment.flows
+    stalled = {
+        name: flow
+        for pool, state in status.pools.items()
+        for cluster in state.open
+        if (flow := flows.get(name := f"{pool}@{cluster}")) and flow.service is Service.STALLED and flow.waiting
+    }
+    if not stalled:
+        return None
+    verdicts = [status.assessment.member(name) for name in stalled]
+    explained = [verdict for verdict in verdicts if verdict.finding is not None]
+    if found := _ours(status, explained, Health.DEGRADED, "warn") or _suspects(explained):
+        return found
+    jobs, oldest = max(one.waiting or 0 for one in stalled.values()), max(one.oldest or 0.0 for one in stalled.values())
+    why = f"At least {_count(jobs, 'job')} queued, the oldest for {span(oldest)}. No cause is known yet."
+    title = f"Jobs aren't starting: {_places([verdict.subject for verdict in verdicts])}"
+    return HeadlineDoc("warn", US, title, why, NO_ATTENTION)
+
+
+def _lost_source(status: Status) -> HeadlineDoc | None:
+    lost = next((chore for chore in status.records.checklist if chore.code == SOURCE_LOST), None)
+    return HeadlineDoc("warn", OURSELVES, f"{lost.title}: {name_list(lost.subjects)}", lost.detail) if lost else None
+
+
+def _ours(status: Status, verdicts: Iterable[Verdict], health: Health, level: str) -> HeadlineDoc | None:
     kinds = (SubjectKind.CLUSTER, SubjectKind.MEMBER, SubjectKind.POOL)
-    verdicts = status.assessment.verdicts.values()
     sick = sorted(
         (verdict for verdict in verdicts if verdict.subject.kind in kinds and verdict.health is health),
-        key=lambda verdict: (verdict.finding is None, kinds.index(verdict.subject.kind), verdict.subject.name),
+        key=lambda verdict: (*_weight(verdict.finding), kinds.index(verdict.subject.kind), verdict.subject.name),
     )
     if not sick:
         return None
@@ -258,6 +298,13 @@ def _ours(status: Status, health: Health, level: str) -> HeadlineDoc | None:
         return _settling(status, sick)
     same = [verdict.subject for verdict in sick if _code(verdict) == _code(first)]
     return HeadlineDoc(level, US, _trouble(first.finding, same), first.finding.sentence)
+
+
+def _weight(finding: Finding | None) -> tuple[bool, bool, int]:
+    """Return a key that sorts findings with an impact on jobs first, and then by urgency."""
+    if finding is None:
+        return True, True, 0
+    return False, not finding.impact, -LOUDNESS.index(finding.severity)
 
 
 def _settling(status: Status, sick: Sequence[Verdict]) -> HeadlineDoc:
@@ -403,6 +450,7 @@ def _differs(status: Status) -> HeadlineDoc | None:
 
 def _decided(status: Status) -> HeadlineDoc | None:
     decisions = [item for item in status.decisions.values() if item.kind is not DecisionKind.NONE]
+    decisions = [item for item in decisions if item.code != UNTESTED]
     if not decisions:
         return None
     loudest = max(decisions, key=lambda item: item.kind)
@@ -416,6 +464,7 @@ def _decided(status: Status) -> HeadlineDoc | None:
 def _remarks(status: Status) -> HeadlineDoc | None:
     verdicts = status.assessment.verdicts.values()
     findings = [finding for verdict in verdicts for finding in verdict.findings if finding.reaction != "none"]
+    findings = sorted((finding for finding in findings if finding.code != UNTESTED), key=_weight)
     if not findings:
         return None
     first = findings[0]
@@ -451,7 +500,9 @@ def jobs_of(status: Status, pools: Iterable[str], unknown: str = "jobs run") -> 
 
 def _all_well(status: Status) -> str:
     pools, clusters = len(status.fleet.pools), len(status.fleet.clusters)
-    fleet = f"{_count(pools, 'pool')} in {_count(clusters, 'cluster')}; GitHub answers; nothing to do."
+    fleet = f"{_count(pools, 'pool')} in {_count(clusters, 'cluster')}; GitHub answers; "
+    chores = sum(chore.severity is not Severity.INFO for chore in status.records.checklist)
+    fleet += f"{_count(chores, 'item')} on the checklist." if chores else "nothing to do."
     if not status.leader:
         fleet += " Another process leads; this one only watches." if status.follows else " No process is known to lead."
     unproven = [pool.name for pool in status.fleet.pools.values() if _standby_unproven(status, pool)]

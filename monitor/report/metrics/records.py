@@ -6,6 +6,7 @@ from monitor.model.status import Status
 from monitor.model.text import HOUR
 from monitor.model.verdict import Severity
 from monitor.report.metrics.exposition import Samples, counter, gauge
+from monitor.report.records.approvals import approvals
 from monitor.report.records.overview import current_trend, open_incidents, pool_objective
 from monitor.report.records.trends import recent_queue_time
 
@@ -35,6 +36,7 @@ INCIDENTS = gauge("incidents_open", "Open incidents: times in which jobs are hel
 DELAYED = gauge("incident_jobs_delayed", "Jobs that an open incident has delayed; a lower bound.", "incident", "code")
 LONGEST = gauge("incident_longest_wait_seconds", "The longest wait in it, seconds.", "incident", "code")
 WAITED = gauge("incident_job_wait_seconds", "The time that its jobs were queued, added up.", "incident", "code")
+PROPOSAL = gauge("proposal_info", "Always 1; the id to approve for the pool's proposed switch.", "pool", "proposal")
 CHORES = gauge("checklist_subjects", "Pools, clusters or members on each line of the checklist.", "code", "severity")
 
 
@@ -47,6 +49,8 @@ def samples(status: Status) -> Samples:
         yield DELAYED(incident.id, incident.cause.code, value=incident.impact.delayed)
         yield LONGEST(incident.id, incident.cause.code, value=incident.impact.longest_wait)
         yield WAITED(incident.id, incident.cause.code, value=incident.impact.job_seconds)
+    for approval in approvals(status):
+        yield from (PROPOSAL(pool, approval.id, value=1) for pool in approval.pools)
     for chore in status.records.checklist:
         yield CHORES(chore.code, chore.severity, value=len(chore.subjects))
     for pool in status.fleet.pools.values():

@@ -24,12 +24,12 @@ from monitor.report.alerts import (
     alert_of_finding,
     awaits_switch,
     dashboard_path,
+    finding_title,
     headline,
     moved_to,
     runbook_path,
     runbook_url,
     severity_of,
-    title_of,
 )
 from monitor.report.metrics.health import FINDING, finding_labels
 from monitor.report.notify.alert import Alert, Key, rfc3339
@@ -283,7 +283,7 @@ def _of_finding(finding: Finding, labels: Mapping[str, str], now: float) -> Aler
     since = now if finding.since is None else min(finding.since, now)
     return _alert(
         {**labels, **own},
-        title_of(finding.code, finding.subject.kind) + (f" ({finding.cause})" if finding.cause else ""),
+        finding_title(finding),
         description,
         since,
         BASE_URL + runbook_path(finding.code),

@@ -29,7 +29,6 @@ from monitor.report.notify.escalation import Escalations
 from monitor.report.notify.incidents import Incidents, merged
 from monitor.report.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
 from monitor.report.notify.slack import Slack
-from monitor.report.records.checklist import FOUND_AGAIN_WITHIN
 
 
 def _itself(key: Key) -> Key:
@@ -144,7 +143,7 @@ class NoticeStore:
         self._written, self._left, self._unsure = None, {}, frozenset(active)
 
     async def keep(
-        self, active: Mapping[Key, Alert], now: float, *, grace: float, delivered: bool
+        self, active: Mapping[Key, Alert], now: float, *, grace: float, delivered: bool, chores: Collection[str] = ()
     ) -> tuple[AlertUpdate, ...]:
         """Store the alerts that are about to be sent; return those and ends that an earlier process did not send.
 
@@ -153,6 +152,7 @@ class NoticeStore:
             now: the cycle's time.
             grace: seconds in which a continuing fault must be found again.
             delivered: no message is pending; otherwise alerts that have ended meanwhile stay stored.
+            chores: codes on the checklist, whose tickets do not end.
         """
         try:
             await self._write(active, now, delivered=delivered)
@@ -161,12 +161,9 @@ class NoticeStore:
             return ()
         unsent, self._unsure = self._unsure, frozenset()
         begun = tuple(AlertUpdate(alert, now) for key, alert in active.items() if key in unsent)
-        waited = now - self._opened_at
-        over = {
-            key: one
-            for key, one in self._left.items()
-            if waited >= (FOUND_AGAIN_WITHIN if CHECKLIST in one.labels else grace)
-        }
+        if now - self._opened_at < grace:
+            return begun
+        over = {key: alert for key, alert in self._left.items() if alert.labels.get(CHECKLIST) not in chores}
         self._left = {key: alert for key, alert in self._left.items() if key not in over}
         return (*begun, *(AlertUpdate(alert, now, over=True, again=True) for alert in over.values()))
 
@@ -334,9 +331,10 @@ class Notifications:
         """Return what an earlier process did not send, and store what this one sends."""
         policies = [pool.policy for pool in status.fleet.pools.values()]
         grace = max((policy.confirm_after + policy.clear_after for policy in policies), default=0.0)
+        chores = {chore.code for chore in status.records.checklist}
         delivered = not news and not any(receiver.delivery.pending for receiver in self._direct)
         active = {key: self._escalations.numbered(alert) for key, alert in self._direct_ledger.active.items()}
-        return await self._notices.keep(active, status.at, grace=grace, delivered=delivered)
+        return await self._notices.keep(active, status.at, grace=grace, delivered=delivered, chores=chores)
 
     def _unexplained(self, alerts: Sequence[Alert]) -> list[Alert]:
         """Return the alerts for receivers without an Alertmanager: not suppressed by others, or sent already."""

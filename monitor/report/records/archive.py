@@ -15,7 +15,7 @@ import structlog
 from msgspec import Raw, Struct
 
 from monitor.model.ports import Archived
-from monitor.model.records import KEPT_DAYS, NO_SAMPLE, SLOT, JobIncident, Mark, Sample
+from monitor.model.records import KEPT_DAYS, NO_SAMPLE, SLOT, Chore, JobIncident, Mark, Sample
 from monitor.model.text import DAY, HOUR
 
 T = TypeVar("T")
@@ -23,6 +23,7 @@ T = TypeVar("T")
 log = structlog.get_logger(__name__)
 
 INCIDENTS: Final = "incidents"
+CHORES: Final = "chores"
 
 LARGEST: Final = 900_000
 """Bytes of one part, which must fit into a ConfigMap. Larger ones get longer steps."""
@@ -107,6 +108,14 @@ class Archive:
         while len(data := _packed(kept)) > LARGEST:
             kept = kept[len(kept) // 4 + 1 :]
         await self._store.archive(INCIDENTS, data)
+
+    async def chores(self) -> tuple[Chore, ...]:
+        """Return the stored lines of the checklist."""
+        return _unpacked(CHORES, await self._store.archived(CHORES), tuple[Chore, ...]) or ()
+
+    async def save_chores(self, chores: Sequence[Chore]) -> None:
+        """Replace the stored lines of the checklist."""
+        await self._store.archive(CHORES, _packed(chores))
 
     async def _part(self, ring: Ring, start: int) -> Part:
         key = ring.key(start)

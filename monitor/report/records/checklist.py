@@ -3,18 +3,22 @@
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from monitor.model.fleet import Mode, Order
 from monitor.model.records import Chore, JobIncident
-from monitor.model.status import Status
+from monitor.model.signal import UnknownCause
+from monitor.model.status import Status, TakeoverOutcome
 from monitor.model.text import one_line, quoted
 from monitor.model.verdict import Finding, Health, Reaction, Severity, Subject, SubjectKind
 from monitor.report.alerts import LOUDNESS, finding_title, is_chore, severity_of
 from monitor.report.records.harm import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
-UNTESTED = "StandbyUntested"
+SOURCE_LOST, UNTESTED = "SourceLost", "StandbyUntested"
 
-FOUND_AGAIN_WITHIN = 3600.0
-"""Seconds in which a chore is found again after a gap or a restart; a standby is watched for half an hour first."""
+LOST_AFTER = 300.0
+"""Seconds for which a source of job counts must be unreadable."""
+
+_SOURCES = frozenset({"listener_gauges", "repositories", "runners", "queue"})
 
 
 class _Item(NamedTuple):
@@ -26,52 +30,59 @@ class _Item(NamedTuple):
 
 
 class Checklist:
-    """Keeps the items of subjects that can't be read, so that "can't tell" does not tick them off."""
+    """Keeps the items of subjects that can't be judged, so that "can't tell" does not tick them off."""
 
     def __init__(self) -> None:
         self._items: dict[tuple[str, Subject], _Item] = {}
-        self._unjudged_at: dict[tuple[str, Subject], float] = {}
+
+    def restore(self, stored: Iterable[Chore]) -> None:
+        """Continue with the untested standbys of an earlier process; their rule watches for half an hour first."""
+        for chore in stored:
+            item = _Item(chore.title, chore.severity, chore.detail, chore.next_step, chore.since)
+            for name in chore.subjects if chore.code == UNTESTED else ():
+                self._items.setdefault((chore.code, Subject(SubjectKind.MEMBER, name)), item)
 
     def update(self, status: Status, incidents: Iterable[JobIncident]) -> tuple[Chore, ...]:
         """Return the checklist, most urgent first, without what the open ``incidents`` say."""
         found = dict(_items(status, [incident for incident in incidents if not incident.resolved]))
-        unjudged_at = {}
-        for key, item in self._items.items():
-            if key in found:
-                found[key] = found[key]._replace(since=min(item.since, found[key].since))
-            elif is_chore(key[0]) and (at := self._unjudged(status, key, item)) is not None:
-                found[key], unjudged_at[key] = item, at
-        self._items, self._unjudged_at = found, unjudged_at
+        for (code, subject), item in self._items.items():
+            if (new := found.get((code, subject))) is not None:
+                found[code, subject] = new._replace(since=min(item.since, new.since))
+            elif _still_untested(status, subject, item) if code == UNTESTED else _unknown(status, code, subject):
+                found[code, subject] = item
+        self._items = found
         by_code: dict[str, list[tuple[str, _Item]]] = {}
         for (code, subject), item in found.items():
-            by_code.setdefault(code, []).append((subject.name, item))
+            if code != SOURCE_LOST or status.at - item.since >= LOST_AFTER:
+                by_code.setdefault(code, []).append((subject.name, item))
         chores = (_chore(code, items) for code, items in by_code.items())
         return tuple(sorted(chores, key=lambda one: (-LOUDNESS.index(one.severity), is_chore(one.code), one.code)))
 
-    def _unjudged(self, status: Status, key: tuple[str, Subject], item: _Item) -> float | None:
-        """Return when the subject of a chore without a finding could last not be judged; None if the chore is done."""
-        if not judged(status, key[1]):
-            return status.at
-        at = self._unjudged_at.get(key)
-        if at is None or key[0] != UNTESTED or (status.assessment.last_job_at.get(key[1].name) or 0.0) > item.since:
-            return None
-        return at if status.at - at < FOUND_AGAIN_WITHIN else None
+
+def _still_untested(status: Status, subject: Subject, item: _Item) -> bool:
+    """Return whether a member is still a standby that a switch would open, and no job has started there since."""
+    name, _, cluster = subject.name.rpartition("@")
+    pool, state = status.fleet.pools.get(name), status.pools.get(name)
+    if pool is None or pool.policy.mode is Mode.OBSERVE or pool.policy.order is Order.FENCE_FIRST:
+        return False
+    if not any(member.cluster == cluster and member.eligible for member in pool.members):
+        return False
+    if state is not None and (cluster in state.active or (state.drill_passed_at or 0.0) > item.since):
+        return False
+    return (status.assessment.last_job_at.get(subject.name) or 0.0) <= item.since
 
 
-def judged(status: Status, subject: Subject) -> bool:
-    """Return whether a missing finding means that a subject's chore is done, and not that it could not be checked.
-
-    Rules for chores look only at healthy subjects, and a subject that is gone has no chores.
-    """
+def _unknown(status: Status, code: str, subject: Subject) -> bool:
+    """Return whether a chore may have no finding only because its subject could not be checked."""
     assessment = status.assessment
     verdict = assessment.verdicts.get(subject)
-    if verdict is None:
-        return True
+    if verdict is None or not is_chore(code):
+        return False
     readiness = assessment.readiness.get(subject.name) if subject.kind is SubjectKind.MEMBER else None
     if readiness is not None and any(check.passed is None for check in readiness.checks):
-        return False
+        return True
     others = (assessment.observer, *map(assessment.github, status.fleet.connections))
-    return verdict.seen not in {Health.BLIND, Health.FAILED} and all(one.seen is Health.HEALTHY for one in others)
+    return verdict.seen is Health.BLIND or any(one.seen is not Health.HEALTHY for one in others)
 
 
 def _chore(code: str, items: list[tuple[str, _Item]]) -> Chore:
@@ -91,7 +102,23 @@ def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple
                 continue
             if is_chore(finding.code) or (finding is verdict.finding and not {subject.name, finding.code} & told):
                 yield (finding.code, subject), _of_finding(status, finding)
+    yield from _lost_sources(status)
     yield from _without_findings(status, told)
+
+
+def _lost_sources(status: Status) -> Iterator[tuple[tuple[str, Subject], _Item]]:
+    """Yield the healthy clusters and connections of which a part can't be read; others have a finding."""
+    gaps = {
+        Subject(SubjectKind.CLUSTER, name): seen.gaps for name, seen in status.snapshot.clusters.items() if seen.gaps
+    }
+    gaps |= {Subject(SubjectKind.GITHUB, name): seen.gaps for name, seen in status.snapshot.github.items()}
+    for subject, own in gaps.items():
+        lost = next((gap for gap in own if gap.part in _SOURCES and gap.cause is not UnknownCause.STALE), None)
+        verdict = status.assessment.verdicts.get(subject)
+        if lost is not None and verdict is not None and verdict.health is Health.HEALTHY:
+            step = f"See what is missing: `arc-monitor explain {quoted(subject.name)}`"
+            item = _Item("A source of job data can't be read", Severity.TICKET, one_line(lost.reason), step, status.at)
+            yield (SOURCE_LOST, subject), item
 
 
 def _without_findings(status: Status, told: set[str]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
@@ -102,7 +129,7 @@ def _without_findings(status: Status, told: set[str]) -> Iterator[tuple[tuple[st
             item = _Item("The installation differs from the configuration", Severity.INFO, failing.text, step, now)
             yield (DRIFT, Subject(SubjectKind.CLUSTER, cluster)), item
     for name, takeover in status.takeovers.items():
-        if takeover.barred and name not in told:
+        if takeover.barred and takeover.outcome is not TakeoverOutcome.NONE and name not in told:
             detail = f"If {takeover.fails} fails now: {takeover.what}."
             item = _Item("Failover is not possible now", Severity.TICKET, detail, takeover.remedy, now)
             yield (NO_FAILOVER, Subject(SubjectKind.POOL, name)), item

@@ -9,11 +9,11 @@ import structlog
 
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Archived
-from monitor.model.records import NO_SAMPLE, NO_TREND, SLOT, JobIncident, Mark, Records, Sample, Trend
+from monitor.model.records import NO_SAMPLE, NO_TREND, SLOT, Chore, JobIncident, Mark, Records, Sample, Trend
 from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.report.records.archive import DAYS, Archive, Part
-from monitor.report.records.checklist import Checklist
+from monitor.report.records.checklist import UNTESTED, Checklist
 from monitor.report.records.incidents import IncidentTracker
 from monitor.report.records.load import pool_load, runners_of
 from monitor.report.records.sampling import Sampler, Step
@@ -55,6 +55,8 @@ class Keeper:
         self._read_at: float | None = None
         self._followed = False
         self._saved: tuple[JobIncident, ...] = ()
+        self._chores: tuple[Chore, ...] = ()
+        self._saved_chores: tuple[Chore, ...] = ()
         self._saved_at = -math.inf
         self._retry_at = -math.inf
 
@@ -67,10 +69,11 @@ class Keeper:
         if not status.follows:
             self._tracker.update(status, loads, step)
         self._add(status, step)
-        if status.leader:
-            await self._write(status.at)
         incidents = self._tracker.incidents
         checklist = self._checklist.update(status, incidents)
+        self._chores = tuple(chore for chore in checklist if chore.code == UNTESTED)
+        if status.leader:
+            await self._write(status.at)
         since = status.at if self._since is None else self._since
         return Records(incidents, checklist, loads, self._trends, int(since), self._slot, self._totals)
 
@@ -115,6 +118,9 @@ class Keeper:
             if stale:
                 self._saved = await self._archive.incidents()
                 self._tracker.restore(self._saved, keep_own=self._read_at is None)
+                if self._read_at is None:
+                    self._saved_chores = await self._archive.chores()
+                    self._checklist.restore(self._saved_chores)
                 self._read_at, self._followed = now, status.follows
             if not self._has_trends:
                 self._trends, self._has_trends = await self._read_trends(now), True
@@ -140,6 +146,10 @@ class Keeper:
             if self._read_at is not None and not self._followed and self._due(incidents, now):
                 await self._archive.save_incidents(incidents)
                 self._saved, self._saved_at = incidents, now
+            subjects = [[chore.subjects for chore in found] for found in (self._chores, self._saved_chores)]
+            if self._read_at is not None and subjects[0] != subjects[1]:
+                await self._archive.save_chores(self._chores)
+                self._saved_chores = self._chores
             while self._unsaved:
                 await self._archive.add(*self._unsaved[0])
                 self._unsaved.popleft()

@@ -1,0 +1,69 @@
+"""``report --since`` and ``history --since`` read the daemon's store."""
+
+import asyncio
+import json
+import time
+
+import pytest
+
+from monitor.cli.options import Exit
+from monitor.model.records import Sample, Usage
+from monitor.model.switch import HistoryEntry
+from monitor.model.text import DAY, HOUR
+from monitor.observe.clock import SystemClock
+from monitor.report.records.archive import Archive
+from monitor.store.sqlite import SqliteStore
+
+CONFIG = """
+github: {acme: {url: 'https://github.example/acme', token_env: TOKEN}}
+clusters: {eu-west: {region: eu}}
+pools:
+  linux: {members: [{cluster: eu-west, runner_group: arc-eu}], runner_hour_price: 0.5, objective_within: 1m}
+store: {sqlite: state.db}
+"""
+
+
+@pytest.fixture(autouse=True)
+def with_a_store(tmp_path, monkeypatch):
+    async def fill():
+        store = SqliteStore.open(str(tmp_path / "state.db"), SystemClock())
+        for age in (10 * DAY, 2 * DAY, HOUR):
+            at = time.time() - age
+            await Archive(store).add(at, at + 1, {"linux": Sample(300, (5,), 5, usage=(Usage("eu", 7200, 0),))})
+            what = "member linux@eu-west failed"
+            await store.record(
+                HistoryEntry(at, "linux", what, f"was healthy {age} s ago, " * 8, "s-1795808265-fa29", "kim")
+            )
+        await store.close()
+
+    asyncio.run(fill())
+    (tmp_path / "config.yaml").write_text(CONFIG)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)
+
+
+def test_report_since_reviews_only_that_period(here):
+    review = json.loads(here("report", "--since", "7d", "--format", "json").out)
+    assert review["pools"][0]["objective"] == {"within": 60, "percent": 95, "jobs": 10, "achieved": 100, "met": True}
+    assert review["regions"] == [{"region": "eu", "runner_hours": 4, "idle_hours": 0, "cost": 2, "idle_cost": 0}]
+    assert "Objective met by 1 of 1 pool with jobs." in here("report", "--since", "7d").out
+    assert "<table>" in here("report", "--since", "7d", "--format", "html").out
+
+
+@pytest.mark.parametrize(
+    ("options", "entries"), [("--since 7d", 2), ("--since 2h", 1), ("--since 30d -n 1", 1), ("", 3)]
+)
+def test_history_since_leaves_out_older_entries(here, options, entries):
+    assert len(json.loads(here("history", *options.split(), "-o", "json").out)) == entries
+
+
+def test_history_keeps_its_columns_in_80(here, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+    head, _, *rows = here("history").out.splitlines()
+    assert max(map(len, rows)) <= 80
+    assert {row.index("member linux") for row in rows if "member linux" in row} == {head.index("What")}
+
+
+@pytest.mark.parametrize("command", ["report", "report s-1 --since 7d", "report --since soon", "history --since 0s"])
+def test_a_missing_or_invalid_period_is_a_usage_error(here, command):
+    assert here(*command.split()).code == Exit.USAGE
