@@ -32,6 +32,7 @@ POLICY: Final = {
     "clear_readings": 3,
     "cooldown": "10s",
     "verify_within": "1m",
+    "overflow": "never",  # these tests follow each step of a failover
 }
 TIMING: Final = {
     "poll": "500ms",
