@@ -21,7 +21,8 @@ permissions it works, and without any one of them a check of `arc-monitor check`
 |---|---|---|---|
 """
 END = """
-`actions` and `metadata` are needed only for the repositories in `sentinel_repositories`, and for webhooks. In addition:
+`actions` and `metadata` are needed only with `sentinel_repositories` or webhooks. Give them for all repositories:
+credentials for selected ones [may see only a part of a group's list](github.md#permissions). In addition:
 
 | for | permission |
 |---|---|
