@@ -83,6 +83,8 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         ended=jobs.recent(view.now),
         jobs=jobs,
         listed=member.saw.begun,
+        shared=member.shared,
+        from_listener=jobs is member.memory.jobs,
         window=jobs.window(view.now),
         service=view.service[member.name],
         limit=member.memory.max_runners,

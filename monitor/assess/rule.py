@@ -187,6 +187,7 @@ class Rule:
         traits: what matters when its findings are compared with others.
         family: name for the rules that find one cause at different ages; empty if it is the only one.
         mended: it can be repaired in place, so it is reported before it has lasted long enough for a switch.
+        chore: it is upkeep for the checklist, which never opens, joins or prolongs an incident.
         second_look: it needs the findings of the other rules, so it runs after them.
     """
 
@@ -207,6 +208,7 @@ class Rule:
     family: str = ""
     mended: bool = False
     second_look: bool = False
+    chore: bool = False
 
     def finding(
         self,

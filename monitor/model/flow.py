@@ -238,6 +238,8 @@ class Flow:
         limit: its ``maxRunners``; None if it has none, or that is unknown.
         peak: the most runners that it has wanted at once in the last day or two.
         kept_up_since: since when its service has been idle or serving without a break; None while it is not.
+        shared: its runner group has other scale sets, so that ``listed`` counts their jobs too.
+        from_listener: ``jobs`` is the listener's count, whose waits begin when a job is assigned.
     """
 
     state: FlowState
@@ -253,11 +255,15 @@ class Flow:
     limit: int | None = None
     peak: int = 0
     kept_up_since: float | None = None
+    shared: bool = False
+    from_listener: bool = False
 
     def ledger(self, now: float) -> Ledger:
-        """Return what a later process needs to know; what GitHub lists is kept only where nothing else counts jobs."""
+        """Return what a later process needs to know; what GitHub lists is kept unless webhooks count the jobs."""
         jobs = self.jobs.kept(now)
-        return Ledger(self.started_at, jobs, KeptTally() if jobs.recent else self.listed.kept(now))
+        return Ledger(
+            self.started_at, jobs, KeptTally() if jobs.recent and not self.from_listener else self.listed.kept(now)
+        )
 
 
 UNKNOWN_FLOW: Final = Flow(FlowState.UNKNOWN)

@@ -31,18 +31,7 @@ MENDED = frozenset(rule.code for rule in RULES if rule.mended)
 """Findings that people can repair in place, before the switch that would otherwise follow."""
 
 
-CHORES = frozenset(rule.code for rule in RULES if rule.severity is Severity.INFO) | {
-    "GateOutOfPlace",
-    "ListenerRestarts",
-    "NameTaken",
-    "RunnerVersionEnding",
-    "RunnersIdle",
-    "RunnersUnbounded",
-    "StandbyNotReady",
-    "StandbyUntested",
-    "StoreSlow",
-    "VersionMismatch",
-}
+CHORES = frozenset(rule.code for rule in RULES if rule.chore or rule.severity is Severity.INFO)
 
 
 def is_chore(code: str) -> bool:

@@ -14,7 +14,7 @@ from monitor.model.fleet import Mode
 from monitor.model.flow import Flow, FlowState
 from monitor.model.status import Status
 from monitor.model.switch import Fence, HistoryEntry, Pause
-from monitor.model.verdict import Health, Reaction, Subject, SubjectKind, Track
+from monitor.model.verdict import Health, Reaction, Subject, SubjectKind
 from monitor.report.document.build import document
 from monitor.report.explain import answer, page, text
 from monitor.report.status_table import status_table
@@ -64,10 +64,6 @@ def east_fails(mode: Mode = Mode.AUTO, pauses: tuple[Pause, ...] = (), *, west: 
     switch = replace(samples.ended(samples.NOW), pools=(pool.name,), created_at=samples.NOW - 9000.0)
     states, verdicts = {pool.name: status.pools[pool.name]}, dict(status.assessment.verdicts)
     member = Subject(SubjectKind.MEMBER, "linux-x64@east-1")
-    since = samples.NOW - 500.0
-    verdicts[member] = replace(
-        verdicts[member], urge=Track(Health.FAILED, since, Health.FAILED, since, 20, samples.NOW)
-    )
     if west:
         fence = Fence("west-1", switch.id, switch.created_at, "runners did not start")
         states[pool.name] = replace(states[pool.name], fences=(fence,))

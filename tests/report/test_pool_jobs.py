@@ -35,7 +35,7 @@ COUNTED = {
     [
         (
             {"waiting": 3, "oldest": 125.0, **COUNTED},
-            "Jobs start within 40 s (usual 20 s), 3 wait (oldest 2 min), 4 of 90 failed in 15 min.",
+            "Jobs start within 40 s (usual 20 s), at least 3 wait (oldest 2 min), 4 of 90 failed in 15 min.",
         ),
         (
             {"waiting": 0, **COUNTED, "window": 200.0},
@@ -43,13 +43,32 @@ COUNTED = {
         ),
         (
             {"waiting": 1, "oldest": 1300.0, "started_at": T - 1500.0},
-            "1 job waits (oldest 21 min), none has started for 25 min.",
+            "At least 1 job waits (oldest 21 min), none has started for 25 min.",
         ),
         ({"waiting": 0, "listed": tally(LISTED, LISTED)}, "Jobs start within 10 s (usual 10 s), none waits."),
+        ({"waiting": 0, "listed": tally(LISTED, LISTED), "shared": True}, "No job waits."),
+        (
+            {"waiting": 15, "oldest": 840.0, **COUNTED, "ended": None, "from_listener": True},
+            "Runners start within 40 s (usual 20 s), at least 15 jobs wait (oldest 14 min).",
+        ),
+        (
+            {"waiting": 0, **COUNTED, "ended": None, "from_listener": True, "listed": tally(LISTED, LISTED)},
+            "Jobs start within 10 s (usual 10 s), none waits.",
+        ),
         ({"waiting": 0}, "No job waits."),
         ({}, "Not known how many jobs wait."),
     ],
-    ids=["all", "counting has just begun", "nothing starts", "GitHub's lists alone", "the queue alone", "nothing"],
+    ids=[
+        "all",
+        "counting has just begun",
+        "nothing starts",
+        "GitHub's lists alone",
+        "lists of a shared group",
+        "the listener alone",
+        "GitHub's lists before the listener",
+        "the queue alone",
+        "nothing",
+    ],
 )
 def test_what_is_known_of_a_pools_jobs_is_one_sentence(flow: dict[str, object], sentence: str) -> None:
     assessment = replace(WELL.assessment, flows={NAME: Flow(FlowState.SERVES, **flow)}, starts={})  # type: ignore[arg-type]
@@ -74,7 +93,7 @@ def test_runners_tell_how_soon_jobs_start_if_nothing_else_does(quarter: int, sen
     assert (made.starts, made.sentence) == ("runners", sentence)
 
 
-def test_jobs_that_a_switch_left_behind_wait_too() -> None:
+def test_jobs_that_a_switch_left_behind_count_once_although_both_members_may_list_them() -> None:
     flows = {
         NAME: Flow(FlowState.STOPPED, 13, 300.0, 0, T - 310.0, SLOW, COUNTED["jobs"]),  # type: ignore[arg-type]
         "linux-x64@west-1": Flow(FlowState.SERVES, 1, 5.0, 0, None),
@@ -84,7 +103,7 @@ def test_jobs_that_a_switch_left_behind_wait_too() -> None:
     made = pool_flow_doc(replace(WELL.assessment, flows=flows), WELL.fleet.pools["linux-x64"], state)
     assert made is not None
     assert made.sentence.startswith(
-        "Jobs usually start within 20 s, 14 wait (oldest 5 min), none has started for 5 min, "
+        "Jobs usually start within 20 s, at least 13 wait (oldest 5 min), none has started for 5 min, "
     )
 
 

@@ -33,7 +33,7 @@ def test_seven_pools_fit_one_screen_and_what_needs_attention_leads():
     assert len(lines) <= 24
     assert max(map(len, lines)) <= 80
     first = next(number for number, line in enumerate(lines) if line.startswith("Pool ")) + 2
-    assert lines[first + 1].startswith("  14 jobs wait (oldest 5 min)")
+    assert lines[first + 1].startswith("  At least 14 jobs wait (oldest 5 min)")
     rows = [line.split()[:2] for line in lines[first:] if line.startswith((failed.name, "pool-"))]
     assert rows == [[failed.name, "failed"], *([pool.name, "healthy"] for pool in pools)]
 

@@ -142,6 +142,7 @@ RUNNERS_UNBOUNDED = Rule(
     sources=("pytorch/ci-infra#496", "ARC#4004"),
     runbook="runners-unbounded",
     alert="ArcMonitorFinding",
+    chore=True,
 )
 
 

@@ -319,4 +319,5 @@ LISTENER_RESTARTS = Rule(
     sources=("ARC#4488", "ARC#4470", "ARC#4356", "actions/scaleset#123"),
     runbook="listener-restarts",
     alert="ArcMonitorFinding",
+    chore=True,
 )

@@ -141,4 +141,5 @@ STORE_SLOW = Rule(
     sources=("docs/concepts.md: an intent is stored before any request is sent",),
     runbook="store-slow",
     alert="ArcMonitorFinding",
+    chore=True,
 )

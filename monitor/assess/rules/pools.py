@@ -212,6 +212,7 @@ STANDBY_NOT_READY = Rule(
     runbook="standby-not-ready",
     alert="ArcMonitorStandbyNotReady",
     traits=Trait.LOCAL,
+    chore=True,
 )
 
 
@@ -296,6 +297,7 @@ STANDBY_UNTESTED = Rule(
     runbook="standby-untested",
     alert="ArcMonitorFinding",
     second_look=True,
+    chore=True,
 )
 
 

@@ -316,4 +316,5 @@ RUNNERS_IDLE = Rule(
     sources=("ARC#4397", "ARC#4595"),
     runbook="runners-idle",
     alert="ArcMonitorFinding",
+    chore=True,
 )

@@ -162,6 +162,7 @@ RUNNER_VERSION_ENDING = Rule(
     sources=("actions/runner#4305", "actions/runner#4392", "ARC#4601"),
     runbook="runner-version-ending",
     alert="ArcMonitorFinding",
+    chore=True,
 )
 
 
@@ -226,6 +227,7 @@ VERSION_MISMATCH = Rule(
     sources=("ARC#4080", "ARC#3233", "ARC autoscalingrunnerset_controller.go: version check"),
     runbook="version-mismatch",
     alert="ArcMonitorFinding",
+    chore=True,
 )
 
 

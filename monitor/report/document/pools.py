@@ -39,8 +39,12 @@ from monitor.report.document.schema import (
     VerdictDoc,
 )
 from monitor.report.document.switches import evidence_docs, verdict_doc
+from monitor.report.records.load import queues as pool_queues
 
 JOBS, RUNNERS = "jobs", "runners"
+
+_OVERDUE = 300.0
+"""Seconds of a queued job's wait from which the times of those that have started would mislead."""
 
 _LONG = 60.0
 """Seconds for which jobs seldom wait, where it is not known how long they usually do."""
@@ -72,7 +76,7 @@ def pool_flow_doc(assessment: Assessment, pool: Pool, state: PoolState | None) -
     if not flows:
         return None
     counted = [flow.ended for flow in flows.values() if flow.ended is not None]
-    lately, queues = sum(counted, JobCounts()), _queues(assessment, pool, state)
+    lately, queues = sum(counted, JobCounts()), pool_queues(assessment, pool, state)
     waiting = [flow.waiting for flow in queues]
     of, within, usual = _start_times(assessment, flows)
     made = PoolFlowDoc(
@@ -90,33 +94,23 @@ def pool_flow_doc(assessment: Assessment, pool: Pool, state: PoolState | None) -
     return structs.replace(made, sentence=f"{said[0].upper()}{said[1:]}." if said else "")
 
 
-def _queues(assessment: Assessment, pool: Pool, state: PoolState | None) -> tuple[Flow, ...]:
-    """Return flows that have each waiting job once.
-
-    Members whose scale sets have the same name share a queue. Jobs that waited before a member was fenced count there.
-    """
-    found: dict[tuple[str, bool], Flow] = {}
-    for one in pool.members:
-        flow, fenced = assessment.flows.get(one.name), state is not None and one.cluster in state.fenced
-        opened = (
-            assessment.gates.get(one.name) is GateState.OPEN
-            if state is None
-            else one.cluster in (*state.open, *state.shed)
-        )
-        key = one.scale_set, fenced
-        if flow is not None and (opened or (fenced and flow.waiting)):
-            found[key] = max(flow, found.get(key, flow), key=lambda each: each.waiting or 0)
-    return tuple(found.values())
-
-
 def _start_times(assessment: Assessment, flows: Mapping[str, Flow]) -> tuple[str, int | None, int | None]:
-    """Return what is known to start, jobs or runners, and the seconds that most of them took, lately and usually."""
-    now = assessment.at
-    for tallies in ([flow.jobs for flow in flows.values()], [flow.listed for flow in flows.values()]):
+    """Return what is known to start, jobs or runners, and the seconds that most of them took, lately and usually.
+
+    A job's queue time runs from its creation, which only GitHub knows; it counts jobs by runner group. A listener
+    measures from the assignment, which is the time that a runner takes to start.
+    """
+    now, every = assessment.at, flows.values()
+    sources = (
+        (JOBS, [flow.jobs for flow in every if not flow.from_listener]),
+        (JOBS, [flow.listed for flow in every if not flow.shared]),
+        (RUNNERS, [flow.jobs for flow in every if flow.from_listener]),
+    )
+    for what, tallies in sources:
         lately = sum((one.recent(now) or JobCounts() for one in tallies), JobCounts())
         usual = sum((one.usual for one in tallies), JobCounts())
         if usual.start_within is not None:
-            return JOBS, lately.start_within, usual.start_within
+            return what, lately.start_within, usual.start_within
     known = [assessment.starts[name] for name in flows if name in assessment.starts]
     newest = [one.slowest[-1] for one in known if one.slowest and one.quarter == int(now // QUARTER)]
     within, most = max(newest, default=None), max((one.usual for one in known if one.usual is not None), default=None)
@@ -136,7 +130,8 @@ def _parts(flow: PoolFlowDoc, now: float, *, asked: bool) -> Iterator[str]:
     What is not known is left out, except how many wait where members are ``asked`` to run them.
     """
     stalled = _stalled(flow, now)
-    if flow.start_within is not None and not stalled:
+    overdue = flow.starts == JOBS and (flow.oldest or 0.0) > max(flow.start_within or 0.0, _OVERDUE)
+    if flow.start_within is not None and not stalled and not overdue:
         usual = f" (usual {span(flow.usual_within)})" if flow.usual_within is not None else ""
         yield f"{flow.starts} start within {span(flow.start_within)}{usual}"
     elif flow.usual_within is not None:
@@ -145,7 +140,7 @@ def _parts(flow: PoolFlowDoc, now: float, *, asked: bool) -> Iterator[str]:
     one, some, none = ("", "", "none") if before else (" job", " jobs", "no job")
     if flow.waiting:
         oldest = f" (oldest {span(flow.oldest)})" if flow.oldest is not None else ""
-        yield f"1{one} waits{oldest}" if flow.waiting == 1 else f"{flow.waiting}{some} wait{oldest}"
+        yield f"at least 1{one} waits{oldest}" if flow.waiting == 1 else f"at least {flow.waiting}{some} wait{oldest}"
         if stalled and flow.started_at is not None:
             yield f"none has started for {span(now - flow.started_at)}"
     elif asked:
@@ -329,7 +324,9 @@ def takeover_doc(found: Takeover | None) -> TakeoverDoc | None:
     """Return what happens if the region that serves a pool fails; None if that is not known."""
     if found is None:
         return None
-    return TakeoverDoc(found.fails, found.outcome, found.sentence, list(found.target), found.after, found.remedy, found.failover_after)
+    return TakeoverDoc(
+        found.fails, found.outcome, found.sentence, list(found.target), found.after, found.remedy, found.failover_after
+    )
 
 
 def decision_doc(decision: Decision) -> DecisionDoc:

@@ -7,7 +7,6 @@ assigned, so it misses the wait for a free runner. Without GitHub's times, queue
 import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
-from functools import reduce
 from typing import NamedTuple
 
 from monitor.model.fleet import Member, Pool
@@ -124,7 +123,9 @@ def _sample(
     seconds: int,
     jobs: Collection[_Jobs],
 ) -> Sample:
-    waits = reduce(add_waits, (own.waits for own in jobs), ())
+    waits: tuple[int, ...] = ()
+    for own in jobs:
+        waits = add_waits(waits, own.waits)
     ended = [own.ended for own in jobs if own.ended is not None]
     state, clusters = status.pools.get(pool.name), status.fleet.clusters
     usage = [
