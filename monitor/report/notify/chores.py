@@ -13,8 +13,8 @@ CHECKLIST = "checklist"
 
 
 def of_chore(alert: Alert) -> bool:
-    """Return whether an alert is about upkeep, so that it belongs to no incident."""
-    return alert.severity is not Severity.PAGE and is_chore(alert.labels.get("code", ""))
+    """Return whether an alert is a ticket for upkeep, so that it belongs to no incident."""
+    return alert.severity is Severity.TICKET and is_chore(alert.labels.get("code", ""))
 
 
 class ChoreTickets:
