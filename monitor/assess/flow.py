@@ -75,11 +75,14 @@ def _pool_flows(
             # Jobs from the time in which another member lacks runners may be that member's.
             theirs = min((one.at - lack.waited for one, _, lack in others if lack is not None), default=math.inf)
             queue = _between(queue, memory.overtaken_at, theirs - DISORDER)
-            explained = any(not _listens(one, kept) or _at_limit(one) for one, kept, _ in others)
+            # Without a runner request of its own, a member only answers for jobs that no other one accounts for.
+            theirs_until = max(
+                (kept.overtaken_at if _listens(one, kept) else math.inf for one, kept, _ in others), default=0.0
+            )
             if missing is not None and _established(member, missing):
                 backlog = _merged(missing, queue, view.now) if member.expected else missing
             else:
-                backlog = _queued_jobs(view, member, memory, queue, explained=explained) or missing
+                backlog = _queued_jobs(view, member, memory, queue, theirs_until) or missing
         yield member, memory, queue, _job_flow(view, member, memory, backlog)
 
 
@@ -174,11 +177,11 @@ def _first_start_until(member: MemberView, memory: FlowMemory, quiet_since: floa
 
 
 def _queued_jobs(
-    view: View, member: MemberView, memory: FlowMemory, queue: QueuedJobs, *, explained: bool
+    view: View, member: MemberView, memory: FlowMemory, queue: QueuedJobs, theirs_until: float
 ) -> Backlog | None:
     """Return the jobs that GitHub lists as queued, as far as they are evidence against this member.
 
-    ``explained`` is whether another member of the pool may be holding them.
+    Jobs from before ``theirs_until`` may be held by another member of the pool, or were overtaken there.
     """
     if memory.closed:
         shed = member.state is not None and member.member.cluster in member.state.shed
@@ -190,11 +193,11 @@ def _queued_jobs(
     if not requested:
         fenced_at = max((fence.since for fence in member.state.fences), default=0.0) if member.state else 0.0
         # GitHub may assign jobs to a closed member for a while.
-        queue = _between(queue, fenced_at + member.thresholds.queue_age if fenced_at else 0.0, math.inf)
+        queue = _between(queue, max(theirs_until, fenced_at and fenced_at + member.thresholds.queue_age), math.inf)
         waited = view.now - (queue.oldest_at or view.now)
         assigned = bound_in_vain(member) is not None or member.memory.unserved is not None
         patience = member.thresholds.pending_after if assigned else member.thresholds.queue_age
-        if explained or queue.count < SEVERAL_JOBS or waited < patience:
+        if queue.count < SEVERAL_JOBS or waited < patience:
             return None
     since = at if _at_limit(member) else min(at, max(view.now - waited, _quiet_since(member, memory)))
     if queue.count < SEVERAL_JOBS and not _at_limit(member):

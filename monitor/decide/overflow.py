@@ -23,7 +23,10 @@ RUNNING_JOBS = KEEPING_UP | {Service.FULL, Service.SLOW}
 
 # Times are multiples of the threshold ``serving_window``, which is 2 minutes by default.
 HOLD = 1.0
-"""For how long the active member must keep up before an overflow ends, and for how long shedding lasts at least."""
+"""For how long the active member must keep up before an overflow ends."""
+
+SHED_HOLD = 5.0
+"""For how long shedding lasts at least. A member that was short of runners usually is again as soon as it gets jobs."""
 
 FAILED_HOLD = 5.0
 """For how long a standby stays closed after it did not start its jobs."""
@@ -91,6 +94,11 @@ class PoolLoad:
             and self.assessment.member(other.name).seen is not Health.FAILED
             and not self.closed_by_others(other)
         ]
+
+    def coping(self, member: Member) -> list[Member]:
+        """Return the pool's other open members that keep up, or only wait for nodes or images for the usual time."""
+        found = self.others(member, KEEPING_UP | {Service.SLOW})
+        return [one for one in found if self.flow(one).service in KEEPING_UP or self.relief(one) == NO_RELIEF]
 
     def switches(self, kind: SwitchKind, member: Member) -> list[Intent]:
         """Return the last day's switches of this kind that concerned the member, oldest first."""
@@ -234,8 +242,10 @@ def _demand(flow: Flow) -> int:
 def relieved_by(load: PoolLoad, member: Member) -> Member | None:
     """Return an open member that keeps up, has room, and can run as many jobs as ``member`` does; None if none can."""
     running = load.flow(member).running or 0
-    for other in load.others(member, KEEPING_UP):
+    for other in load.coping(member):
         flow = load.flow(other)
+        if flow.waiting and (flow.started_at or 0.0) < load.now - (load.flow(member).oldest or 0.0):
+            continue  # it has not started a job since either, and may have the same problem
         if flow.limit is None or (flow.limit > _demand(flow) and flow.limit >= running):
             return other
     return None
@@ -246,12 +256,10 @@ def _why_reopen(load: PoolLoad, member: Member) -> str:
     flow = load.flow(member)
     # Reopening would not help the jobs of a member whose own queue is the shorter one.
     slow = load.others(member, frozenset({Service.SLOW}))
-    if not load.others(member, KEEPING_UP) and all(
-        (load.flow(one).oldest or 0.0) > (flow.oldest or 0.0) for one in slow
-    ):
+    if not load.coping(member) and all((load.flow(one).oldest or 0.0) > (flow.oldest or 0.0) for one in slow):
         return "No other member is keeping up"
     began = load.switches(SwitchKind.SHED, member)
     lasted = load.now - max(map(_ended, began), default=0.0)
-    if flow.service in KEEPING_UP and not flow.waiting and lasted >= load.backoff(HOLD, began):
+    if flow.service in KEEPING_UP and not flow.waiting and lasted >= load.backoff(SHED_HOLD, began):
         return f"{member.cluster} has no backlog any more"
     return ""

@@ -3,7 +3,8 @@
 Events exist for about an hour. They are the most expensive list for the API server: they come from etcd, all of a
 namespace whatever the selector. While every listener has a running pod, they are rarely read, and the others only for
 namespaces with pods that wait. Cluster Autoscaler records ``TriggeredScaleUp`` and Karpenter
-``Nominated``, both about the pod (``eventing_scale_up_processor.go``, ``scheduling/events.go``).
+``Nominated``, both about the pod (``eventing_scale_up_processor.go``, ``scheduling/events.go``). When its cloud has no
+node left, Cluster Autoscaler follows with ``FailedScaleUp`` or ``NotTriggerScaleUp``.
 """
 
 import asyncio
@@ -96,27 +97,19 @@ def _running(listeners: Part[Listener], pods: Part[ListenerPod], now: float) -> 
     return frozenset((pod.uid, pod.restart_count) for pod in pods.items)
 
 
-SCALE_UP = ("TriggeredScaleUp", "Nominated")
-IMAGE_PULL = ("Pulling",)
+SCALE_UP: Final = {"TriggeredScaleUp": True, "Nominated": True, "NotTriggerScaleUp": False, "FailedScaleUp": False}
+IMAGE_PULL: Final = {"Pulling": True}
+"""Reasons of Events about a pod, and whether each means that the pod is on its way."""
 
 
-def _pod_name(source: api_types.Event, _: float) -> str:
+def _pod_event(source: api_types.Event, _: float) -> tuple[str, float]:
     if not source.involved_object.name:
         raise ValueError("involvedObject.name is missing")
-    return source.involved_object.name
+    times = map(api_types.epoch, (source.first_timestamp, source.last_timestamp, source.event_time))
+    return source.involved_object.name, max((at for at in times if at is not None), default=0.0)
 
 
-_PODS = decode.decoder(api_types.Event, _pod_name)
-
-
-async def pods_with(reader: Reader, namespace: str, reasons: Sequence[str]) -> frozenset[str]:
-    """Return the names of the pods in a namespace with an Event of these reasons; none if Events can't be read."""
-    found = frozenset[str]()
-    for reason in reasons:
-        selector = {"fieldSelector": f"reason={reason},involvedObject.kind=Pod"}
-        events = await reader.part(Query("runner_troubles", list_reader.EVENTS, _PODS, selector), (namespace,))
-        found |= frozenset(events.items or ())
-    return found
+_PODS = decode.decoder(api_types.Event, _pod_event)
 
 
 class _Warning(api_types.Event, frozen=True):
@@ -144,3 +137,29 @@ async def newest_warning(reader: Reader, namespace: str, pods: Collection[str]) 
     events = (await reader.part(_WARNINGS, (namespace,))).items or ()
     own = (event for event in events if event[1] in pods and not event[2].startswith(_BEFORE_A_NODE))
     return max(own, default=("", "", ""))[2]
+
+
+class PodEvents:
+    """Reads Events about runner pods for one poll, each kind at most once for a namespace."""
+
+    def __init__(self, reader: Reader) -> None:
+        self._reader = reader
+        self._read: dict[tuple[str, str], Sequence[tuple[str, float]]] = {}
+
+    async def on_their_way(self, namespace: str, pods: Collection[str], reasons: Mapping[str, bool]) -> frozenset[str]:
+        """Return those of the pods whose newest Event of these reasons is a good one; none if Events can't be read."""
+        newest: dict[str, tuple[float, bool]] = {}
+        for reason, good in reasons.items():
+            if not good and not newest:
+                break
+            for name, at in await self._events(namespace, reason):
+                if name in pods:
+                    newest[name] = max(newest.get(name, (at, good)), (at, good))
+        return frozenset(name for name, (_, good) in newest.items() if good)
+
+    async def _events(self, namespace: str, reason: str) -> Sequence[tuple[str, float]]:
+        if (namespace, reason) not in self._read:
+            selector = {"fieldSelector": f"reason={reason},involvedObject.kind=Pod"}
+            query = Query("runner_troubles", list_reader.EVENTS, _PODS, selector)
+            self._read[namespace, reason] = (await self._reader.part(query, (namespace,))).items or ()
+        return self._read[namespace, reason]

@@ -38,7 +38,7 @@ Runners that are missing at the first poll may have been so for long, and are ex
 """
 
 EVERY = 60.0
-"""Seconds between two reads of the runners of one scale set."""
+"""Seconds between two reads of the runners of one scale set; half of that while some are missing."""
 
 FLICKER = 120.0
 """Seconds between two polls with missing runners that may have the same cause.
@@ -356,8 +356,8 @@ class RunnerReader:
     """Remembers which sets lack runners, and reads their runners now and then."""
 
     def __init__(self, timing: Timing) -> None:
-        # Half a poll less, so that jitter does not turn every fourth poll into every fifth.
-        self._every = EVERY - timing.poll / 2
+        # Half a poll less, so that jitter does not turn every second poll into every third.
+        self._every = (EVERY - timing.poll) / 2
         self._known: dict[Key, _Known] | None = None
 
     async def look(
@@ -441,7 +441,7 @@ class RunnerReader:
             elif known.outdated(one, known.tally, now, self._every):
                 sick.append((one, known, known.tally))
         sick.sort(key=lambda each: each[1].explained_at)
-        gaps = []
+        gaps, pod_events = [], events.PodEvents(reader)
         for one, known, tally in sick[:MOST_SETS]:
             known.explained_at, known.explained, known.crashed = now, one.desired - one.running, tally.crashed
             known.troubles = None
@@ -451,11 +451,11 @@ class RunnerReader:
                     gaps.append(pods.gap(PART))
                     continue
                 if NO_ROOM in pods.starting.values():
-                    known.awaiting = await events.pods_with(reader, one.namespace, events.SCALE_UP)
+                    known.awaiting = await pod_events.on_their_way(one.namespace, pods.starting, events.SCALE_UP)
                 pods.on_their_way(known.awaiting, SCALING_UP)
                 if creating := {name for name, reason in pods.starting.items() if reason == CREATING}:
-                    pulling = await events.pods_with(reader, one.namespace, events.IMAGE_PULL)
-                    pods.on_their_way(creating & pulling, PULLING)
+                    pulling = await pod_events.on_their_way(one.namespace, creating, events.IMAGE_PULL)
+                    pods.on_their_way(pulling, PULLING)
                     # A pod's status does not say why its network or volumes are not ready.
                     if (stuck := pods.counts.get(("Pending", CREATING))) and now - stuck.since >= SHORT:
                         stuck.message = await events.newest_warning(reader, one.namespace, creating - pulling)

@@ -1,8 +1,9 @@
 id: D12
 title: The API server stops answering in time, no runner starts, and running ones live on
-why: Moving jobs away may help the control plane, and so may waiting. An operator decides, even in mode auto.
+why: Moving jobs away may help the control plane, and so may waiting. Without an open standby to compare with, an operator decides, even in mode auto.
 catalogue: [D12]
 fleet:
+  policy: {overflow: never}
   jobs_last: 40m
 timeline:
   - {at: 0s, fault: api_slow, cluster: eu-west, seconds: 12}

@@ -1,8 +1,9 @@
 id: D12a
 title: The API server stops answering in time, and runners end with their jobs
-why: While runners are online, an operator decides. Once the last one has ended with its job, no job can start there any more.
+why: Without an open standby to compare with, and while runners are online, an operator decides. Once the last one has ended with its job, no job can start there any more.
 catalogue: [D12]
 fleet:
+  policy: {overflow: never}
   jobs_last: 8m
 timeline:
   - {at: 0s, fault: api_slow, cluster: eu-west, seconds: 12}
