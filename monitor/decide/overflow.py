@@ -241,11 +241,13 @@ def _demand(flow: Flow) -> int:
 
 def relieved_by(load: PoolLoad, member: Member) -> Member | None:
     """Return an open member that keeps up, has room, and can run as many jobs as ``member`` does; None if none can."""
-    running = load.flow(member).running or 0
+    running, waited = load.flow(member).running or 0, load.flow(member).oldest or 0.0
     for other in load.coping(member):
         flow = load.flow(other)
-        if flow.waiting and (flow.started_at or 0.0) < load.now - (load.flow(member).oldest or 0.0):
-            continue  # it has not started a job since either, and may have the same problem
+        # One that has not started a job since either may have the same problem, which its next jobs would show.
+        untested = (flow.started_at or 0.0) < load.now - waited
+        if untested and (flow.waiting or (other.cluster in load.state.active and waited < load.seconds(HOLD))):
+            continue
         if flow.limit is None or (flow.limit > _demand(flow) and flow.limit >= running):
             return other
     return None

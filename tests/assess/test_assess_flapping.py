@@ -42,7 +42,7 @@ def story(until: float, *sick: str, spell: float = 60.0, daemon: Daemon | None =
 
 
 def walk(make: Callable[[float], Snapshot], until: float, daemon: Daemon | None = None) -> Assessment:
-    daemon, at = daemon or Daemon(pools=states("east", "west")), START
+    daemon, at = daemon or Daemon(), START
     seen = daemon.walk(make(at))
     while at + POLL <= START + until:
         at += POLL

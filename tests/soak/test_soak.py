@@ -13,15 +13,12 @@ from soak.timelines import HARMLESS, KINDS, Timeline, Trouble, numbered
 
 SEED = 2026
 PART, PARTS = 8, 4
-KNOWN_MISTAKES = {4: "ghost jobs make it shed the load of an idle member"}
-"""Timelines that the daemon gets wrong, by number."""
 
 
 @pytest.mark.parametrize("part", range(PARTS))
 def test_no_switch_is_wrong_and_none_is_missed(part: int) -> None:
     figures = some(SEED, range(part * PART, (part + 1) * PART))
-    unknown = [(number, text) for number, text in figures.failures if number not in KNOWN_MISTAKES]
-    assert unknown == [], f"SOAK_ONLY={SEED}:NUMBER make soak tells it"
+    assert not figures.failures, f"SOAK_ONLY={SEED}:NUMBER make soak tells it"
 
 
 @pytest.mark.parametrize("fleet", FLEETS[:2], ids=lambda fleet: fleet.name)
