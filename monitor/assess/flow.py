@@ -25,7 +25,7 @@ from monitor.assess.service import Backlog, JobFlow, service, usual_wait
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import LATELY
 from monitor.model.github import QueuedJobs
-from monitor.model.kubernetes import NO_ROOM
+from monitor.model.kubernetes import CREATING, NO_ROOM, PULLING, SCALING_UP
 from monitor.model.service import Service
 from monitor.model.signal import Path
 from monitor.model.verdict import GateState
@@ -171,7 +171,8 @@ def _first_start_until(member: MemberView, memory: FlowMemory, quiet_since: floa
     """Return until when a newly opened member may wait for its first node, which not every autoscaler reports."""
     if memory.closed or memory.moved_at is None or member.running or (member.last_job_at or 0.0) >= memory.moved_at:
         return 0.0
-    if not member.troubles or any(one.reason != NO_ROOM for one in member.troubles):
+    reasons = {one.reason for one in member.troubles}
+    if NO_ROOM not in reasons or not reasons <= {NO_ROOM, SCALING_UP, PULLING, CREATING}:
         return 0.0
     return quiet_since + member.thresholds.queue_age
 

@@ -245,10 +245,14 @@ def relieved_by(load: PoolLoad, member: Member) -> Member | None:
     for other in load.coping(member):
         flow = load.flow(other)
         # One that has not started a job since either may have the same problem, which its next jobs would show.
-        untested = (flow.started_at or 0.0) < load.now - waited
+        untested = (flow.started_at or 0.0) <= load.now - waited + load.fleet.timing.poll
         if untested and (flow.waiting or (other.cluster in load.state.active and waited < load.seconds(HOLD))):
             continue
-        if flow.limit is None or (flow.limit > _demand(flow) and flow.limit >= running):
+        # A smaller member is only worth it if GitHub passes it over.
+        passed_over = (
+            untested and not flow.running and load.now >= (load.state.switched_at or 0.0) + load.seconds(RETRY)
+        )
+        if flow.limit is None or (flow.limit > _demand(flow) and (flow.limit >= running or passed_over)):
             return other
     return None
 
@@ -258,7 +262,10 @@ def _why_reopen(load: PoolLoad, member: Member) -> str:
     flow = load.flow(member)
     # Reopening would not help the jobs of a member whose own queue is the shorter one.
     slow = load.others(member, frozenset({Service.SLOW}))
-    if not load.coping(member) and all((load.flow(one).oldest or 0.0) > (flow.oldest or 0.0) for one in slow):
+    shorter = any((load.flow(one).oldest or 0.0) <= (flow.oldest or 0.0) for one in slow)
+    # While its backlog lasts its runners are busy anyway, and jobs that GitHub holds can still go to either member.
+    busy = flow.service is Service.SLOW and load.others(member, frozenset({Service.FULL}))
+    if not load.coping(member) and not shorter and not busy:
         return "No other member is keeping up"
     began = load.switches(SwitchKind.SHED, member)
     lasted = load.now - max(map(_ended, began), default=0.0)

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from e2e.rig import AWAY, HOME, SETTLED, Rig
 
+from monitor.model.errors import Transient
 from monitor.model.flow import StartTimes
 from monitor.model.verdict import BlockCode, DecisionKind, Health
 from monitor.report.document.build import packed
@@ -91,3 +92,17 @@ async def test_runners_that_do_not_start_are_certain_once_github_agrees(tmp_path
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(115.0)
     assert (status.assessment.member(f"linux@{HOME}").health is Health.FAILED) is both, rig.told()
+
+
+async def test_learned_start_times_survive_a_failed_read_of_the_store(tmp_path: Path, monkeypatch) -> None:
+    rig = Rig(tmp_path)
+    await experienced(rig, *(480,) * 20)
+
+    async def fail_once():
+        monkeypatch.undo()
+        raise Transient("the API server answered 503")
+
+    monkeypatch.setattr(rig.store, "published", fail_once)
+    rig.crash()
+    status = await rig.run(60.0)
+    assert status.assessment.starts[f"linux@{HOME}"].usual == 480
