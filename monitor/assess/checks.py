@@ -140,6 +140,7 @@ def prove(view: View) -> dict[str, Readiness]:
     clusters = {name: _api(cluster) for name, cluster in view.clusters.items()}
     connections = {name: _github(github) for name, github in view.github.items()}
     elsewhere, without_nodes = refusals(view), _without_nodes(view)
+    started = {name: max(one.last_job_at or 0.0 for one in members) for name, members in view.by_cluster.items()}
     peaks = {name: max(map(_peak, members), default=0) for name, members in view.pools.items()}
     return {
         member.name: Readiness(
@@ -152,7 +153,7 @@ def prove(view: View) -> dict[str, Readiness]:
                 _registered(member),
                 _listener(member),
                 _steady(member),
-                without_nodes.get(member.member.cluster) or _runners(view, member),
+                without_nodes.get(member.member.cluster) or _runners(view, member, started[member.member.cluster]),
                 *_version(view, member, elsewhere),
                 capacity(member, peaks[member.pool.name]),
                 connections.get(member.member.gate.connection) or _no_connection(member),
@@ -243,12 +244,11 @@ def _steady(member: MemberView) -> Check:
     return checked("steady", True, f"the listener has run for {span(listener.ran_for or 0.0)}", member.at)
 
 
-def _runners(view: View, member: MemberView) -> Check:
+def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check:
     """Return whether runners start there, as far as its own runners and those of its neighbours show."""
     if member.runner_sets is None:
         return checked("runners", None, "runner sets were not read", member.at)
     flow, stuck = view.flows[member.name], member.memory.stuck
-    started_for = member.at - (member.last_job_at or 0.0)
     if flow.overdue and not flow.progressing and not flow.at_limit and member.wanted > member.running:
         return checked("runners", False, describe(view, member), member.at)
     if stuck is not None and member.memory.progress_at < member.at:
@@ -258,7 +258,8 @@ def _runners(view: View, member: MemberView) -> Check:
         if lasted >= member.thresholds.pending_after and not flow.progressing:
             return checked("runners", False, text, member.at)
         # Runners that were requested a moment ago do not show yet whether the cluster can start them.
-        if started_for >= member.thresholds.serving_window:
+        started_at = cluster_started_at if lasted < usual_wait(member.thresholds) else member.last_job_at or 0.0
+        if member.at - started_at >= member.thresholds.serving_window:
             return checked("runners", None, text, member.at)
     # After an incident, GitHub's count of jobs may stay too high and start idle runners at a standby too.
     idle = idle_in_vain(member) if member.expected or member.fence is not None else None

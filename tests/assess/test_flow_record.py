@@ -11,9 +11,11 @@ from assess.values import (
     cluster_obs,
     counts,
     failing_obs,
+    fleet,
     github_obs,
     group_name,
     no_runners,
+    pool,
     runner_set,
     scale_set,
     snapshot,
@@ -133,3 +135,15 @@ def test_standby_smaller_than_the_peak_is_ready_and_says_so():
 
     (check,) = [one for one in play(0, board).readiness[WEST].checks if one.name == "capacity"]
     assert (check.passed, check.text) == (True, "up to 5 runners, but the pool has needed 12 at once: jobs would queue")
+
+
+@pytest.mark.parametrize(("neighbour_starts", "ready"), [(True, True), (False, False)])
+def test_first_pending_runner_is_no_obstacle_while_a_neighbour_starts_jobs(neighbour_starts, ready):
+    def board(at):
+        wanted = int(at > START)
+        linux = runner_set(scale_set("west"), desired=wanted, pending=wanted)
+        gpu = runner_set(scale_set("west", "gpu"), desired=wanted, running=wanted * neighbour_starts)
+        return snapshot(at, cluster_obs("west", at, "linux", "gpu", runner_sets=(linux, gpu)))
+
+    daemon = Daemon(fleet(pool(), pool("gpu")), states() | states(name="gpu"))
+    assert play(30, board, daemon).readiness[WEST].ready is ready

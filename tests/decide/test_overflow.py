@@ -285,8 +285,11 @@ def test_budget_counts_each_request_of_a_list_that_is_changed_entry_by_entry():
         ({"service": Service.IDLE}, True),
         ({"service": Service.SERVING, "running": 3, "limit": 10}, True),
         ({"service": Service.SERVING, "running": 9, "waiting": 1, "limit": 10}, False),
-        ({"service": Service.IDLE, "limit": 1}, False),
-        ({"service": Service.SLOW}, False),
+        ({"service": Service.SERVING, "running": 1, "limit": 2, "started_at": NOW - 10}, False),
+        ({"service": Service.IDLE, "limit": 1}, True),
+        ({"service": Service.SERVING, "waiting": 2}, False),
+        ({"service": Service.SLOW, "waiting": 2, "started_at": NOW - 10}, True),
+        ({"service": Service.SLOW, "relief": SHED_LOAD, "started_at": NOW - 10}, False),
         ({"service": Service.UNKNOWN}, False),
     ],
 )
@@ -295,7 +298,7 @@ def test_load_is_shed_only_to_a_member_that_keeps_up_and_has_room(standby, sheds
     scene = scene_of(pool(policy=Policy(mode=Mode.AUTO, serve=serve)), overflow=(US,))
     if serve is Serve.ALL:
         scene.states["linux"] = PoolState("linux", 1, (EU, US))
-    scene.flow(HOME, Service.SLOW, SHED_LOAD, running=6).flow(STANDBY, **standby)
+    scene.flow(HOME, Service.SLOW, SHED_LOAD, running=6, oldest=120).flow(STANDBY, **standby)
     assert step(scene) == ((Routine.SHED, EU) if sheds else None)
 
 
@@ -309,10 +312,11 @@ def test_shedding_does_not_cut_off_another_pool():
 @pytest.mark.parametrize(
     ("home", "standby", "shed_ago", "expected"),
     [
-        ({"service": Service.IDLE}, {"service": Service.SERVING}, HOLD, (Routine.SHED_END, EU)),
-        ({"service": Service.IDLE}, {"service": Service.SERVING}, HOLD - 1, None),
+        ({"service": Service.IDLE}, {"service": Service.SERVING}, 5 * HOLD, (Routine.SHED_END, EU)),
+        ({"service": Service.IDLE}, {"service": Service.SERVING}, 5 * HOLD - 1, None),
         ({"service": Service.SLOW, "waiting": 4}, {"service": Service.SERVING}, 900, None),
-        ({"service": Service.SLOW, "waiting": 4}, {"service": Service.FULL}, 5, (Routine.SHED_END, EU)),
+        ({"service": Service.SLOW, "waiting": 4}, {"service": Service.FULL}, 5, None),
+        ({"service": Service.SERVING, "waiting": 1}, {"service": Service.FULL}, 5, (Routine.SHED_END, EU)),
         ({"service": Service.SLOW, "waiting": 4}, {"service": Service.DOWN}, 5, (Routine.SHED_END, EU)),
         ({"service": Service.SLOW, "oldest": 200}, {"service": Service.SLOW, "oldest": 60}, 5, None),
         ({"service": Service.STALLED}, {"service": Service.FULL}, 5, [BlockCode.NO_READY_TARGET]),

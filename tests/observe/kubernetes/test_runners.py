@@ -14,7 +14,11 @@ from monitor.model.kubernetes import NO_POD, NO_ROOM, POD_FAILED, SCALING_UP, Cl
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, UnknownCause
 from monitor.observe.kubernetes.probe import KubernetesProbe
+from monitor.observe.kubernetes.events import SCALE_UP, PodEvents
+from monitor.observe.kubernetes.list_reader import Part
 from monitor.observe.kubernetes.runners import EVERY, EXAMPLES, MOST_SETS, PAGE, SHORT
+from monitor.observe.kubernetes.events import SCALE_UP, PodEvents
+from monitor.observe.kubernetes.list_reader import Part
 from monitor.observe.kubernetes.runners import RUNNERS as RUNNERS_DECODER
 from monitor.observe.kubernetes.transport import KubeAnswer
 
@@ -237,7 +241,7 @@ async def test_pods_for_which_nodes_are_added_are_counted_apart_until_they_run()
     world.cluster.replies[EVENTS] = listing("EventList", triggered("b"), triggered("of-another-set"))
     assert told(await world.after(60)) == {("Pending", NO_ROOM): 1, ("Pending", SCALING_UP): 1}
     reasons = {query["fieldSelector"] for query in world.cluster.asked(EVENTS)}
-    assert reasons == {f"reason={one},involvedObject.kind=Pod" for one in ("TriggeredScaleUp", "Nominated")}
+    assert reasons == {f"reason={one},involvedObject.kind=Pod" for one in SCALE_UP}
     # The node is there and pulls the image.
     images = listing("PodList", pod("a", waiting="ImagePullBackOff"), pod("b", waiting="ContainerCreating"))
     world.cluster.replies[RUNNER_PODS] = images
@@ -301,7 +305,7 @@ async def test_failed_runners_are_read_rarely_and_kept_in_between() -> None:
     for _ in range(9):
         assert (await world.poll()).runner_troubles
         looks += world.looked
-    assert looks == 1 + 120 // EVERY
+    assert looks == 1 + 120 // (EVERY / 2)
 
 
 async def test_thousands_are_counted_and_a_few_are_named() -> None:
@@ -367,3 +371,14 @@ async def test_what_a_runner_says_is_made_fit_for_people() -> None:
     world.cluster.replies[RUNNERS] = listing("EphemeralRunnerList", runner("a", "Failed", message=message))
     (trouble,) = (await world.poll()).runner_troubles or ()
     assert trouble.message == "denied by hook token [redacted]"
+
+
+@pytest.mark.parametrize(("refused_at", "coming"), [(100.0, True), (300.0, False)])
+async def test_newest_event_of_the_autoscaler_decides_whether_a_node_is_coming(refused_at, coming) -> None:
+    class Events:
+        async def part(self, query, _namespaces):
+            times = {"reason=TriggeredScaleUp": 200.0, "reason=NotTriggerScaleUp": refused_at}
+            at = times.get(query.params["fieldSelector"].partition(",")[0])
+            return Part((("a", at),) if at else ())
+
+    assert await PodEvents(Events()).on_their_way("runners", {"a", "b"}, SCALE_UP) == ({"a"} if coming else set())
