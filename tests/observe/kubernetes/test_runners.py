@@ -13,12 +13,10 @@ from monitor.model.fleet import Timing
 from monitor.model.kubernetes import NO_POD, NO_ROOM, POD_FAILED, SCALING_UP, ClusterObservation, RunnerTrouble
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, UnknownCause
+from monitor.observe.kubernetes.events import SCALE_UP, PodEvents
+from monitor.observe.kubernetes.list_reader import Part
 from monitor.observe.kubernetes.probe import KubernetesProbe
-from monitor.observe.kubernetes.events import SCALE_UP, PodEvents
-from monitor.observe.kubernetes.list_reader import Part
 from monitor.observe.kubernetes.runners import EVERY, EXAMPLES, MOST_SETS, PAGE, SHORT
-from monitor.observe.kubernetes.events import SCALE_UP, PodEvents
-from monitor.observe.kubernetes.list_reader import Part
 from monitor.observe.kubernetes.runners import RUNNERS as RUNNERS_DECODER
 from monitor.observe.kubernetes.transport import KubeAnswer
 
