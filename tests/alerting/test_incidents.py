@@ -90,10 +90,10 @@ async def region_dark(rig: NotifyingRig) -> None:
     await rig.run(10 * MINUTE)
     rig.world.faults.clear_all()
     await rig.run(10 * MINUTE)
-    [switch] = rig.switches()
+    [switch] = (one for one in rig.switches() if one.kind is SwitchKind.FAILOVER)
     asked = Request("r-1", Verb.FAILBACK, "ann", rig.clock.now(), switch.id, {"reason": "repaired"})
     await rig.store.submit(asked)
-    await rig.run(10 * MINUTE, lambda status: len(status.switches) == 2 and not status.running)
+    await rig.run(10 * MINUTE, lambda status: status.switches[-1].kind is SwitchKind.FAILBACK and not status.running)
     await rig.run(2 * MINUTE)
 
 
@@ -158,7 +158,7 @@ OUTAGES = {
     ),
     "half-dead": Outage(
         half_dead,
-        ("Runners do not start", "new jobs run there", "arc-monitor stranded eu-west", "Over: Runners do not start"),
+        ("new jobs run there", "arc-monitor stranded eu-west", "(no node has room)", "Over: Runners do not start"),
         (*SWITCHED, "End", "Repair"),
     ),
     "duplicate": Outage(
