@@ -12,6 +12,8 @@ from helm.build import helm
 from helm.chart import objects, template, workload
 from helm.registry import registry
 
+from monitor import __version__
+
 pytestmark = pytest.mark.real("helm")
 
 PAGE = DOCS / "deploy.md"
@@ -73,4 +75,4 @@ def test_the_image_of_the_plain_manifests_is_replaced_as_it_says() -> None:
     for name in ("single", "replicas"):
         manifest = (ROOT / "deploy" / "manifests" / f"{name}.yaml").read_text("utf-8").replace(old, new)
         images = {one["image"] for one in workload(objects(manifest))["spec"]["template"]["spec"]["containers"]}
-        assert images == {"YOUR_REGISTRY/arc-monitor:0.1.0"}
+        assert images == {f"YOUR_REGISTRY/arc-monitor:{__version__}"}
