@@ -56,7 +56,7 @@ MARKED = ("pytest.mark.full", "pytest.mark.real(")
 HERE = Path(__file__).parent
 
 REQUIRE = "ARC_MONITOR_REQUIRE_REAL"
-"""Set in CI: a test marked ``real`` that is skipped there has failed."""
+"""Set in CI: a missing component fails the test. Outside data is required only if its variable is set."""
 
 
 @pytest.fixture
@@ -74,10 +74,33 @@ def _index() -> str | None:
     return None if os.environ.get("ARC_MONITOR_IMAGE") else "set ARC_MONITOR_IMAGE=1 to install from the package index"
 
 
-def _folder(variable: str, what: str) -> Callable[[], str | None]:
+DATA = {
+    "ARC_CRDS": "ARC's custom resource definitions (charts/gha-runner-scale-set-controller/crds in its repository)",
+    "ARC_INSTALLED": "the output of `helm template` for ARC's charts, in one subfolder per release",
+    "ARC_RECORDED": "objects and listener logs recorded from ARC",
+    "GITHUB_OPENAPI": "GitHub's published OpenAPI descriptions",
+}
+"""Data that is not in the repository, by the variable that names its folder."""
+
+NEEDS_DATA = {
+    "arc-crds": "ARC_CRDS",
+    "kube-apiserver": "ARC_CRDS",
+    "node": "ARC_CRDS",
+    "arc-installed": "ARC_INSTALLED",
+    "arc-recorded": "ARC_RECORDED",
+    "github-openapi": "GITHUB_OPENAPI",
+}
+"""The variable that a real component depends on."""
+
+
+def _how_to_supply(variable: str) -> str:
+    return f'set {variable} to a folder with {DATA[variable]}; see "Outside data" in CONTRIBUTING.md'
+
+
+def _folder(variable: str) -> Callable[[], str | None]:
     def check() -> str | None:
         path = os.environ.get(variable, "")
-        return None if path and Path(path).is_dir() else f"set {variable} to a folder with {what}"
+        return None if path and Path(path).is_dir() else _how_to_supply(variable)
 
     return check
 
@@ -99,10 +122,10 @@ REAL: dict[str, Callable[[], str | None]] = {
     "actionlint": missing_actionlint,
     "scaleset": missing_scaleset,
     "image": _index,
-    "arc-installed": _folder("ARC_INSTALLED", "what `helm template` makes of ARC's charts, a folder for each release"),
-    "arc-recorded": _folder("ARC_RECORDED", "objects and listener logs that ARC itself has written"),
-    "arc-crds": _folder("ARC_CRDS", "the custom resource definitions of ARC's newest release"),
-    "github-openapi": _folder("GITHUB_OPENAPI", "GitHub's published OpenAPI descriptions"),
+    "arc-installed": _folder("ARC_INSTALLED"),
+    "arc-recorded": _folder("ARC_RECORDED"),
+    "arc-crds": _folder("ARC_CRDS"),
+    "github-openapi": _folder("GITHUB_OPENAPI"),
 }
 """Real components by the name that ``@pytest.mark.real`` uses, each with a check that says what to install."""
 
@@ -197,8 +220,12 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Skip, loudly, what can't run here; fail instead where everything is meant to be present."""
-    for mark in item.iter_markers("real"):
-        reason = REAL[mark.args[0]]()
+    components = [mark.args[0] for mark in item.iter_markers("real")]
+    for component in components:
+        if (variable := NEEDS_DATA.get(component)) and not os.environ.get(variable):
+            pytest.skip(_how_to_supply(variable))
+    for component in components:
+        reason = REAL[component]()
         if reason and os.environ.get(REQUIRE):
             pytest.fail(reason, pytrace=False)
         if reason:
