@@ -6,6 +6,7 @@ from report.samples.fleet import CONNECTION, NOW, REPOSITORIES, fleet
 from report.samples.parts import verdict
 from report.samples.switches import ended, history
 
+from monitor import __version__
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.fleet import Fleet, Pool, Serve
 from monitor.model.flow import Flow, FlowState, JobCounts, Tally
@@ -49,7 +50,7 @@ def well(at: float = NOW, a_fleet: Fleet | None = None) -> Status:
     switches = (ended(at),) if "linux-x64" in a_fleet.pools and "east-1" in a_fleet.clusters else ()
     return Status(
         at=at,
-        version="0.1.0",
+        version=__version__,
         fleet=a_fleet,
         snapshot=_snapshot(at, a_fleet),
         assessment=Assessment(
