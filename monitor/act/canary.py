@@ -1,4 +1,4 @@
-"""Run a pool's canary workflow if no user's job arrives to prove an opened gate.
+"""Run a pool's canary workflow in a drill, and if no user's job arrives to prove a gate that a switch has opened.
 
 The workflow is pinned to the member's runner group, so a job that starts there is a proof like any other. Each member
 of a switch gets one run, which is recorded before the request: if the request is lost, the proof must come from a
@@ -10,11 +10,12 @@ from dataclasses import replace
 import structlog
 
 from monitor.act import plan
+from monitor.act.drills import workflow_for
 from monitor.act.gate_writer import Guard
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
 from monitor.model.ports import Clock, Jobs, Store
-from monitor.model.switch import Intent, StepAction
+from monitor.model.switch import Intent, StepAction, SwitchKind
 
 log = structlog.get_logger(__name__)
 
@@ -22,7 +23,7 @@ INPUTS = ("runner_group", "runs_on")
 """Inputs of the canary workflow; GitHub refuses a run with an input that the workflow does not define."""
 
 AFTER = 30.0
-"""Seconds to wait for a user's job first."""
+"""Seconds to wait for a user's job first, except in a drill."""
 
 
 class CanaryRunner:
@@ -43,17 +44,17 @@ class CanaryRunner:
         Raises:
             MonitorError: nothing may be sent now, or the store can't be written.
         """
-        if self._clock.now() < plan.opened_at(intent) + AFTER:
+        if intent.kind is not SwitchKind.DRILL and self._clock.now() < plan.opened_at(intent) + AFTER:
             return
         waiting = (
             step for step in intent.steps if step.action is StepAction.VERIFY and step.name not in intent.finished
         )
         due = (name for step in waiting for name in step.members if name not in intent.canaries)
-        name = next((name for name in due if self._fleet.pools[name.rpartition("@")[0]].canary_workflow), "")
+        name = next((name for name in due if workflow_for(self._fleet, name)), "")
         if not name:
             return
         pool = self._fleet.pools[name.rpartition("@")[0]]
-        member, workflow = pool.member(name.rpartition("@")[2]), pool.canary_workflow
+        member, workflow = pool.member(name.rpartition("@")[2]), workflow_for(self._fleet, name)
         if workflow is None:
             return
         await self._guard.intent(intent)

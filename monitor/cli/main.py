@@ -12,7 +12,7 @@ import typer
 from typer.exceptions import TyperException
 
 from monitor import __version__
-from monitor.cli import actions, check, completion, config, replay, run, setup, status, store
+from monitor.cli import actions, check, completion, config, replay, run, setup, status, store, trial
 from monitor.cli.options import Exit, Group, UsageError, take_as_typed
 from monitor.model.errors import ConfigError, MonitorError, Refused
 from monitor.observe.open_files import allow_many
@@ -87,6 +87,7 @@ check.register(app)
 setup.register(app)
 replay.register(app)
 actions.register(app)
+trial.register(app)
 app.command()(run.demo)
 completion.register(app)
 app.add_typer(config.app, name="config")

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from monitor.model.fleet import Fleet, Mode
 from monitor.model.text import quoted
-from monitor.model.urls import gh
+from monitor.model.urls import Scope, gh
 from monitor.setup.config_files import CONFIG, TOKEN, VALUES, ChartValues, kubeconfig_of
 from monitor.setup.step import Block, Commands, Step, commands
 from monitor.setup.survey import Choices, Layout, Progress, Survey
@@ -58,11 +58,14 @@ def failover_test_step(survey: Survey, target: Target, progress: Progress) -> St
 
 
 def _tests(survey: Survey, target: Target) -> Iterator[Block]:
+    if target.layout is not Layout.VARIABLE and survey.url.scope is Scope.ORGANIZATION:
+        yield "Test that your GitHub behaves as a failover assumes. The trial uses a scratch runner group."
+        yield commands("arc-monitor trial")
     yield "Wait until `arc-monitor status` shows every pool as healthy, and every standby as ready."
     lines: list[str] = []
     match target.layout:
         case Layout.STANDBY:
-            yield "A drill opens the standby, waits for a job to start there, and closes it again."
+            yield "A drill opens the standby, waits for a job of each pool to start there, and closes it again."
             # Pools behind the same runner group are drilled together.
             standbys = {member.group: (pool, member) for pool in target.pools[::-1] for member in pool.members[1:]}
             lines += [f"arc-monitor drill {pool.name} --to {member.cluster.name}" for pool, member in standbys.values()]

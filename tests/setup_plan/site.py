@@ -101,8 +101,9 @@ class Site(Rig):
             self.daemon = self.make_daemon(self.store, HeldLease(), self.seams())
             self._next_poll = self._next_cycle = self.clock.now()
             return ""
-        if arguments[0] in {"setup", "check"}:
-            result = await asyncio.to_thread(CliRunner().invoke, app, arguments, catch_exceptions=False)
+        if arguments[0] in {"setup", "check", "trial"}:
+            result = await asyncio.to_thread(CliRunner().invoke, app, arguments, "y\n", catch_exceptions=False)
+            self._next_poll = self._next_cycle = self.clock.now()  # no cycle has run meanwhile
             unknown = set(re.findall(r"^unknown (.+?)  ", result.stdout, re.MULTILINE))
             if result.exit_code and (result.exit_code, unknown) != (Exit.CHECK_UNKNOWN, {"canary inputs"}):
                 raise Failed(result.output)
@@ -133,9 +134,9 @@ class Site(Rig):
         if edit := re.search(r"In `(\S+)`, change `(.+?)` to `(.+?)`", text):
             file = self.plan / edit[1]
             file.write_text(file.read_text("utf-8").replace(edit[2], edit[3]), "utf-8")
-        if "shows every pool as healthy" in text:
-            await self.run(600.0, self._ready)
-        for block in re.findall(r"^```sh\n(.*?)^```", text, re.MULTILINE | re.DOTALL):
+        for before, block in re.findall(r"(.*?)^```sh\n(.*?)^```", text, re.MULTILINE | re.DOTALL):
+            if "shows every pool as healthy" in before:
+                await self.run(600.0, self._ready)
             await self.shell(block)
             if "gh run list" in block:
                 await self.run(120.0, self._canary_succeeded)

@@ -47,10 +47,14 @@ def next_steps(printed):
     return [int(number) for number in re.findall(r"step (\d+)", printed.splitlines()[-1])]
 
 
+def users_jobs(site):
+    return [job for job in site.world.jobs.all() if job.repository.name != "arc-monitor-canary"]
+
+
 def unfinished_runs(site, before):
     """Return the runs from before a time whose newest attempt has not succeeded."""
-    newest = {job.run_id: job for job in site.world.jobs.all()}
-    began = {job.run_id for job in site.world.jobs.all() if job.created_at < before}
+    newest = {job.run_id: job for job in users_jobs(site)}
+    began = {job.run_id for job in users_jobs(site) if job.created_at < before}
     return [newest[run] for run in began if newest[run].conclusion != "success"]
 
 
@@ -91,8 +95,8 @@ async def test_plan_ends_in_automatic_failover_without_a_lost_job(open_site, mon
     await site.run(360.0)
     failed_at = site.clock.now()
     assert unfinished_runs(site, failed_at - 120.0) == []
-    assert {job.attempt for job in site.world.jobs.all()} == {1}
-    assert max(job.started_at - job.created_at for job in site.world.jobs.all() if job.started_at) < 90.0
+    assert {job.attempt for job in users_jobs(site)} == {1}
+    assert max(job.started_at - job.created_at for job in users_jobs(site) if job.started_at) < 90.0
 
     site.world.faults.start("runners_pending", cluster="eu")
     await site.run(900.0, lambda status: any(switch.kind is SwitchKind.FAILOVER for switch in status.switches))

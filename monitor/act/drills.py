@@ -1,0 +1,63 @@
+"""What a drill shows for each pool: before it starts, while it runs, and at its end. Pure."""
+
+from collections.abc import Iterator
+
+from monitor.model.fleet import CanaryWorkflow, Fleet
+from monitor.model.switch import Intent, Step, StepAction, SwitchKind
+from monitor.model.text import duration, listed
+
+
+def _proofs(intent: Intent) -> Iterator[tuple[str, Step]]:
+    """Yield each member that must start a job, with its step."""
+    return ((name, step) for step in intent.steps if step.action is StepAction.VERIFY for name in step.members)
+
+
+def workflow_for(fleet: Fleet, member: str) -> CanaryWorkflow | None:
+    """Return the canary workflow that can test a member: its pool's, or that of another pool behind its gate."""
+    name, _, cluster = member.rpartition("@")
+    pool = fleet.pools[name]
+    pools = (pool, *(fleet.pools[other.pool] for other in fleet.sharing(pool.member(cluster).gate)))
+    return next((each.canary_workflow for each in pools if each.canary_workflow), None)
+
+
+def passed(intent: Intent, pool: str) -> bool:
+    """Return whether a job of the pool started in the standby."""
+    proven = {record.step for record in intent.records if record.proven}
+    steps = [step for name, step in _proofs(intent) if name.rpartition("@")[0] == pool]
+    return bool(steps) and all(step.name in proven for step in steps)
+
+
+def outlook(fleet: Fleet, intent: Intent) -> list[str]:
+    """Return how a drill will get its jobs, and what would make it inconclusive; nothing for other switches."""
+    if intent.kind is not SwitchKind.DRILL or not {*intent.pools} <= fleet.pools.keys():
+        return []
+    members = [name for name, _ in _proofs(intent)]
+    unaided = [name for name in members if workflow_for(fleet, name) is None]
+    if not unaided:
+        return [f"A canary job is sent to {listed(members)}."]
+    within = duration(max(fleet.pools[pool].policy.verify_within for pool in intent.pools))
+    return [
+        f"No canary_workflow can test {listed(unaided)}, so the drill waits up to {within} for your users' jobs.",
+        "It is inconclusive for a pool that gets none. Set canary_workflow for a result within minutes.",
+    ]
+
+
+def by_member(intent: Intent) -> list[str]:
+    """Return a line with the progress or the result of each member of a drill; nothing for other switches."""
+    if intent.kind is not SwitchKind.DRILL:
+        return []
+    records = {record.step: record for record in intent.records}
+    lines = []
+    for name, step in _proofs(intent):
+        canary = name in intent.canaries
+        run = f" ({url})" if (url := intent.canary_runs.get(name)) else ""
+        if (record := records.get(step.name)) and record.proven:
+            state = "passed, a job started"
+        elif record:
+            state = f"inconclusive, its canary job did not start{run}" if canary else "inconclusive, no job started"
+        elif not intent.running:
+            state = "not tested"
+        else:
+            state = f"waiting for its canary job{run}" if canary else "waiting for a job"
+        lines.append(f"  {name}: {state}")
+    return lines
