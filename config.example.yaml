@@ -97,9 +97,9 @@ pools:
     # Repositories that may use a member even while it is shut, so that a parked member can be
     # tested.
     canary_repositories: [runner-canary]
-    # A workflow of one of the canary repositories, as REPOSITORY/FILE@REF. It is dispatched once if
-    # no job start was seen for 30 s after a switch or a drill has opened a member, with the inputs
-    # 'runner_group' and 'runs_on'; needs the permission 'Actions: write'.
+    # A workflow of one of the canary repositories, as REPOSITORY/FILE@REF. It is dispatched in a
+    # drill, and if no job start was seen for 30 s after a switch has opened a member, with the
+    # inputs 'runner_group' and 'runs_on'; needs the permission 'Actions: write'.
     #canary_workflow: runner-canary/try-runner.yaml@main
     # The same for an enterprise's runner groups, which serve organisations.
     #canary_organizations: [acme-canary]

@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 
 import structlog
 
+from monitor.act import drills
 from monitor.act.command_plans import (
     CommandPlanner,
     CycleResult,
@@ -344,7 +345,7 @@ class Commands:
                 lines.append(f"{what}; no gate opens, no request is sent")
             else:
                 preview = await self._starter.rehearse(switch.move, switch.cause, ended)
-                lines += rehearsal_lines(preview, switch.effect)
+                lines += [*rehearsal_lines(preview, switch.effect), *drills.outlook(self._fleet, preview.intent)]
         return "\n".join(lines)
 
     async def _begin_the_rest(
@@ -409,13 +410,18 @@ class Commands:
         )
 
     async def _follow(self, request: Request, latest: CycleResult) -> Request:
-        """Return the request's answer once all its switches have ended; the same object until then."""
+        """Return the request's answer once all its switches have ended; until then, a drill's progress."""
         intents = [await self._store.intent(intent_id) for intent_id in request.intent.split()]
         if any(intent is None or intent.running for intent in intents):
-            return request
+            progress = [line for intent in intents if intent is not None for line in self._progress(intent)]
+            return replace(request, answer="\n".join(progress)) if progress else request
         ended = [intent for intent in intents if intent is not None]
         worst = next((item for item in ended if item.outcome is not Outcome.DONE), ended[0])
-        text = "\n".join(f"{item.kind} {item.id} {item.outcome}: {item.note}" for item in ended)
+        text = "\n".join(
+            line
+            for item in ended
+            for line in (f"{item.kind} {item.id} {item.outcome}: {item.note}", *drills.by_member(item))
+        )
         notes = request.arguments.get("notes", "")
         code = OUTCOME_CODES[worst.outcome or Outcome.ABANDONED]
         if request.verb is Verb.UNDO and worst.outcome is Outcome.ROLLED_BACK:
@@ -432,6 +438,10 @@ class Commands:
             )
             await self._store.record(entry)
         return answered
+
+    def _progress(self, intent: Intent) -> list[str]:
+        members = drills.by_member(intent)
+        return [f"drill {intent.id} is running", *drills.outlook(self._fleet, intent), *members] if members else []
 
     async def _find_stranded(self, request: Request, latest: CycleResult) -> Request:
         if self._stranded is None:

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, fields, replace
 
+from monitor.act import drills
 from monitor.decide.moves import Move
 from monitor.decide.phases import Event, course_of, move
 from monitor.decide.restore import RESTORE
@@ -135,7 +136,10 @@ def ended(intent: Intent, state: PoolState) -> PoolState:
     if intent.outcome is Outcome.ABANDONED:
         return after
     if intent.kind is SwitchKind.DRILL:
-        passed = intent.finished_at if intent.outcome is Outcome.DONE else state.drill_passed_at
+        proven = intent.outcome is Outcome.DONE or (
+            intent.outcome is Outcome.INCOMPLETE and drills.passed(intent, state.pool)
+        )
+        passed = intent.finished_at if proven else state.drill_passed_at
         after = replace(after, drilled_at=intent.finished_at, drill_passed_at=passed)
     if intent.outcome is Outcome.ROLLED_BACK or intent.course is Course.VISIT:
         return _as_before(intent, after)

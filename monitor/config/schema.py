@@ -500,8 +500,8 @@ class PoolSection(PolicySection):
     )
     canary_workflow: WorkflowName | None = Field(
         default=None,
-        description="A workflow of one of the canary repositories, as REPOSITORY/FILE@REF. It is dispatched once if"
-        " no job start was seen for 30 s after a switch or a drill has opened a member, with the inputs"
+        description="A workflow of one of the canary repositories, as REPOSITORY/FILE@REF. It is dispatched in a"
+        " drill, and if no job start was seen for 30 s after a switch has opened a member, with the inputs"
         " 'runner_group' and 'runs_on'; needs the permission 'Actions: write'.",
         examples=["runner-canary/try-runner.yaml@main"],
     )

@@ -27,7 +27,7 @@ class BusyAndIdle(Rig):
             await self.run(self.settings.fleet.timing.cycle)
             request = await self.store.request(name)
             answers.append(request.answer)
-            if request.state is RequestState.DONE:
+            if request.state in {RequestState.DONE, RequestState.REFUSED}:
                 return answers, request
         raise AssertionError(answers[-1])
 
@@ -36,6 +36,7 @@ async def settled(folder, monkeypatch, *, workflow):
     monkeypatch.setattr(BusyAndIdle, "workflow", workflow)
     rig = BusyAndIdle(folder, pools=("gpu", "linux"), changes={"defaults": {"verify_within": "3m"}})
     rig.world.workloads["gpu"].stop()
+    await rig.clock.sleep(10.0)  # the scale sets are registered before the daemon first looks
     await rig.run(SETTLED)
     return rig
 

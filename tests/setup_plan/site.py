@@ -147,8 +147,11 @@ class Site(Rig):
 
     @staticmethod
     def _ready(status) -> bool:
-        members = [member for pool in document(status).pools for member in pool.members]
-        return all(each.verdict.health == "healthy" and (each.ready or each.actual == "open") for each in members)
+        shown = document(status)
+        members = [member for pool in shown.pools for member in pool.members]
+        return shown.observer.verdict.health == "healthy" and all(
+            each.verdict.health == "healthy" and (each.ready or each.actual == "open") for each in members
+        )
 
     def _register_app(self, link: str) -> None:
         from observe.github.app_key import pem  # noqa: PLC0415 - it generates a key, which few tests need
