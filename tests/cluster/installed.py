@@ -34,7 +34,10 @@ STALE_SESSION: Final = 60
 
 WORLD: Final[dict[str, Any]] = {
     "organizations": {
-        ORGANIZATION: {"repositories": ["canary", "web"], "runner_groups": {"arc-here": ["canary", "web"]}}
+        ORGANIZATION: {
+            "repositories": ["canary", "web"],
+            "runner_groups": {"arc-here": ["canary", "web"], "arc-standby": ["canary"]},
+        }
     },
     "workloads": {"linux": {"repositories": ["web"], "every": 10, "lasts": 5}},
     "stale_session": STALE_SESSION,
@@ -86,15 +89,16 @@ class Installed:
         spec |= {"serviceAccountName": name, "hostAliases": self._aliases()}
         plane.request("POST", f"/apis/apps/v1/namespaces/{ARC.namespace}/deployments", controller)
 
-    def install(self, name: str, namespace: str = RUNNERS, **container: Any) -> None:
+    def install(self, name: str, namespace: str = RUNNERS, group: str = "arc-here", **container: Any) -> None:
         """Install a scale set, as ARC's other chart does.
 
         Args:
             name: of the scale set.
             namespace: of the scale set and its runners.
+            group: its runner group.
             container: fields of the runners' container, such as another image.
         """
-        made = ARC.runner_set(name, namespace, URL, group="arc-here", runner_image=RUNNER)
+        made = ARC.runner_set(name, namespace, URL, group=group, runner_image=RUNNER)
         spec = made["spec"]["template"]["spec"]
         spec["containers"][0] |= container
         made["spec"]["listenerTemplate"] = {
@@ -107,9 +111,9 @@ class Installed:
         body = {"apiVersion": API_VERSION, "kind": "AutoscalingRunnerSet", **made}
         self.node.plane.request("POST", f"/apis/{API_VERSION}/namespaces/{namespace}/autoscalingrunnersets", body)
 
-    def change(self, name: str, **container: Any) -> None:
+    def change(self, name: str, namespace: str = RUNNERS, **container: Any) -> None:
         """Change fields of the runners' container, as an upgrade of the chart does."""
-        path = f"/apis/{API_VERSION}/namespaces/{RUNNERS}/autoscalingrunnersets/{name}"
+        path = f"/apis/{API_VERSION}/namespaces/{namespace}/autoscalingrunnersets/{name}"
         found = self.node.plane.request("GET", path)
         found["spec"]["template"]["spec"]["containers"][0] |= container
         self.node.plane.request("PUT", path, found)
@@ -131,20 +135,24 @@ class Installed:
         """Install arc-monitor by its own chart, and wait until it has seen a job start."""
         self.node.plane.ensure("/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})
         self._secret(NAMESPACE, "github", "token")
+        self.configure_product(CONFIG | {"pools": dict.fromkeys(pools, POOL)})
+        until(lambda: any(one.last_job_at for pool in self.status().pools for one in pool.members), "a job was seen")
+
+    def configure_product(self, config: dict[str, Any], *secrets: str) -> None:
+        """Install or upgrade the release with this configuration, and mount these further secrets."""
         values = {
             "image": dict(zip(("repository", "tag"), PRODUCT.split(":"), strict=True)),
             "hostAliases": self._aliases(),
-            "existingSecrets": ["github"],
+            "existingSecrets": ["github", *secrets],
             "rbac": {"watchThisCluster": True},
-            "config": CONFIG | {"pools": dict.fromkeys(pools, POOL)},
+            "config": config,
         }
         path = self.node.folder / "values.yaml"
         path.write_text(yaml.safe_dump(values), "utf-8")
         options = ("--namespace", NAMESPACE, "--kubeconfig", str(self.kubeconfig), "--wait", "--timeout", "3m")
-        done = helm("install", RELEASE, str(CHART), "--values", str(path), *options)
+        done = helm("upgrade", "--install", RELEASE, str(CHART), "--values", str(path), *options)
         if done.returncode:
             raise AssertionError(done.stdout + done.stderr)
-        until(lambda: any(one.last_job_at for pool in self.status().pools for one in pool.members), "a job was seen")
 
     @property
     def kubeconfig(self) -> Path:

@@ -4,11 +4,12 @@ import json
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
+from cluster import standby
 from cluster.images import RUNNER
 from cluster.installed import RUNNERS, STALE_SESSION, URL, Installed, cluster
 from cluster.planned import reinstall_as_planned
@@ -16,7 +17,7 @@ from helm.chart import NAMESPACE, RELEASE
 from integration.daemon import findings, summary
 from kube.controlplane import until
 
-from monitor.report.document.schema import decode
+from monitor.report.document.schema import MemberDoc, decode
 
 pytestmark = [pytest.mark.real(each) for each in ("node", "scaleset", "helm", "kubectl")]
 
@@ -141,6 +142,28 @@ def test_a_node_that_is_lost(here: Installed) -> None:
     finally:
         here.node.thaw_kubelet()
     wait_for_job(here, time.time())
+
+
+def test_standby_opens_while_the_active_member_is_stalled_and_closes_afterwards(here: Installed) -> None:
+    """It changes the daemon's configuration, so it follows the stories that need the first one."""
+    standby.install_with_broken_active_member(here)
+    job = {"repository": "acme/web", "runs_on": standby.POOL}
+
+    def wait_until(what: str, holds: Callable[[dict[str, MemberDoc]], object]) -> None:
+        try:
+            until(lambda: holds({one.cluster: one for one in here.status().pools[0].members}), what, WAITS)
+        except TimeoutError as late:
+            raise AssertionError("\n".join([str(late), *summary(here.status())])) from None
+
+    wait_until("the standby is ready", lambda members: members.get("standby") and members["standby"].ready)
+    here.github("POST", "/jobs", job)
+    wait_until("the standby is open", lambda members: members["standby"].actual == "open")
+    here.github("POST", "/jobs", job)
+    wait_until("the standby starts a job", lambda members: members["standby"].last_job_at)
+    here.change(standby.POOL, "active", image=RUNNER)
+    wait_until("the standby is closed", lambda members: members["standby"].actual == "shut")
+    ended = [(switch.kind, switch.outcome) for switch in reversed(here.status().switches)]
+    assert ended == [("overflow", "done"), ("overflow-end", "done")]
 
 
 def test_chart_values_of_the_plan_run(here: Installed) -> None:

@@ -1,0 +1,45 @@
+"""A pool with an active member and a standby on the one node: two namespaces stand for two clusters."""
+
+import json
+from typing import Any, Final
+
+from cluster.installed import CONFIG, Installed
+from cluster.node import SERVICES
+from helm.chart import NAMESPACE
+
+POOL: Final = "spill"
+GROUPS: Final = {"active": "arc-here", "standby": "arc-standby"}
+"""The runner group of each member, by its cluster, which is also its namespace."""
+
+_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+_KUBECONFIG = {
+    "clusters": [
+        {"name": "node", "cluster": {"server": f"https://{SERVICES}", "certificate-authority": f"{_ACCOUNT}/ca.crt"}}
+    ],
+    "users": [{"name": "pod", "user": {"tokenFile": f"{_ACCOUNT}/token"}}],
+    "contexts": [{"name": "standby", "context": {"cluster": "node", "user": "pod"}}],
+    "current-context": "standby",
+}
+
+
+def configuration() -> dict[str, Any]:
+    """Return a configuration that only overflows: a failover would need a longer outage than the story has."""
+    members = [{"cluster": cluster, "runner_group": group} for cluster, group in GROUPS.items()]
+    pool = {"mode": "auto", "confirm_after": "30m", "canary_repositories": ["canary"], "members": members}
+    return CONFIG | {
+        "clusters": {
+            "active": {"in_cluster": True, "runner_namespaces": ["active"]},
+            "standby": {"kubeconfig": "/etc/arc-monitor/secrets/standby/config", "runner_namespaces": ["standby"]},
+        },
+        "thresholds": CONFIG["thresholds"] | {"serving_window": "20s"},
+        "pools": {POOL: pool},
+    }
+
+
+def install_with_broken_active_member(here: Installed) -> None:
+    """Install both scale sets, the active one with an image that can't be pulled, and let the daemon watch them."""
+    here.install(POOL, "active", image="127.0.0.1:5000/absent:1")  # nothing listens there
+    here.install(POOL, "standby", group=GROUPS["standby"])
+    secret = {"metadata": {"name": "standby"}, "stringData": {"config": json.dumps(_KUBECONFIG)}}
+    here.node.plane.ensure(f"/api/v1/namespaces/{NAMESPACE}/secrets", secret)
+    here.configure_product(configuration(), "standby")
