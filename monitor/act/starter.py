@@ -49,7 +49,7 @@ async def served(
     for switch in () if wanted.shuts else reversed(await store.intents(since=0.0)):
         if wanted.pools[0] in switch.pools and _serves(switch.access):
             return switch.access
-    raise Refused("nothing-to-serve", "no gate of the pool serves any repository; add them to a runner group by hand")
+    raise Refused("nothing-to-serve", "no gate of the pool serves any repository, so there is nothing to move")
 
 
 def _serves(access: Access) -> bool:

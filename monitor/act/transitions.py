@@ -5,11 +5,12 @@ from dataclasses import replace
 
 from monitor.act import plan
 from monitor.assess.checks import FENCE
-from monitor.decide.overflow import RUNNING_JOBS
+from monitor.decide.overflow import FAILING, RUNNING_JOBS
 from monitor.decide.overflow_moves import RUNNERS
 from monitor.decide.phases import Event, move
 from monitor.model.fleet import Mode, Serve
 from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.service import NO_RELIEF
 from monitor.model.switch import Course, Intent, Outcome, Pause, Phase, PoolState, Step, StepAction, SwitchKind
 from monitor.model.text import duration
 from monitor.model.verdict import Assessment, Check, GateState, Health, Subject, SubjectKind
@@ -148,11 +149,17 @@ def _routine_lost(intent: Intent, assessment: Assessment) -> Event | None:
 def failed_target(intent: Intent, assessment: Assessment) -> str:
     """Return why a switch that waits for its proof can't get it: a target has failed for ``confirm_after``.
 
-    Time before its gate opened does not count, nor does a fault that the operator knew and has overridden.
+    Time before its gate opened does not count, nor does a fault that the operator knew and has overridden. A planned
+    move also ends once its target needs an overflow, which can't start while the switch runs.
     """
     opened = plan.opened_at(intent)
     for name in plan.members_of(intent, StepAction.VERIFY, intent.target):
         verdict = assessment.verdicts.get(Subject(SubjectKind.MEMBER, name))
+        relief, service = assessment.relief.get(name, NO_RELIEF), assessment.flows.get(name, UNKNOWN_FLOW).service
+        planned = intent.kind is not SwitchKind.FAILOVER and intent.course is Course.MAKE_BEFORE_BREAK
+        waited = verdict is not None and assessment.at - opened >= verdict.confirm_after
+        if planned and waited and relief.overflow and service in FAILING:
+            return f"{name} fails: {relief.reason}"
         if verdict is None or verdict.seen is not Health.FAILED or verdict.health is not Health.FAILED:
             continue
         finding = next((one for one in verdict.findings if one.reaction.switches), None)

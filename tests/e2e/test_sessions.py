@@ -52,7 +52,7 @@ async def test_one_cluster_alone_gets_no_advice_that_harms_another(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, named: bool, code: str
 ) -> None:
     if not named:  # an old GitHub Enterprise Server tells no version, by which runners are known
-        monkeypatch.setattr("monitor.observe.github.gates._versions", lambda _: {})
+        monkeypatch.setattr("monitor.observe.github.runner_lists._versions", lambda _: {})
     rig = Alone(tmp_path, layout=Layout.SHARED_GROUP)
     advice: set[str] = set()
 

@@ -8,6 +8,7 @@ from e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.errors import Transient
 from monitor.model.flow import StartTimes
+from monitor.model.service import Service
 from monitor.model.verdict import BlockCode, DecisionKind, Health
 from monitor.report.document.build import packed
 
@@ -57,7 +58,8 @@ async def test_a_region_is_not_left_because_its_nodes_take_eight_minutes(tmp_pat
     rig.world.faults.start("runners_slow", cluster=HOME, seconds=480.0, count=10_000)
     status = await rig.run(1500.0)
     assert bool(rig.switches()) is not known, rig.told()
-    assert 480 <= status.assessment.starts[f"linux@{HOME}"].slowest[-1] <= 500
+    # A start that counted as an outage is not learned as normal.
+    assert (480 <= status.assessment.starts[f"linux@{HOME}"].slowest[-1] <= 500) is known
 
 
 async def test_a_new_pool_whose_first_node_takes_seven_minutes_is_not_left_without_an_operator(tmp_path: Path) -> None:
@@ -75,10 +77,8 @@ async def test_a_node_that_is_on_its_way_is_awaited(tmp_path: Path, *, node: boo
     rig = Rig(tmp_path, interval=60.0)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_slow", cluster=HOME, seconds=420.0, count=100, node=node)
-    status = await rig.run(200.0, rig.found("RunnersPending"))
-    finding = rig.found("RunnersPending")(status)
-    assert finding is not None
-    assert ("waits for new nodes" in finding.sentence) is node
+    status = await rig.run(200.0)
+    assert (status.assessment.flows[f"linux@{HOME}"].service is Service.SLOW) is node
     await rig.run(300.0)
     assert bool(rig.switches()) is not node, rig.told()
 
@@ -91,7 +91,9 @@ async def test_runners_that_do_not_start_are_certain_once_github_agrees(tmp_path
         rig.world.faults.start("github_unauthorised")
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(115.0)
-    assert (status.assessment.member(f"linux@{HOME}").health is Health.FAILED) is both, rig.told()
+    blocks = {block.code for block in status.decisions["linux"].blocks}
+    assert status.assessment.member(f"linux@{HOME}").health is Health.FAILED, rig.told()
+    assert (blocks == {BlockCode.MODE_OBSERVE}) is both, rig.told()
 
 
 async def test_learned_start_times_survive_a_failed_read_of_the_store(tmp_path: Path, monkeypatch) -> None:

@@ -95,6 +95,7 @@ GATE_OUT_OF_PLACE = Rule(
     hints=(_EXPLAIN, _GROUPS, _VARIABLES, _NEEDS),
     sources=("actions/scaleset",),
     runbook="gate-out-of-place",
+    chore=True,
     alert="ArcMonitorFinding",
 )
 
