@@ -137,7 +137,9 @@ _NOT_FENCED = Check(FENCE, True, "not fenced", None)
 
 def prove(view: View) -> dict[str, Readiness]:
     """Return the readiness checks of each member and each last resort, by name."""
-    clusters = {name: _api(cluster) for name, cluster in view.clusters.items()}
+    clusters = {
+        name: (_api(cluster), controller(cluster, cluster.controllers)) for name, cluster in view.clusters.items()
+    }
     connections = {name: _github(github) for name, github in view.github.items()}
     elsewhere, without_nodes = refusals(view), _without_nodes(view)
     started = {name: max(one.last_job_at or 0.0 for one in members) for name, members in view.by_cluster.items()}
@@ -148,8 +150,7 @@ def prove(view: View) -> dict[str, Readiness]:
             (
                 _eligible(member),
                 _fence(member),
-                clusters[member.member.cluster],
-                controller(member.cluster, member.controllers),
+                *_of_cluster(member, *clusters[member.member.cluster]),
                 _registered(member),
                 _listener(member),
                 _steady(member),
@@ -169,6 +170,12 @@ def prove(view: View) -> dict[str, Readiness]:
         for pool in view.fleet.pools.values()
         if pool.last_resort is not None
     }
+
+
+def _of_cluster(member: MemberView, api: Check, controllers: Check) -> tuple[Check, Check]:
+    """Return the checks of the member's cluster, with that of its own controllers if they are not all."""
+    own = member.controllers
+    return api, controllers if own is member.cluster.controllers else controller(member.cluster, own)
 
 
 def _variable(view: View, pool: Pool, last_resort: Member) -> Check:

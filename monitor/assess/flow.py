@@ -139,7 +139,7 @@ def _between(queue: QueuedJobs, begin: float, end: float) -> QueuedJobs:
 def _missing_runners(member: MemberView, memory: FlowMemory) -> Backlog | None:
     """Return the jobs for which the cluster wants runners and lacks them."""
     stuck, sets, own = member.memory.stuck, member.runner_sets, member.scale_set
-    if not sets or own is None:
+    if not sets or own is None or member.wanted <= member.running:
         return None
     missing = member.wanted - member.running
     if member.listener_down:

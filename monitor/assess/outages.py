@@ -106,6 +106,8 @@ def overload(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     return tuple(dict.fromkeys((waits[0], *alive, *waits[1:]))) if waits and alive else ()
 
 
+_UNHEALTHY = (Health.DEGRADED, Health.FAILED)
+
 _MAYBE_GITHUB = frozenset(
     {
         ExitCause.GITHUB_ERROR,
@@ -120,9 +122,8 @@ _MAYBE_GITHUB = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Common:
-    """One kind of fault that several members of a pool have; ``family`` is that of their rules."""
+    """One kind of fault that several members of a pool have."""
 
-    family: str
     members: tuple[MemberView, ...]
     findings: tuple[Finding, ...]
 
@@ -150,26 +151,26 @@ class Common:
         return min((finding.since for finding in self.findings if finding.since is not None), default=None)
 
 
-def common_faults(view: View, pool: str) -> Iterator[Common]:
+def common_faults(view: View, pool: str, family: str = "") -> Iterator[Common]:
     """Yield every kind of fault that both of two regions, or at least half of three or more, got within the window.
 
     The clusters of a region live and die together, so a fault that all of them have is that region's own. Members that
     are all in one region are compared with each other. Jobs that start in another member show that the cause is not
-    common to all.
+    common to all. Only findings of this ``family`` are compared; by default those of rules without one.
     """
     members = view.pools.get(pool, ())
     kinds: dict[str, dict[str, tuple[MemberView, Finding]]] = {}
     for member in members:
-        for finding in _comparable(view.of(member)):
-            if finding.health in {Health.DEGRADED, Health.FAILED}:
-                kinds.setdefault(finding.family or finding.code, {}).setdefault(member.name, (member, finding))
-    for kind in sorted(kinds):
+        for finding in (found := view.of(member)):
+            if finding.family == family and finding.health in _UNHEALTHY and _comparable(finding, found):
+                kinds.setdefault(family or finding.code, {}).setdefault(member.name, (member, finding))
+    for kind in sorted(kind for kind, found in kinds.items() if len(found) > 1):
         pairs = tuple(kinds[kind].values())
         sick, findings = tuple(member for member, _ in pairs), tuple(finding for _, finding in pairs)
         most = _most(len(_places(view, sick, members)), len(_places(view, members, members)))
         others = (one for one in members if one.name not in kinds[kind])
         if most and _together(view, findings) and not any(_starts_jobs(view, one) for one in others):
-            yield Common(findings[0].family, sick, findings)
+            yield Common(sick, findings)
 
 
 def _starts_jobs(view: View, member: MemberView) -> bool:
@@ -177,14 +178,12 @@ def _starts_jobs(view: View, member: MemberView) -> bool:
     return recent and view.service[member.name] in {Service.SERVING, Service.FULL}
 
 
-def _comparable(found: tuple[Finding, ...]) -> tuple[Finding, ...]:
-    """Return the findings of a member to compare with other members; without symptoms if it has a specific fault."""
-    if not found:
-        return ()
-    counted = tuple(finding for finding in found if Trait.LOCAL not in finding.traits)
-    if any(finding.health is Health.FAILED and Trait.SYMPTOM not in finding.traits for finding in counted):
-        return tuple(finding for finding in counted if Trait.SYMPTOM not in finding.traits)
-    return counted
+def _comparable(finding: Finding, found: tuple[Finding, ...]) -> bool:
+    """Return whether to compare a finding with other members; a symptom is not if its member has a specific cause."""
+    if not finding.traits:
+        return True
+    specific = (one.health is Health.FAILED and not one.traits & (Trait.SYMPTOM | Trait.LOCAL) for one in found)
+    return Trait.LOCAL not in finding.traits and not (Trait.SYMPTOM in finding.traits and any(specific))
 
 
 def _places(view: View, chosen: Iterable[MemberView], members: Iterable[MemberView]) -> set[str]:

@@ -21,7 +21,7 @@ from monitor.assess.response import Response
 from monitor.assess.view import ClusterView, GitHubView, MemberView, View
 from monitor.model.fleet import Policy
 from monitor.model.service import Service
-from monitor.model.signal import Answer, Path, Signal
+from monitor.model.signal import Answer, Signal
 from monitor.model.text import span
 from monitor.model.verdict import OBSERVER, Finding, Health, Subject, SubjectKind, Track, Trait, Verdict
 
@@ -147,16 +147,19 @@ def _held(track: Track, limits: Limits) -> Health:
     return seen
 
 
-_WORST = (Health.FAILED, Health.BLIND, Health.DEGRADED)
-"""From worst to best: a proven failure outweighs missing readings."""
+_BADNESS = {Health.HEALTHY: 0, Health.DEGRADED: 1, Health.BLIND: 2, Health.FAILED: 3}
+"""A proven failure outweighs missing readings."""
+
+_UNHEALTHY = (Health.DEGRADED, Health.FAILED)
 
 
 def worst(findings: Collection[Finding]) -> Health:
     """Return the worst health among the findings; HEALTHY if there are none."""
-    if not findings:
-        return Health.HEALTHY
-    healths = {finding.health for finding in findings}
-    return next((health for health in _WORST if health in healths), Health.HEALTHY)
+    found = Health.HEALTHY
+    for finding in findings:
+        if _BADNESS[finding.health] > _BADNESS[found]:
+            found = finding.health
+    return found
 
 
 class Judge:
@@ -334,7 +337,7 @@ class Judge:
 
 def _total_loss_since(findings: tuple[Finding, ...]) -> float | None:
     """Return when the API of a cluster that is down first failed to respond; GitHub notices lost runners later."""
-    return next((one.since for one in findings if Trait.TOTAL_LOSS in one.traits), None)
+    return next((one.since for one in findings if one.health is Health.FAILED and Trait.TOTAL_LOSS in one.traits), None)
 
 
 def _reading(findings: tuple[Finding, ...], *, known: bool) -> Health | None:
@@ -361,7 +364,7 @@ def _with_finding(signal: Signal, findings: tuple[Finding, ...]) -> Signal:
     if signal.answer is not Answer.OK:
         return signal
     for finding in findings:
-        if finding.health in {Health.FAILED, Health.DEGRADED} and signal.path in finding.paths:
-            text = next(item.text for item in finding.evidence if item.path is signal.path)
-            return Signal(Path(signal.path), Answer.BAD, signal.at, text, took=signal.took)
+        for item in finding.evidence if finding.health in _UNHEALTHY else ():
+            if item.path is signal.path:
+                return Signal(signal.path, Answer.BAD, signal.at, item.text, took=signal.took)
     return signal

@@ -342,13 +342,11 @@ class MemberView:
     @property
     def controllers(self) -> tuple[Controller, ...] | None:
         """Return the controllers that watch its namespace, or all if that is unknown; None if they were not read."""
-        found, namespace = (
-            self.cluster.controllers,
-            self.scale_set.namespace if self.scale_set else self.member.namespace,
-        )
-        if not found or not namespace:
+        found = self.cluster.controllers
+        if not found or (len(found) == 1 and not found[0].watch_namespace):
             return found
-        return tuple(one for one in found if one.watch_namespace in {"", namespace})
+        namespace = self.scale_set.namespace if self.scale_set else self.member.namespace
+        return tuple(one for one in found if not namespace or one.watch_namespace in {"", namespace})
 
     @property
     def controller_down(self) -> bool:
@@ -412,7 +410,8 @@ class MemberView:
     @property
     def last_job_at(self) -> float | None:
         """Return when a job last started there, according to Kubernetes or GitHub."""
-        return max((at for at in (self.memory.started_at, self.group_started_at) if at is not None), default=None)
+        own, listed = self.memory.started_at, self.group_started_at
+        return own if listed is None else listed if own is None else max(own, listed)
 
     @property
     def names(self) -> dict[str, str]:

@@ -197,9 +197,7 @@ _RENEW = (
 def _credentials_rejected_everywhere(view: View) -> Iterator[Finding]:
     """Report that GitHub refuses the login of a pool's listeners in all clusters at once."""
     for pool in sorted(view.pools):
-        for common in common_faults(view, pool):
-            if common.family != CREDENTIALS_REJECTED.family:
-                continue
+        for common in common_faults(view, pool, CREDENTIALS_REJECTED.family):
             deaths = [member.listener.death for member in common.members if member.listener is not None]
             causes = {death.cause for death in deaths if death is not None}
             refusal = REFUSALS.get(next(iter(causes), ExitCause.CREDENTIALS), OUTDATED)

@@ -97,6 +97,7 @@ GATE_OUT_OF_PLACE = Rule(
     runbook="gate-out-of-place",
     chore=True,
     alert="ArcMonitorFinding",
+    chore=True,
 )
 
 

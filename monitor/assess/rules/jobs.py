@@ -162,6 +162,8 @@ def _jobs_fail(view: View) -> Iterator[Finding]:
     Where all fail within seconds, the member is free again at once and attracts most jobs.
     """
     for member in view.members:
+        if not tally_of(member).marks and not member.saw.lost:
+            continue
         counted = ((window, ended(member, view.now, window)) for window in WINDOWS)
         window, jobs = next(((window, jobs) for window, jobs in counted if jobs and _failing(jobs)), (0.0, None))
         if jobs is None:

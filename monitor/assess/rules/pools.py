@@ -22,8 +22,6 @@ def _same_fault_everywhere(view: View) -> Iterator[Finding]:
     """Report that most members of a pool got the same fault at about the same time."""
     for pool in sorted(view.pools):
         for common in common_faults(view, pool):
-            if common.family:  # these have a rule of their own
-                continue
             sentence = (
                 f"{common.findings[0].code} began in {listed(common.clusters)} at about the same time. The members "
                 f"of {pool} probably share the cause (GitHub, an image, a policy, a key), so a switch would not help."

@@ -134,6 +134,7 @@ NAME_TAKEN = Rule(
     sources=("ARC#3587", "ARC#3207", "ARC#4035", "ARC PR#4299"),
     runbook="name-taken",
     alert="ArcMonitorFinding",
+    chore=True,
 )
 
 

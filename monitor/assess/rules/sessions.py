@@ -507,9 +507,7 @@ SESSION_STUCK = Rule(
 def _conflict_everywhere(view: View) -> Iterator[Finding]:
     """Report session conflicts in all clusters at once, without a second installation or listener."""
     for pool in sorted(view.pools):
-        for common in common_faults(view, pool):
-            if common.family != SESSION_STUCK.family:
-                continue
+        for common in common_faults(view, pool, SESSION_STUCK.family):
             sentence = (
                 f"The listeners of {pool} are refused a session in {listed(common.clusters)} at about the same time. "
                 "Probably GitHub keeps old sessions, so moving jobs between these clusters would not help."
