@@ -97,7 +97,6 @@ GATE_OUT_OF_PLACE = Rule(
     runbook="gate-out-of-place",
     chore=True,
     alert="ArcMonitorFinding",
-    chore=True,
 )
 
 

@@ -2,7 +2,7 @@ id: P28
 title: The target fails just after it was opened
 why: No job starts there, so the switch ends as incomplete. Jobs are not moved back to the other failed region.
 fleet:
-  policy: {verify_within: 5m}
+  policy: {verify_within: 5m, overflow: never}
 timeline:
   - {at: 0s, fault: controller_down, cluster: eu-west}
   - {at: 2m20s, fault: region_dark, cluster: us-east}

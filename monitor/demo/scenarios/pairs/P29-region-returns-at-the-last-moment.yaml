@@ -1,6 +1,6 @@
 id: P29
 title: The region recovers just before the confirmation time is over
-why: A fault that ends before it is confirmed leads to no switch.
+why: A fault that ends before it is confirmed leads to no failover.
 timeline:
   - {at: 0s, fault: controller_down, cluster: eu-west}
   - {at: 1m40s, clear: controller_down}
@@ -10,6 +10,6 @@ expect:
     - {code: ControllerDown, subject: eu-west, within: 1m}
   open: [eu-west]
 never:
-  write: true
+  closed: [eu-west]
   switch: true
 sources: ["design: several faults at once"]

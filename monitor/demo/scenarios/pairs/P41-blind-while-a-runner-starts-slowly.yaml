@@ -11,7 +11,7 @@ lasts: 15m
 expect:
   found:
     - {code: ClusterUnreachable, subject: eu-west, within: 1m30s}
-  open: [eu-west]
 never:
+  fenced: [eu-west]
   switch: true
 sources: ["design: several faults at once"]
