@@ -205,10 +205,10 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
     installed, trouble = prospect.installed, prospect.trouble
     scale_set, team = installed.scale_set, "The platform team finds the cause with:"
     home = f"{installed.kubectl} -n {quoted(scale_set.namespace)}"
-    if installed.silent:
-        return (f"Tell the platform team that cluster {installed.cluster} is down.",)
     if installed.fault and (steps := installed.fault.remedy):
         return (team, *steps) if is_command(steps[0]) else steps
+    if installed.silent:
+        return (f"Tell the platform team that cluster {installed.cluster} is down.",)
     if scale_set.max_runners == 0 or prospect.condition is Condition.FULL:
         return (f"Ask the platform team to raise maxRunners of {installed.title}.",)
     if prospect.condition is Condition.IDLE:

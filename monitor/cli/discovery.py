@@ -30,7 +30,7 @@ from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe
 from monitor.observe.github.user_token import EnvironmentToken, user_token
 from monitor.observe.github.workflows import read_users
-from monitor.observe.kubernetes.kubeconfig import context_names
+from monitor.observe.kubernetes.kubeconfig import context_names, server_of
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.report.discovery import Absence, Discovery, LeftOut, left_out, registered_at
 from monitor.report.preflight.results import ClusterFacts
@@ -113,7 +113,15 @@ async def discover(wanted: Wanted, clock: Clock, seams: Seams, tell: Tell = lamb
             return found
         metrics = await asyncio.gather(*(probes[name].offers_metrics(seen[name]) for name in used))
         drafted = tuple(
-            FoundCluster(name, facts[name].access.context, installed[name], wanted.kubeconfig, offered, seen[name])
+            FoundCluster(
+                name,
+                facts[name].access.context,
+                installed[name],
+                wanted.kubeconfig,
+                offered,
+                seen[name],
+                server_of(wanted.kubeconfig, facts[name].access.context),
+            )
             for name, offered in zip(used, metrics, strict=True)
         )
         found = await _ask_github(drafted, found, wanted, clock, seams, tell)

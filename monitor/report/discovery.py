@@ -9,7 +9,8 @@ import msgspec
 
 from monitor.assess import RULES, Memory
 from monitor.assess.matching import group_of, in_group, place, same_name
-from monitor.assess.rule import COMPARE_CLUSTERS
+from monitor.assess.rule import COMPARE_CLUSTERS, filled
+from monitor.assess.rules.scale_sets import DELETION_CAUSES, DELETION_STUCK
 from monitor.assess.rules.sessions import SHARED_SCALE_SET_ID
 from monitor.assess.view import steady_after
 from monitor.model.fleet import GateRef, Member, Thresholds
@@ -211,6 +212,7 @@ def problems(found: Discovery) -> tuple[Problem, ...]:
         *_clocks(found),
         *(problem for name in found.facts for problem in _access(found, name)),
         *_findings(found),
+        *_deletions(found),
         *_without_scale_sets(found),
         *_closed_groups(found),
         *(problem for name in found.clusters for problem in _without_finding(found, name)),
@@ -314,6 +316,21 @@ def _order(finding: Finding) -> tuple[bool, bool, int, str]:
     """Sort causes before what follows from them for a pool, and notes last."""
     kind = finding.subject.kind
     return finding.severity is Severity.INFO, kind is SubjectKind.POOL, _RANK[finding.code], str(finding.subject)
+
+
+def _deletions(found: Discovery) -> Iterator[Problem]:
+    """Report scale sets that are being deleted, which the drafted configuration and so the rules leave out."""
+    for name, seen in found.clusters.items():
+        for scale_set in (one for one in seen.scale_sets or () if one.deleting):
+            why, steps = DELETION_CAUSES[scale_set.namespace_deleting]
+            names = {"context": found.facts[name].access.context, "namespace": scale_set.namespace}
+            yield Problem(
+                f"{scale_set.scale_set_name} in {name} is being deleted",
+                f"It gets no jobs. The deletion is stuck if it continues after its last job has ended. {why}",
+                DELETION_STUCK.code,
+                hints=tuple(_to_paste(hint, found) for hint in filled(steps, names | {"scale_set": scale_set.name})),
+                minor=not scale_set.namespace_deleting,
+            )
 
 
 def _without_scale_sets(found: Discovery) -> Iterator[Problem]:

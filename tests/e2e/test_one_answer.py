@@ -76,10 +76,16 @@ async def agree_on_job(rig, job, listed):
 
 async def check_agrees(rig):
     wanted = Wanted(tuple(rig.world.clusters), every=True, token_file=str(rig.folder / "token"))
-    found = await discover(wanted, rig.clock, rig.seams())
-    codes = {problem.code for problem in problems(found)}
-    lasting = {one.code for one in rig.status.assessment.findings if rig.clock.now() - one.since >= 180}
-    assert lasting & CAUSES <= codes, rig.told()
-    findings = found.assessment.findings if found.assessment else ()
-    explained = {finding.subject for finding in findings if finding.code in CAUSES}
-    assert not [one for one in findings if one.code == "Unexplained" and one.subject in explained]
+    chosen = (verdict.finding for verdict in rig.status.assessment.verdicts.values())
+    missing = CAUSES & {one.code for one in chosen if one and rig.clock.now() - one.since >= 180}
+    # Runners that crash are up for some seconds at each attempt, and one look at that moment shows nothing.
+    for _ in range(3):
+        found = await discover(wanted, rig.clock, rig.seams())
+        findings = found.assessment.findings if found.assessment else ()
+        explained = {finding.subject for finding in findings if finding.code in CAUSES}
+        assert not [one for one in findings if one.code == "Unexplained" and one.subject in explained]
+        missing -= {problem.code for problem in problems(found)}
+        if not missing:
+            return
+        rig.clock.advance(20.0)
+    pytest.fail(f"check does not report {missing}:\n{rig.told()}")

@@ -9,9 +9,11 @@ from e2e.installation import MINUTE, Installation, waiting
 from e2e.rig import SETTLED, Rig
 from sim import published
 
+from monitor.cli.check_facts import gather
 from monitor.cli.discovery import Wanted, discover
 from monitor.demo.scenario import named
 from monitor.report.notify.collect import alerts_of
+from monitor.report.preflight import preflight
 from monitor.sim import shapes
 from monitor.sim.in_process import InProcessKube
 
@@ -193,6 +195,10 @@ async def test_check_leads_with_the_sidecar_image_that_cannot_be_pulled(site):
     assert sum("docker:dind" in problem.sentence for problem in found if problem.code != "NoHealthyMember") == 1
     assert "Unexplained" not in site.text
     assert "stale" not in site.text
+    await site.daemon(5)
+    rows = preflight(await gather(site.rig.settings, site.clock, site.rig.seams()))
+    [row] = [row for row in rows if row.check == "runners" and row.area == "member linux@north"]
+    assert (row.result, "docker:dind" in row.text) == ("fail", True)
 
 
 async def test_jobs_with_an_additional_label_are_reported_by_all(site):

@@ -151,7 +151,7 @@ _NAMESPACE_DELETED = (
     ),
     _FINALIZERS,
 )
-_DELETION_CAUSES = {
+DELETION_CAUSES = {
     True: ("Its whole namespace is being deleted.", _NAMESPACE_DELETED),
     False: ("Probably its GitHub secret was deleted first, which its finalizer needs.", _SECRET_DELETED),
     None: (
@@ -173,7 +173,7 @@ def _deletion_stuck(view: View) -> Iterator[Finding]:
             f"the deletion of AutoscalingRunnerSet {own.namespace}/{own.name} has not finished for "
             f"{span(view.now - since)}"
         )
-        why, hints = _DELETION_CAUSES[own.namespace_deleting]
+        why, hints = DELETION_CAUSES[own.namespace_deleting]
         yield DELETION_STUCK.finding(
             member.name,
             f"In cluster {member.member.cluster} {text}. {why} Its scale set stays at GitHub.",
@@ -207,7 +207,7 @@ DELETION_STUCK = Rule(
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_deletion_stuck,
-    hints=_DELETION_CAUSES[None][1],
+    hints=DELETION_CAUSES[None][1],
     sources=("ARC#4655", "ARC#2941"),
     runbook="deletion-stuck",
     alert="ArcMonitorFinding",

@@ -9,11 +9,14 @@ from dataclasses import replace
 from math import inf
 
 from monitor.assess import Memory, assess, view_of
+from monitor.assess.one_look import assess_once
+from monitor.assess.rules.runners import RUNNERS_PENDING
 from monitor.decide.forecast import groups, obstacles
 from monitor.decide.situation import Situation, observed
-from monitor.model.fleet import Mode
+from monitor.model.fleet import Fleet, Mode
 from monitor.model.status import TakeoverOutcome
-from monitor.model.verdict import GateState
+from monitor.model.text import is_command
+from monitor.model.verdict import GateState, Health
 from monitor.replay.takeover import Present, takeovers
 from monitor.report.preflight.access import cluster_rows, connection_rows, surroundings_rows
 from monitor.report.preflight.pools import pool_rows, scale_set_rows
@@ -47,6 +50,7 @@ def _rows(facts: Facts) -> Iterator[Row]:
     for connection in facts.connections.values():
         yield from connection_rows(connection, facts)
     yield from scale_set_rows(facts, view)
+    yield from _runner_rows(facts, patient)
     for pool in fleet.pools.values():
         yield from pool_rows(pool, facts)
         yield from time_rows(pool, fleet.timing, fleet.thresholds)
@@ -55,6 +59,17 @@ def _rows(facts: Facts) -> Iterator[Row]:
     yield from surroundings_rows(facts)
     yield from (Area("configuration").warned("advice", advice) for advice in facts.advice)
     yield from recommendation_rows(fleet)
+
+
+def _runner_rows(facts: Facts, fleet: Fleet) -> Iterator[Row]:
+    """Yield a row for each member whose runners don't start, with the daemon's sentence and first hint."""
+    if not any(seen.runner_troubles for seen in facts.snapshot.clusters.values()):
+        return
+    for finding in assess_once(Memory(), facts.snapshot, fleet)[1].findings:
+        if finding.code == RUNNERS_PENDING.code:
+            area = Area(f"member {finding.subject.name}")
+            row = area.failed if finding.health is Health.FAILED else area.warned
+            yield row("runners", finding.sentence, next(filter(is_command, finding.hints), ""))
 
 
 def _failover(present: Present) -> Iterator[Row]:
