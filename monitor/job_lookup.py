@@ -182,16 +182,16 @@ def _with_runs(access: GitHubAccess) -> GitHubAccess:
     return replace(access, runs=True, variables=False)
 
 
-def silent_members(
-    job: Job, cluster: str, settings: Settings, assessment: Assessment | None, kubectl: str
+def unread_members(
+    job: Job, cluster: str, settings: Settings, assessment: Assessment | None, kubectl: str, *, silent: bool
 ) -> Iterator[InstalledScaleSet]:
-    """Yield the configured scale sets of a cluster that does not respond, as far as they may take the job."""
+    """Yield the configured scale sets of a cluster that can't be read, as far as they may take the job."""
     fleet = settings.fleet
     fit = JobRouting.of(fleet.pools.values(), assessment.labels if assessment else {}).candidates(job.labels)
     for member in fleet.members:
         if member.cluster == cluster and member.scale_set in fit.fit | fit.unread:
             url = settings.connections[member.gate.connection].url.url
-            yield configured(member, url, job.labels, kubectl)
+            yield configured(member, url, job.labels, kubectl, silent=silent)
 
 
 async def _trace(job: Job | None, components: Components) -> RunnerTrace | None:
@@ -244,9 +244,11 @@ def _clusters(
         if seen is not None and seen.scale_sets is not None and status.at - seen.at <= fleet.timing.freshness:
             read.append(name)
             scale_sets += installed_in(seen, "kubectl", fleet, assessment)
-        elif members := list(silent_members(job, name, settings, assessment, "kubectl")):
+            continue
+        silent = seen is not None and seen.signal.answer is Answer.UNREACHABLE
+        if members := list(unread_members(job, name, settings, assessment, "kubectl", silent=silent)):
             unread[name] = "it could not be read"
-            scale_sets += members if seen is not None and seen.signal.answer is Answer.UNREACHABLE else ()
+            scale_sets += members
     return ClusterReading(tuple(read), with_records(scale_sets, records), unread, trace=trace)
 
 

@@ -164,16 +164,19 @@ def candidates(
         for prospect in found
         if prospect.refusal is None
     }
+    # While every open scale set has failed too, an earlier search does not show which of them has the job.
+    any_works = any(one.refusal is None and one.condition is not Condition.FAILED for one in found)
     previous = next((other for other in reading.similar if 0 <= job.created_at - other.created_at < RAN_LATELY), None)
     for prospect in found:
         installed, refused, record = prospect.installed, prospect.refusal, prospect.installed.record
         if refused and not refused.obstacle.is_gate:
             continue
+        stranded = record.stranded if any_works else frozenset()
         holding = Holding(
             name=prospect.key,
             group=group_of(installed.scale_set),
             serves=refused is None,
-            failed=prospect.condition is Condition.FAILED or record.failed or job.id in record.stranded,
+            failed=prospect.condition is Condition.FAILED or record.failed or job.id in stranded,
             closed_at=record.closed_at,
             started_at=installed.started_at,
             kept_up=record.kept_up,
@@ -185,7 +188,7 @@ def candidates(
         had_work = abandoned or previous in _ran_in(reading, installed.scale_set)
         if refused and record.closed_at is None and alternatives and had_work:
             holding = replace(holding, closed_at=queued_at(job))
-        yield Candidate(holding, [other for key, other in alternatives.items() if key != prospect.key], record.stranded)
+        yield Candidate(holding, [other for key, other in alternatives.items() if key != prospect.key], stranded)
     for name in silent:
         yield Candidate(Holding(name, "", False, True, closed_at=queued_at(job)), list(alternatives.values()))
 
@@ -261,11 +264,11 @@ def installed_in(
         )
 
 
-def configured(member: Member, url: str, labels: Sequence[str], kubectl: str) -> InstalledScaleSet:
-    """Return the scale set of a member whose cluster does not respond, registered at ``url``."""
+def configured(member: Member, url: str, labels: Sequence[str], kubectl: str, *, silent: bool) -> InstalledScaleSet:
+    """Return the scale set of a member whose cluster can't be read, registered at ``url``."""
     name, group = member.scale_set, member.gate.group
     scale_set = ScaleSet(name, member.namespace, 0.0, None, name, group, group, url, "", "", labels=tuple(labels))
-    return InstalledScaleSet(member.cluster, scale_set, kubectl, wanted=None, member=member.name, silent=True)
+    return InstalledScaleSet(member.cluster, scale_set, kubectl, wanted=None, member=member.name, silent=silent)
 
 
 def with_records(

@@ -27,6 +27,7 @@ _HOSTED = re.compile(r"(ubuntu|windows|macos)-(latest|slim|\d)")
 """Labels of GitHub's own runners."""
 
 _RESULTS = {"success": "it succeeded", "failure": "it failed", "timed_out": "it ran into its time limit"}
+_STRANDING = frozenset({StrandingState.YES, StrandingState.PROBABLY})
 _STAYS = "It stays queued until GitHub cancels it after 24 h."
 
 
@@ -77,7 +78,8 @@ class _Queued:
             # A re-run helps only if the job can then go elsewhere.
             blocked = holder in admitted and all(other.condition is Condition.FAILED for other in admitted)
             place = self._waiting(holder) if holder and blocked else self._stranded(location, holder)
-            return replace(place, state=JobState.STRANDED)
+            alone = sum(one.state in _STRANDING for one in location.verdicts.values()) == 1
+            return replace(place, state=JobState.STRANDED, certain=place.certain and alone)
         place = replace(self._waiting(holder or admitted[0]), state=location.state, certain=len(admitted) == 1)
         if not location.suspect:
             return place
@@ -144,6 +146,7 @@ class _Queued:
             certain, where = False, f"cluster {location.holder}, which does not respond"
         else:
             proven = location.verdicts[location.holder].state is StrandingState.YES
+            proven &= sum(one.state in _STRANDING for one in location.verdicts.values()) == 1
             certain = proven and holder.installed.record.closed_at is not None
             closed = ["is closed to new jobs"] if holder.refusal else []
             failed = [f"can't run it: {holder.cause}"] if holder.condition is Condition.FAILED else []

@@ -35,7 +35,7 @@ from monitor.cli.status_source import Remote, ask_about_job, newest_here
 from monitor.components import Seams
 from monitor.config import parse
 from monitor.config.draft import FoundCluster, draft, short_names
-from monitor.job_lookup import connections_for, reading_access, silent_members
+from monitor.job_lookup import connections_for, reading_access, unread_members
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Thresholds, Timing
 from monitor.model.github import Job, folded
@@ -155,8 +155,10 @@ async def _clusters(
     if sources.settings is None:  # the members are only drafted
         scale_sets = [replace(installed, member="") for installed in scale_sets]
     else:
-        for name in silent:
-            scale_sets += silent_members(job, name, sources.settings, judged.assessment, commands[name])
+        for name in (name for name in unread if name not in seen):
+            scale_sets += unread_members(
+                job, name, sources.settings, judged.assessment, commands[name], silent=name in silent
+            )
         silent = ()
     readable = tuple(name for name in found if name not in unread and (name in seen or not seen))
     return ClusterReading(readable, with_records(scale_sets, sources.records), unread, silent, trace)

@@ -79,7 +79,7 @@ class StrandingEvidence:
         return Holding(
             name=member.name,
             group=member.gate.group,
-            serves=self.serves(member),
+            serves=self.serves(member) and not self._read_as(member, GateState.SHUT, self._opened_at(member)),
             failed=self.failed(member),
             lost=self._runners_lost(member),
             closed_at=self._closed_at(member),

@@ -184,7 +184,7 @@ class MemberRecord:
         parked: the daemon has moved its scale set to a runner group that serves no job. ARC does not notice.
         closed_at: when a switch last closed its gate, and ``opened_at`` opened it; None if none did in the last day.
         stranded: ids of the jobs that the daemon has found stranded on it.
-        failed, lost, kept_up, assigned_at: as in ``assess.stranding.Holding``; only known inside the daemon.
+        failed, lost, kept_up, assigned_at: as in ``assess.stranding.Holding``.
     """
 
     fault: Fault | None = None
@@ -211,7 +211,7 @@ class InstalledScaleSet:
         runner_set: name of its EphemeralRunnerSet; empty if it has none.
         troubles: why runners do not run.
         member: name of its configured member, ``pool@cluster``; empty if it has none.
-        silent: its cluster does not respond, so ``scale_set`` has only what the configuration says.
+        silent: its cluster does not respond. If it can't be read, ``scale_set`` has only what the configuration says.
     """
 
     cluster: str

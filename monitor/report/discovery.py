@@ -402,7 +402,7 @@ def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
                 if (trouble.namespace, trouble.scale_set) == (scale_set.namespace, scale_set.name) and lasted >= SLOW:
                     yield _trouble(trouble, seen, kubectl, lasted)
         explained = scale_set.deleting or any(finding.health is not Health.HEALTHY for finding in findings)
-        if own and not explained and _listener(seen, scale_set, found.memory) in {"no listener", "listener is down"}:
+        if not explained and _listener(seen, scale_set, found.memory) in {"no listener", "listener is down"}:
             yield Problem(
                 f"{scale_set.scale_set_name} in {name} has no running listener",
                 "It gets no jobs now. A restart takes seconds, and one look can't tell how long this has lasted.",

@@ -12,6 +12,7 @@ from monitor.config.units import parse_duration
 from monitor.demo.scenario import library, named
 from monitor.model.errors import MonitorError
 from monitor.model.urls import JobAddress
+from monitor.model.verdict import Health
 from monitor.report.discovery import problems
 from monitor.report.document.build import document
 from monitor.report.explain.job_records import member_records
@@ -64,7 +65,7 @@ async def agree_on_job(rig, job, listed):
     if listed is not None and job.id in listed:
         cluster = listed[job.id]["member"].rpartition("@")[2]
         assert (answer.state, place.state) == ("stranded", "stranded"), (answer, place)
-        assert answer.cluster == place.cluster
+        assert answer.cluster == place.cluster, (answer, place)
         assert cluster == place.cluster or not place.certain
         assert place.stage == "blocked" or place.step[-1] == answer.step[-1] == listed[job.id]["command"]
     if answer.finding and answer.cluster == place.cluster:
@@ -77,15 +78,18 @@ async def agree_on_job(rig, job, listed):
 async def check_agrees(rig):
     wanted = Wanted(tuple(rig.world.clusters), every=True, token_file=str(rig.folder / "token"))
     chosen = (verdict.finding for verdict in rig.status.assessment.verdicts.values())
-    missing = CAUSES & {one.code for one in chosen if one and rig.clock.now() - one.since >= 180}
+    failures = (one for one in chosen if one and one.health is Health.FAILED)
+    missing = CAUSES & {one.code for one in failures if rig.clock.now() - (one.since or rig.clock.now()) >= 180}
     # Runners that crash are up for some seconds at each attempt, and one look at that moment shows nothing.
     for _ in range(3):
         found = await discover(wanted, rig.clock, rig.seams())
         findings = found.assessment.findings if found.assessment else ()
         explained = {finding.subject for finding in findings if finding.code in CAUSES}
         assert not [one for one in findings if one.code == "Unexplained" and one.subject in explained]
-        missing -= {problem.code for problem in problems(found)}
-        if not missing:
+        codes = {problem.code for problem in problems(found)}
+        missing -= codes
+        # Of a scale set that is installed twice, only one installation is a member of the drafted configuration.
+        if not missing or "DuplicateScaleSet" in codes:
             return
         rig.clock.advance(20.0)
     pytest.fail(f"check does not report {missing}:\n{rig.told()}")

@@ -6,7 +6,8 @@ from dataclasses import replace
 
 from monitor.model.fleet import GateStrategy
 from monitor.model.job_place import Fault, MemberRecord
-from monitor.model.switch import StepAction
+from monitor.model.service import Service
+from monitor.model.switch import StepAction, SwitchKind
 from monitor.model.verdict import GateState, Health
 from monitor.report.document.schema import StatusDocument, SwitchDoc
 from monitor.report.document.switches import DONE
@@ -38,7 +39,10 @@ def member_records(document: StatusDocument, now: float) -> dict[str, MemberReco
     records = _switch_records(document.switches, parked)
     for member in members if now - document.at < FRESH else ():
         failed = next((finding for finding in member.verdict.findings if finding.health == Health.FAILED.word), None)
-        if failed is not None:
-            fault = Fault.of(failed.code, failed.sentence, failed.hints)
-            records[member.name] = replace(records.get(member.name, MemberRecord()), fault=fault)
+        fault = Fault.of(failed.code, failed.sentence, failed.hints) if failed else None
+        fence = member.fence
+        stopped = fence is not None and fence.kind == SwitchKind.FAILOVER and (member.last_job_at or 0.0) < fence.since
+        service = member.flow.service if member.flow and member.wanted != GateState.OPEN else ""
+        stopped |= service in {Service.STALLED, Service.DOWN}
+        records[member.name] = replace(records.get(member.name, MemberRecord()), fault=fault, failed=stopped)
     return records
