@@ -66,8 +66,8 @@ chaos: $(VENV)/.with-test  ## random faults on two daemons, counted from outside
 soak: $(VENV)/.with-test  ## 1,000 random timelines of faults, judged from outside (SOAK_SEED=1 SOAK_TIMELINES=1000 SOAK_ONLY=1:17)
 	@PYTHONPATH=tests $(BIN)/python -m soak
 
-screenshots: $(VENV)/.with-test $(VENV)/.with-browser  ## picture every state of the status page into build/screenshots, and anew for the README (needs chromium)
-	@$(BIN)/python -m pytest -q tests/web/test_screenshots.py
+screenshots: $(VENV)/.with-test $(VENV)/.with-browser  ## picture every view of the status page into build/screenshots, and renew docs/images (needs chromium)
+	@$(BIN)/python -m pytest -q tests/web/test_page_for_everybody.py tests/web/test_screenshots.py
 	@PYTHONPATH=.:tests $(BIN)/python -m web.pictures
 
 generate: $(VENV)/.with-test  ## rewrite what is made from code: config example, docs tables, runbooks, alerts, dashboards

@@ -18,7 +18,7 @@ POOLS = CLUSTERS // 2 * POOLS_PER_PAIR
 VISITS, UPDATES = 5, 10
 PAGES = 100
 CYCLE, CYCLES = 5.0, 6
-_NEWEST = "Math.max(...[...document.querySelectorAll('time[data-at]')].map(one => Number(one.dataset.at)))"
+_NEWEST = "Number(document.getElementById('link').dataset.updated)"
 _CHROMIUM = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"]
 
 
@@ -93,7 +93,7 @@ async def _in_browser(server: Worker, port: int, visits: int) -> tuple[list[floa
 
 async def _shown(page: "Page") -> float:
     handle = await page.wait_for_function(
-        f"document.querySelectorAll('.pool-folded').length >= {POOLS} && performance.now()"
+        f"document.querySelectorAll('.pools tbody tr').length >= {POOLS} && performance.now()"
     )
     return float(await handle.json_value())
 

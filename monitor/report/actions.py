@@ -1,7 +1,8 @@
 """Actions that an operator can confirm in a browser: which commands those are, and signed links to them.
 
-A link is for one command in one situation, and valid for ``VALID_FOR`` seconds. Its id names the request that comes of
-it, so the store refuses a second one. The key is derived from the tokens of the status page, which all replicas share.
+A link is for one command in one situation, and valid for ``VALID_FOR`` seconds or until its proposal expires. Its id
+names the request that comes of it, so the store refuses a second one. The key is derived from the tokens of the status
+page, which all replicas share.
 """
 
 import base64
@@ -11,7 +12,7 @@ import hmac
 import re
 import secrets
 import shlex
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 import msgspec
@@ -22,8 +23,11 @@ from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock
 from monitor.model.request import Verb
 from monitor.model.status import Status
-from monitor.model.text import inline, quoted
+from monitor.model.text import inline, quoted, span
 from monitor.report.notify.alert import ACTION_URL, AlertUpdate, OfferedCommand
+from monitor.report.records.approvals import approvals
+from monitor.report.records.overview import incident_title, open_incidents
+from monitor.report.records.schema import ApprovalDoc
 
 PATH = "/act"
 VALID_FOR = 900.0
@@ -80,7 +84,8 @@ def offered(command: str, pool: str, status: Status) -> OfferedCommand:
     """Return a command that was offered for a pool, bound to the switches so far; it may name a whole cluster."""
     action = action_of(command)
     subject = action.target if action and action.verb in {Verb.FAILOVER, Verb.SWITCHOVER} else pool
-    return OfferedCommand(command, switch_premise(status.fleet, subject, status.switches))
+    expires_at = next((one.expires_at for one in status.proposals if action and one.id == action.target), 0.0)
+    return OfferedCommand(command, switch_premise(status.fleet, subject, status.switches), expires_at)
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,10 +95,14 @@ class Offer:
     Attributes:
         sentence: why, or what to repair; commands in it are in backticks.
         commands: those that can be confirmed in a browser; one of them is enough.
+        impact: what the incident behind it is doing to jobs, and its cause; empty without one.
+        proposals: if it is a switch that waits for approval, the proposals of all pools that it moves.
     """
 
     sentence: str
     commands: tuple[OfferedCommand, ...]
+    impact: str = ""
+    proposals: tuple[str, ...] = ()
 
 
 def offers(status: Status) -> tuple[Offer, ...]:
@@ -104,17 +113,11 @@ def offers(status: Status) -> tuple[Offer, ...]:
     pools = {joint: remedies[0].pool} if joint else {decision.remedy: decision.pool for decision in remedies}
     for text, pool in pools.items():
         if command := command_in(text):
-            found.append(Offer(text.removesuffix(f": `arc-monitor {command}`"), (offered(command, pool, status),)))
+            why = text.removesuffix(f": `arc-monitor {command}`")
+            found.append(Offer(why, (offered(command, pool, status),), _impact(status, [pool])))
         else:
             found.append(Offer(text, ()))
-    found += [
-        Offer(
-            inline(one.sentence[:1].upper() + one.sentence[1:]),
-            tuple(offered(f"{verb} {one.id}", one.pool, status) for verb in (Verb.APPROVE, Verb.DENY)),
-        )
-        for one in status.proposals
-        if one.expires_at > status.at and not one.denied
-    ]
+    found += [_approval(status, approval) for approval in approvals(status)]
     found += [
         Offer(
             inline(f"Automation of {one.pool or 'every pool'} is paused by {one.owner}: {one.reason}"),
@@ -124,6 +127,24 @@ def offers(status: Status) -> tuple[Offer, ...]:
         if one.until > status.at
     ]
     return tuple(found[:MOST_OFFERED])
+
+
+def _approval(status: Status, approval: ApprovalDoc) -> Offer:
+    proposals = {one.id: one for one in status.proposals if one.pool in approval.pools}
+    own = proposals[approval.id]
+    commands = tuple(offered(f"{verb} {own.id}", own.pool, status) for verb in (Verb.APPROVE, Verb.DENY))
+    same = tuple(one.id for one in proposals.values() if (one.source, one.target) == (own.source, own.target))
+    return Offer(inline(approval.question), commands, _impact(status, approval.pools), same)
+
+
+def _impact(status: Status, pools: Sequence[str]) -> str:
+    for incident in open_incidents(status.records.incidents):
+        if set(pools).intersection(incident.open_pools):
+            longest = incident.impact.longest_wait
+            waited = f" Longest wait: {span(longest)}." if longest else ""
+            cause = f" Cause: {incident.cause.title}." if incident.cause.title else ""
+            return f"{incident_title(incident)}.{waited}{cause}"
+    return ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,9 +171,12 @@ class Links:
         self._page_url = page_url.rstrip("/")
         self._clock = clock
 
-    def sign(self, command: str, premise: str = "") -> str:
-        """Return the signed text of a new link; raises a MonitorError if the tokens can't be read."""
-        link = Link(secrets.token_hex(8), round(self._clock.now() + VALID_FOR), command, premise)
+    def sign(self, command: str, premise: str = "", expires_at: float = 0.0) -> str:
+        """Return the signed text of a new link; raises a MonitorError if the tokens can't be read.
+
+        It is valid until ``expires_at``, and at least for ``VALID_FOR``.
+        """
+        link = Link(secrets.token_hex(8), round(max(expires_at, self._clock.now() + VALID_FOR)), command, premise)
         body = _packed(msgspec.json.encode(link))
         return f"{body}.{self.mark(body)}"
 
@@ -185,7 +209,7 @@ class Links:
         if update.over or action is None or not self._page_url:
             return update
         try:
-            url = f"{self._page_url}{PATH}?token={self.sign(action.command, action.premise)}"
+            url = f"{self._page_url}{PATH}?token={self.sign(action.command, action.premise, action.expires_at)}"
         except MonitorError:  # the page refuses its readers for the same reason, and logs it
             return update
         return replace(update, alert=replace(update.alert, annotations={**update.alert.annotations, ACTION_URL: url}))

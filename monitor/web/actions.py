@@ -1,15 +1,15 @@
 """Pages on which an operator confirms an action, made for a phone and without scripts.
 
-``/act`` lists what can be done now. Its entries, and the links in notifications, lead to ``/act?token=...``, which is
-for one action: there the operator gives a name, sees the plan of a dry run, and confirms it. The action becomes a
-request in the store, like a command's: the page of every replica takes it, and the leader carries it out. GET changes
-nothing.
+``/act`` lists what can be done now. Its entries, ``/act?proposal=ID`` and the links in notifications lead to
+``/act?token=...``, which is for one action: there the operator gives a name, sees the plan of a dry run, and confirms
+it. The action becomes a request in the store, like a command's: the page of every replica takes it, and the leader
+carries it out. GET changes nothing.
 """
 
 import asyncio
 import base64
 import hashlib
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from html import escape
 from importlib.resources import files
@@ -27,7 +27,7 @@ from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, Request
 from monitor.model.switch import Intent, Outcome
 from monitor.model.text import date, listed, quoted, span
 from monitor.observe.log import plain, redact
-from monitor.report.actions import VALID_FOR, Action, Link, Links, action_of
+from monitor.report.actions import Action, Link, Links, Offer, action_of
 from monitor.report.document.outlook import current_step, route
 from monitor.report.notify.alert import OfferedCommand
 from monitor.web.auth import user
@@ -55,15 +55,17 @@ MOST_WAITING: Final = 8
 ATTEMPTS: Final = 20
 """Requests that one link may lead to: it can be tried again as long as the leader refuses."""
 
-_WORDS: Final = {
-    Verb.APPROVE: ("Approve", "Approve"),
-    Verb.DENY: ("Deny", "Deny"),
-    Verb.UNPAUSE: ("End the pause of", "End the pause"),
-    Verb.FAILOVER: ("Fail over", "Fail over"),
-    Verb.SWITCHOVER: ("Switch over", "Switch over"),
-    Verb.FAILBACK: ("Switch back", "Switch back"),
+_BUTTONS: Final = {
+    Verb.APPROVE: "Approve",
+    Verb.DENY: "Deny",
+    Verb.UNPAUSE: "End the pause",
+    Verb.FAILOVER: "Fail over",
+    Verb.SWITCHOVER: "Switch over",
+    Verb.FAILBACK: "Fail back",
 }
-"""What an action does, before its target and on its button."""
+
+_TECHNICAL: Final = ("scope:", "order:")
+"""Where the technical part of a switch's plan begins; see ``act.commands.rehearsal_lines``."""
 
 _STYLE = "\n".join((files("monitor.web") / "static" / name).read_text("utf-8") for name in ("style.css", "act.css"))
 _STYLE_HASH = base64.b64encode(hashlib.sha256(_STYLE.encode()).digest()).decode()
@@ -79,14 +81,12 @@ HEADERS: Final = {
     "Cache-Control": "no-store",
 }
 
-_CURRENT_ACTIONS: Final = '<p><a class="button" href="?">What you can do now</a></p>'
+_CURRENT_ACTIONS: Final = '<p><a class="button" href="?">Show available actions</a></p>'
 
 _UNREAD: Final = (
-    "This attempt changed nothing, but the link may have been used before. Open it again in a minute: it shows that."
+    "This attempt changed nothing, but the link may have been used before. Open it again in a minute to check."
 )
-_UNSURE: Final = (
-    "It is not known whether your action was stored. Open the link again in a minute: it shows the action if it was."
-)
+_UNSURE: Final = "Your action may or may not have been saved. Open the link again in a minute to check."
 
 log = structlog.get_logger(__name__)
 
@@ -98,17 +98,38 @@ class _Visit:
     Attributes:
         token: the signed link.
         by: the operator's name, as far as it is known.
+        offer: what the link is for; None if it is not on offer any more.
     """
 
     token: str
     link: Link
     action: Action
     by: str
+    offer: Offer | None
 
     @property
-    def title(self) -> str:
-        """What the action does, in a few words."""
-        return f"{_WORDS[self.action.verb][0]} {self.action.target or 'every pool'}"
+    def question(self) -> str:
+        """What the operator is asked, with the names of pools and clusters instead of ids."""
+        verb, target, offer = self.action.verb, self.action.target, self.offer
+        match verb:
+            case Verb.APPROVE:
+                return offer.sentence if offer else "Approve this switch?"
+            case Verb.DENY:
+                return "Deny this switch?"
+            case Verb.UNPAUSE:
+                return f"End the pause of {target or 'all pools'}?"
+            case Verb.FAILBACK:
+                return "Fail back?"
+        destination = self.action.arguments.get("to")
+        return f"{_BUTTONS[verb]} {target}{f' to {destination}' if destination else ''}?"
+
+    @property
+    def situation(self) -> str:
+        """HTML that says why the action is offered."""
+        if self.offer is None:
+            return f"<p>{_command(self.link.command)}</p>"
+        why = "" if self.offer.sentence == self.question else f"<p>{with_commands(self.offer.sentence)}</p>"
+        return why + _impact(self.offer)
 
 
 class Actions:
@@ -142,7 +163,7 @@ class Actions:
         token = request.query_params.get("token", "")
         try:
             if not token:
-                return self._list()
+                return self._list(request.query_params.get("proposal", ""))
             link = self._links.read(token)
         except MonitorError:
             return _page("The tokens can't be read", _words("Nothing was changed. See the daemon's log."), 503)
@@ -154,37 +175,54 @@ class Actions:
                 403,
             )
         if self._clock.now() >= link.expires_at + SHOWN_FOR:
-            text = "It no longer shows whether it was used. See the history on the status page."
+            text = "To see whether it was used, open Activity on the status page."
             return _page("This link has expired", _words(text) + _CURRENT_ACTIONS, 410)
-        visit = _Visit(token, link, action, _name(user(request.headers.get("authorization", ""))))
+        by = _name(user(request.headers.get("authorization", "")))
+        visit = _Visit(token, link, action, by, self._offer(link, action))
         try:
             return await (self._take(request, visit) if request.method == "POST" else self._show(visit))
         except MonitorError as error:
             log.warning("action not handled", reason=str(error))
-            return _page("The store does not answer", _words(_UNREAD), 503)
+            return _page("The store is unreachable", _words(_UNREAD), 503)
 
-    def _list(self) -> Response:
-        """Return what can be done now, each with a new link."""
+    def _list(self, proposal: str) -> Response:
+        """Return what can be done now, each with a new link; with ``proposal``, a redirect to its approval."""
         newest = self._publisher.newest
         if newest is None:
-            return _page("Not known yet", _words("The first cycle has not ended yet."), 503)
-        items = "".join(
-            f"<li><p>{with_commands(offer.sentence)}</p>{''.join(map(self._entry, offer.commands))}</li>"
-            for offer in newest.offers
-        )
-        seen = _words(f"As of {date(newest.at)}. The status page says whether jobs run.")
+            return _page("No data yet", _words("arc-monitor is starting. Try again in a few seconds."), 503)
+        if proposal:
+            return self._to_approval(proposal, newest.offers)
+        items = "".join(map(self._item, newest.offers))
+        seen = _note(f"Updated {date(newest.at)}.")
         if not items:
-            return _page("No action is offered now", seen)
-        return _page("What you can do now", f'<ul class="offers">{items}</ul>{seen}')
+            return _page("Nothing to approve", seen)
+        return _page("Available actions", f'<ul class="offers">{items}</ul>{seen}')
+
+    def _to_approval(self, proposal: str, offers: Sequence[Offer]) -> Response:
+        for offer in offers:
+            if proposal in offer.proposals:
+                return RedirectResponse(self._address(offer.commands[0]), 303, HEADERS)
+        text = _words("This switch was approved or denied, or is no longer proposed.")
+        return _page("Nothing to approve", text + _CURRENT_ACTIONS, 410)
+
+    def _address(self, offer: OfferedCommand) -> str:
+        return f"?token={self._links.sign(offer.command, offer.premise, offer.expires_at)}"
+
+    def _item(self, offer: Offer) -> str:
+        buttons = "".join(map(self._entry, offer.commands))
+        return f"<li><h2>{with_commands(offer.sentence)}</h2>{_impact(offer)}{buttons}</li>"
 
     def _entry(self, offer: OfferedCommand) -> str:
         action = action_of(offer.command)
         if action is None:
             return ""
         kind = "button second" if action.verb is Verb.DENY else "button"
-        token = self._links.sign(offer.command, offer.premise)
-        button = f'<a class="{kind}" href="?token={token}">{escape(_WORDS[action.verb][1])} ...</a>'
-        return f"<p>{_command(offer.command)}</p><p>{button}</p>"
+        return f'<a class="{kind}" href="{self._address(offer)}">{_BUTTONS[action.verb]}…</a>'
+
+    def _offer(self, link: Link, action: Action) -> Offer | None:
+        newest, own = self._publisher.newest, OfferedCommand(link.command, link.premise)
+        offers = newest.offers if newest else ()
+        return next((offer for offer in offers if own in offer.commands or action.target in offer.proposals), None)
 
     async def _show(self, visit: _Visit) -> Response:
         """Return the first step for an unused link, and what came of a used one."""
@@ -196,7 +234,7 @@ class Actions:
         if newest is not None and newest.code == OUTDATED:
             return _outdated(newest)
         refusal = _notice(f"Refused at {date(newest.at)}: {newest.answer}") if newest else ""
-        return _page(visit.title, refusal + self._first_step(visit))
+        return _page(visit.question, refusal + self._first_step(visit))
 
     async def _take(self, request: HttpRequest, visit: _Visit) -> Response:
         """Handle a form: the first one asks for the plan, the second one confirms it."""
@@ -213,10 +251,10 @@ class Actions:
             return late
         visit = replace(visit, by=_name(form.get("by", "")))
         if not visit.by:
-            return _page(visit.title, _notice("Your name is missing.") + self._first_step(visit), 400)
+            return _page(visit.question, _notice("Enter your name.") + self._first_step(visit), 400)
         if visit.by.casefold() == "arc-monitor":
             notice = _notice("That name is reserved for automatic switches. Enter your own name.")
-            return _page(visit.title, notice + self._first_step(replace(visit, by="")), 400)
+            return _page(visit.question, notice + self._first_step(replace(visit, by="")), 400)
         if self._waiting >= MOST_WAITING:
             return _page("Too many operators at once", _words("Nothing was changed. Try again in a minute."), 503)
         self._waiting += 1
@@ -232,7 +270,7 @@ class Actions:
         if plan.state is RequestState.NEW:
             return _page(
                 "No answer from the leader",
-                _notice("Nothing was changed. No arc-monitor seems to lead now.") + self._first_step(visit),
+                _notice("Nothing was changed. No replica seems to be the leader.") + self._first_step(visit),
                 503,
             )
         if plan.code == OUTDATED:
@@ -243,12 +281,14 @@ class Actions:
                 _notice(f"Nothing was changed: {plan.answer.rstrip('.')}.") + self._first_step(visit, "Check again"),
                 409,
             )
-        button = _WORDS[visit.action.verb][1]
+        button = f"{_BUTTONS[visit.action.verb]} now"
         return _page(
-            f"{visit.title}?",
-            f"{notice}<p>This will happen:</p>{_lines(plan.answer)}"
-            + self._form(visit, f"{button} now", hidden={"by": visit.by, "plan": digest(plan.answer)})
-            + _words(f"History will name {visit.by}. To change nothing, close this page."),
+            visit.question,
+            notice
+            + visit.situation
+            + _plan(plan.answer)
+            + self._form(visit, button, hidden={"by": visit.by, "plan": digest(plan.answer)})
+            + _note(f"Logged as {visit.by}. To cancel, close this page."),
         )
 
     async def _confirm(self, visit: _Visit, request_id: str, plan: str) -> Response:
@@ -261,13 +301,11 @@ class Actions:
             return _again(visit)
         except MonitorError as error:
             log.warning("action perhaps not stored", request=request.id, reason=str(error))
-            return _page("The store does not answer", _words(_UNSURE), 503)
+            return _page("The store is unreachable", _words(_UNSURE), 503)
         log.info("action confirmed on the page", request=request.id, verb=str(request.verb), by=request.by)
         if answered.code != "plan-changed":
             return _again(visit)
-        return await self._rehearse(
-            visit, _notice("Nothing was changed yet: the plan is different now. Please read it again.")
-        )
+        return await self._rehearse(visit, _notice("Nothing was changed: the plan is different now. Review it again."))
 
     def _request(self, visit: _Visit, request_id: str) -> Request:
         action, premise = visit.action, visit.link.premise
@@ -305,9 +343,9 @@ class Actions:
             return None
         return _page(
             "This link has expired",
-            _words(f"It was valid for {span(VALID_FOR)}, until {date(link.expires_at)}. Nothing was changed.")
+            _words(f"It was valid until {date(link.expires_at)}. Nothing was changed.")
             + _CURRENT_ACTIONS
-            + _words("That page asks for a token of the status page, as the password. Without one, use the command:")
+            + _words("Sign in with the status page's token as the password, or run:")
             + f"<p>{_command(link.command)}</p>",
             410,
         )
@@ -316,46 +354,38 @@ class Actions:
         """Return what came of a confirmed action."""
         who = _words(f"Confirmed by {request.by}, {date(request.at)}. This link can't be used again.")
         # A page that renews itself would interrupt a screen reader.
-        again = f'<p><a class="button" href="?token={visit.token}">See how far it is</a></p>'
+        again = f'<p><a class="button" href="?token={visit.token}">Check progress</a></p>'
         if request.state is RequestState.NEW:
-            text = _words("The action is stored. The leader takes it up in its next cycle, normally within seconds.")
+            text = _words("The action is saved. The leader normally starts it within seconds.")
             if self._clock.now() - request.at > ANSWER_WITHIN:
-                text = _notice("The action is stored, but no arc-monitor has taken it up: none seems to lead now.")
+                text = _notice("The action is saved but hasn't started. No replica seems to be the leader.")
             return _page("Waiting for the leader", text + who + again)
         intents = [await self._store.intent(name) for name in request.intent.split()]
         switches = [intent for intent in intents if intent is not None]
         if request.state is RequestState.RUNNING:
             progress = [_progress(intent) for intent in switches if intent.running]
             return _page("Started", _lines("\n".join(progress) or request.answer) + who + again)
-        well = request.state is RequestState.DONE and request.code == "ok"
+        succeeded = request.state is RequestState.DONE and request.code == "ok"
         text = "".join(_words(_moved(one)) for one in switches if one.outcome is Outcome.DONE and one.target)
         further = "".join(map(_further, switches))
-        title = "Done" if well else "Ended, but not as planned"
+        title = "Done" if succeeded else "Finished with problems"
         return _page(title, text + _lines(request.answer) + who + further)
 
-    def _first_step(self, visit: _Visit, button: str = "See the plan") -> str:
-        newest = self._publisher.newest
-        offers = newest.offers if newest else ()
-        own = OfferedCommand(visit.link.command, visit.link.premise)
-        why = next((offer.sentence for offer in offers if own in offer.commands), "")
+    def _first_step(self, visit: _Visit, button: str = "Review the plan") -> str:
         left = visit.link.expires_at - self._clock.now()
         name = (
-            '<p><label for="by">Your name, for the history</label>'
+            '<p><label for="by">Your name</label>'
             f'<input id="by" name="by" value="{escape(visit.by)}" maxlength="{LONGEST_NAME}"'
             ' autocomplete="name" required>'
             "</p>"
         )
-        return (
-            (_words(why) if why else "")
-            + f"<p>{_command(visit.link.command)}</p>"
-            + self._form(visit, button, name)
-            + _words(f"This changes nothing yet. The link works once, for {span(left)} more.")
-        )
+        note = _note(f"Nothing changes until you confirm. This link works once and expires in {span(left)}.")
+        return visit.situation + self._form(visit, button, name) + note
 
     def _form(self, visit: _Visit, button: str, fields: str = "", hidden: dict[str, str] | None = None) -> str:
         kept = {"form": self._links.mark(_form(visit.token)), **(hidden or {})}
         inputs = "".join(f'<input type="hidden" name="{name}" value="{escape(value)}">' for name, value in kept.items())
-        button = f"<button>{escape(button)}</button>"
+        button = f'<button class="button">{escape(button)}</button>'
         return f'<form method="post" action="?token={visit.token}">{fields}{inputs}{button}</form>'
 
 
@@ -378,11 +408,11 @@ def _moved(intent: Intent) -> str:
 def _further(intent: Intent) -> str:
     """Return the commands that lead on after a switch."""
     left = [
-        f"<p>Jobs that {escape(one)} has taken do not move by themselves. To list those that will not run: "
+        f"<p>Jobs already assigned to {escape(one)} may need a re-run. To list them: "
         f"{_command(f'stranded {quoted(one)}')}</p>"
         for one in intent.source
     ]
-    return "".join(left) + f"<p>What happened: {_command(f'report {quoted(intent.id)}')}</p>"
+    return "".join(left) + f"<p>Full report: {_command(f'report {quoted(intent.id)}')}</p>"
 
 
 def _form(token: str) -> str:
@@ -405,6 +435,27 @@ def _command(command: str) -> str:
 
 def _words(text: str) -> str:
     return f"<p>{escape(text)}</p>"
+
+
+def _note(text: str) -> str:
+    return f'<p class="quiet">{escape(text)}</p>'
+
+
+def _impact(offer: Offer) -> str:
+    return f'<p class="impact">{escape(offer.impact)}</p>' if offer.impact else ""
+
+
+def _plan(text: str) -> str:
+    """Return the plan of a dry run: what it does in words, with the steps and their requests folded."""
+    effects, in_words = [], True
+    for line in text.splitlines():
+        in_words = (in_words or not line.startswith(" ")) and not line.lstrip().startswith(_TECHNICAL)
+        if in_words:
+            effects.append(line.strip())
+    if len(effects) == len(text.splitlines()):
+        return "".join(map(_words, effects))
+    items = "".join(f"<li>{escape(line[:1].upper() + line[1:])}</li>" for line in effects)
+    return f'<ul class="plan">{items}</ul><details><summary>Steps and API calls</summary>{_lines(text)}</details>'
 
 
 def _notice(text: str) -> str:
@@ -431,7 +482,7 @@ def _page(title: str, body: str, status: int = 200) -> Response:
 </head>
 <body class="act">
 <header class="top"><span class="wordmark">arc-monitor</span></header>
-<main><section><h1>{escape(title)}</h1>
+<main><section class="card"><h1>{escape(title)}</h1>
 {body}
 </section></main>
 <footer class="foot"><a href="./">Status page</a></footer>

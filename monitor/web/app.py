@@ -20,18 +20,19 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock, Store
-from monitor.model.records import JobIncident
-from monitor.model.switch import HistoryEntry, Intent, PoolState, onset_of
+from monitor.model.switch import HistoryEntry, IncidentEvent, onset_of
 from monitor.report.actions import PATH as ACT
 from monitor.report.document.schema import HistoryDoc, StatusDocument
 from monitor.report.document.switches import history_doc
 from monitor.report.explain.job_answer import PATH as EXPLAIN
 from monitor.report.explain.job_answer import JobAnswer
-from monitor.report.incident import incident_page, outage
+from monitor.report.incident import outage
+from monitor.report.records.schema import ApprovalDoc
 from monitor.web import jobs, records
 from monitor.web.actions import Actions
 from monitor.web.auth import AccessControl, AccessRules
 from monitor.web.publisher import WAITING, Published, Publisher, Subscription, as_html
+from monitor.web.shell import VIEWS, Shell
 
 VERSION = "1"
 HISTORY_LIMIT = 200
@@ -94,15 +95,6 @@ CYCLES_FRESH = 3
 NOT_YET = "the first cycle has not ended yet\n"
 
 
-SUMMARY = b"<!--summary-->"
-"""Where the page has the summary."""
-
-READ_ONLY = b"<span>This page only shows. To act, use the <code>arc-monitor</code> command.</span>"
-ACTING = (
-    b'<span>To act: <a id="act" href="/act">what you can do now</a>, or the <code>arc-monitor</code> command.</span>'
-)
-"""What takes the place of ``READ_ONLY`` on the page if operators may act there."""
-
 METRICS = "/metrics"
 HEALTH = ("/healthz", "/readyz")
 PIECE = 64 * 1024
@@ -144,7 +136,7 @@ def app(
     pages = _Pages(publisher, clock, heartbeat, lasts, store, acts=actions is not None, explains=lookup is not None)
     static = files("monitor.web") / "static"
     routes: list[BaseRoute] = [
-        Route("/", pages.page),
+        *(Route(path, pages.page) for path in VIEWS),
         Route("/incidents/{incident}", pages.incident),
         Route("/api/v1/status", pages.status),
         Route("/api/v1/history", pages.history),
@@ -201,17 +193,16 @@ def _from_gzip(packed: bytes, request: Request, headers: Mapping[str, str], medi
     return StreamingResponse(pieces(), headers={**headers, "Content-Length": str(size)}, media_type=media_type)
 
 
-def _incident_page(
-    name: str,
-    history: Sequence[HistoryEntry],
-    switches: Sequence[Intent],
-    pools: Mapping[str, PoolState],
-    now: float,
-    recorded: Sequence[JobIncident],
-) -> str:
-    """Return the page of an incident; empty if the history does not have it."""
-    text = outage(name, history, switches, pools, now, recorded)
-    return incident_page(f"Incident {name}", text) if text else ""
+def _html(page: str) -> Response:
+    return Response(page, media_type="text/html; charset=utf-8", headers={"Cache-Control": "no-cache"})
+
+
+def _approvals_of(incident: str, history: Sequence[HistoryEntry], published: Published) -> list[ApprovalDoc]:
+    """Return the switches that wait for approval because of an incident; its id is a record's or a notification's."""
+    own = [entry for entry in history if entry.incident == incident]
+    ended = any(entry.what == IncidentEvent.OVER for entry in own)
+    pools = set() if ended else {name for entry in own for name in entry.pools}
+    return [one for one in published.approvals if one.incident == incident or pools.intersection(one.pools)]
 
 
 class _Leaving(Response):
@@ -254,21 +245,16 @@ class _Pages:
         self.store = store
         self.description = msgspec.json.encode(openapi())
         self.acts = acts
-        self.html = (files("monitor.web") / "static" / "index.html").read_bytes()
-        if self.acts:
-            self.html = self.html.replace(READ_ONLY, ACTING)
-        if explains:
-            self.html = self.html.replace(b"</head>", jobs.SCRIPT + b"</head>")
+        self.shell = Shell(acts=acts, explains=explains)
 
     async def page(self, _: Request) -> Response:
-        """Return the status page: a summary, which the page's scripts replace with data from the API."""
+        """Return a view of the status page: a summary, which the page's scripts replace with data from the API."""
         published = self.publisher.newest
         told = WAITING
         if published is not None:
             silence = self._age(published) if self._stale(published) else None
             told = as_html(published.summary, silence, acts=self.acts)
-        html = self.html.replace(SUMMARY, told.encode())
-        return Response(html, media_type="text/html; charset=utf-8", headers={"Cache-Control": "no-cache"})
+        return _html(self.shell.page(told))
 
     async def incident(self, request: Request) -> Response:
         """Return the page of an incident, which works for as long as the history has it."""
@@ -281,11 +267,13 @@ class _Pages:
             switches, pools = await self.store.intents(since=onset), await self.store.pools()
         except MonitorError:  # the reason contains paths
             return PlainTextResponse("the store can't be read now; see the daemon's log\n", 503, {"Retry-After": "15"})
-        recorded = self.publisher.newest.records.incidents if self.publisher.newest else ()
-        page = await asyncio.to_thread(_incident_page, name, history, switches, pools, self.clock.now(), recorded)
-        if not page:
+        published = self.publisher.newest
+        recorded = published.records.incidents if published else ()
+        text = await asyncio.to_thread(outage, name, history, switches, pools, self.clock.now(), recorded)
+        if not text:
             return PlainTextResponse("the history has no such incident any more\n", 404)
-        return Response(page, media_type="text/html; charset=utf-8", headers={"Cache-Control": "no-cache"})
+        waiting = _approvals_of(name, history, published) if published else []
+        return _html(await asyncio.to_thread(self.shell.incident, name, text, waiting))
 
     async def metrics(self, request: Request) -> Response:
         """Return the newest cycle's metrics, rendered at its end; 503 if they are stale."""

@@ -13,9 +13,6 @@ from monitor.report.explain.job_answer import PATH, JobAnswer
 Lookup = Callable[[JobAddress], Awaitable[JobAnswer]]
 """Returns the answer for a job. The messages of its errors are shown to the client."""
 
-SCRIPT = b'<script type="module" src="/static/job.js"></script>\n'
-"""Adds the field for a job's address to the status page."""
-
 LONGEST_ADDRESS = 1000
 
 OFF = f"job lookups are off; the operator turns them on with web.token_file, or by adding {PATH} to web.open_paths\n"

@@ -23,14 +23,14 @@ from monitor.report.records.schema import ApprovalDoc
 _MOST_POOLS = 50
 _ATTENTION = {
     "now": "Needs attention now",
-    "working hours": "Can wait for working hours",
+    "working hours": "Can wait until working hours",
     "none": "No action needed now",
 }
-_MARKS = {"ok": "✓", "busy": "↻", "warn": "!", "bad": "✕", "blind": "?"}
+_MARKS = {"ok": "✓", "busy": "→", "warn": "!", "bad": "✕", "blind": "?"}
 
-_STANDS_STILL = "This page is not live: reload it for news."
+_STANDS_STILL = "This summary is not live. Reload the page to update it."
 
-WAITING = "<h1>Waiting for the first cycle</h1><p>Reload this page in some seconds.</p>"
+WAITING = "<h1>Waiting for the first cycle</h1><p>Reload this page in a few seconds.</p>"
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,10 +58,10 @@ def summary(status: Status) -> Summary:
 
 def _pool(status: Status, name: str) -> str:
     state, decision = status.pools.get(name), status.decisions.get(name)
-    jobs = jobs_of(status, [name], "no job was seen lately")
+    jobs = jobs_of(status, [name], "no recent jobs")
     pool = status.fleet.pools[name]
     served = name_list([pool.called(cluster) for cluster in state.open]) if state else ""
-    where = f"served by {served}" if served else "not known where it is served"
+    where = f"active in {served}" if served else "active cluster unknown"
     if decision is None or decision.kind is DecisionKind.NONE:
         takeover = status.takeovers.get(name)
         return f"{jobs}; {where}." + (f" {takeover.sentence}" if takeover else "")
@@ -78,26 +78,26 @@ def as_html(found: Summary, silence: float | None, *, acts: bool = False) -> str
     """
     top = found.headline
     if silence is not None:
-        level, title = "blind", f"No news for {span(silence)}"
+        level, title = "blind", f"No updates for {span(silence)}"
         lines = [
-            "<p>arc-monitor has sent nothing new. Check that the daemon runs.</p>",
-            f'<p class="quiet">Last news: {date(found.at)}. It was: {escape(top.title)}.</p>',
+            "<p>Everything below may be outdated. Check that the daemon is running.</p>",
+            f'<p class="quiet">Last update: {date(found.at)}. Last status: {escape(top.title)}.</p>',
         ]
     else:
         level, title = top.level, top.title
         lines = [
-            f'<p class="remedy">{with_commands(top.remedy)}</p>' if top.remedy else "",
-            f'<p class="remedy"><a href="{ACT}">{TAKE_ACTION}</a></p>' if top.remedy and acts else "",
+            f"<p>{with_commands(top.remedy)}</p>" if top.remedy else "",
+            f'<p><a href="{ACT}">{TAKE_ACTION}</a></p>' if top.remedy and acts else "",
             f"<p>{escape(top.sentence)}</p>",
-            f'<p class="attention"><strong>{_ATTENTION[top.attention]}</strong></p>',
+            f"<p><strong>{_ATTENTION[top.attention]}</strong></p>",
             f'<p class="quiet">As of {date(found.at)}. {_STANDS_STILL}</p>',
         ]
     mark = f'<span class="state tone-{level}"><span class="sign" aria-hidden="true">{_MARKS[level]}</span>'
     pools = [f"<li><strong>{escape(name)}</strong>: {with_commands(text)}</li>" for name, text in found.pools]
     more = [f"<li>and {found.more} more: <code>arc-monitor status</code> lists them</li>"] if found.more else []
     return (
-        f'<section class="banner level-{level}" aria-label="Overall"><div class="banner-words">'
-        f"<h1>{mark}{escape(title)}</span></h1>{''.join(lines)}</div></section>"
+        f'<section class="banner level-{level}" aria-label="Overall">'
+        f"<h1>{mark}{escape(title)}</span></h1>{''.join(lines)}</section>"
         f'<h2 id="pools">Pools{"" if silence is None else ", as last known"}</h2>'
         f'<ul class="summary">{"".join(pools + more)}</ul>'
     )

@@ -53,6 +53,8 @@ class Paged(Rig):
     def phone(self) -> Phone:
         """A phone beside the daemon's page, for which the daemon runs while it waits."""
         publisher, clock = Publisher(), self.clock
+        if self.status is not None:
+            publish(publisher, self.status)
 
         async def cycle(_: float) -> None:
             publish(publisher, await self.run(self.settings.fleet.timing.cycle))
@@ -70,14 +72,17 @@ class Paged(Rig):
 
 @pytest.mark.parametrize("mode", ["observe", "propose"])
 async def test_a_link_in_a_notification_ends_the_outage(tmp_path: Path, mode: str) -> None:
-    rig = Paged(tmp_path, changes={"defaults": {"mode": mode}})
+    rig = Paged(tmp_path, changes={"defaults": {"mode": mode, "overflow": "never"}})
     await rig.run(SETTLED)
     assert rig.link == ""
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(1500, lambda _: rig.link)
     phone = rig.phone()
     await phone.open(rig.link)
-    assert f"from {HOME} to {AWAY}" in await phone.press(by="Ann")
+    plan = await phone.press(by="Ann")
+    assert (f"Fail over linux to {AWAY}?" if mode == "propose" else "Fail over linux?") in plan
+    assert f"linux jobs queued in {HOME}" in plan
+    assert f"from {HOME} to {AWAY}" in plan
     assert rig.serving() == {HOME}
     assert "Started" in await phone.press()
     await rig.run(900, lambda status: not status.running and rig.serving() == {AWAY})

@@ -151,8 +151,8 @@ async def test_route_is_off_unless_it_is_behind_a_token_or_opened(rig):
     assert (await get(rig, address, guarded)).status == 401
     assert (await get(rig, address, guarded, authorization=f"Bearer {TOKEN}")).status == 200
     assert (await get(rig, address, replace(guarded, open_paths=(PATH,)))).status == 200
-    assert b"job.js" in (await get(rig, "", path="/")).body
-    assert b"job.js" not in (await get(rig, "", AccessRules(), path="/")).body
+    assert b'data-features="explain"' in (await get(rig, "", path="/")).body
+    assert b'data-features="explain"' not in (await get(rig, "", AccessRules(), path="/")).body
 
 
 async def test_lookups_stop_when_their_share_of_requests_is_used_and_resume_later(rig):

@@ -60,7 +60,7 @@ async def at_plan(rig: Paged, link: str, name: str) -> Phone:
 
 
 async def outage(folder: Path, mode: str = "observe") -> Paged:
-    rig = Paged(folder, regions=THREE_REGIONS, changes={"defaults": {"mode": mode}})
+    rig = Paged(folder, regions=THREE_REGIONS, changes={"defaults": {"mode": mode, "overflow": "never"}})
     await rig.run(SETTLED)
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(1500, lambda _: rig.link)

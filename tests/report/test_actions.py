@@ -129,7 +129,7 @@ async def test_each_receiver_gets_the_link_and_everything_as_before(tmp_path: Pa
     link = links.read(url.removeprefix(f"{PAGE}/act?token="))
     assert link is not None
     (proposal,) = samples.proposed().proposals
-    assert (link.command, link.expires_at) == (f"approve {proposal.id}", NOW + VALID_FOR)
+    assert (link.command, link.expires_at) == (f"approve {proposal.id}", proposal.expires_at)
     assert alert in before["alertmanager"]
     paged = [one for event in after["key"] for one in event["links"] if one["text"] == "Take action"]
     assert paged

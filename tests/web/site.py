@@ -8,11 +8,13 @@ from dataclasses import dataclass, field
 
 import uvicorn
 
-from monitor.model.ports import Clock
+from monitor.model.ports import Clock, Store
 from monitor.model.status import Status
 from monitor.observe.clock import SystemClock
+from monitor.report.actions import Links
 from monitor.report.document.build import packed
 from monitor.report.metrics import render
+from monitor.web.actions import Actions
 from monitor.web.app import app
 from monitor.web.auth import AccessRules
 from monitor.web.jobs import Lookup
@@ -45,13 +47,19 @@ class Site:
 
 @contextmanager
 def serving(
-    access: AccessRules | None = None, clock: Clock | None = None, lookup: Lookup | None = None
+    access: AccessRules | None = None,
+    clock: Clock | None = None,
+    lookup: Lookup | None = None,
+    store: Store | None = None,
 ) -> Iterator[Site]:
     publisher, clock = Publisher(), clock or LastShown()
+    access = access or AccessRules()
+    links = Links(access.tokens, "", clock) if access.actions and access.tokens else None
+    actions = Actions(links, store, publisher, clock) if links and store else None
     listener = socket.create_server(("127.0.0.1", 0))
     server = uvicorn.Server(
         uvicorn.Config(
-            app(publisher, clock, access=access or AccessRules(), lookup=lookup),
+            app(publisher, clock, access=access, lookup=lookup, store=store, actions=actions),
             log_config=None,
             lifespan="off",
             timeout_graceful_shutdown=1,

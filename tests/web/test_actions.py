@@ -13,12 +13,14 @@ from decide.scene import EU, US
 from report import samples
 from starlette.applications import Starlette
 from structlog.testing import capture_logs
+from web import fleets
 from web.phone import HOST, PAGE, Phone
 from web.test_guard import OTHER, TOKEN, basic
 from web.test_web_app import publish
 
 from monitor.model.request import Request, Verb
-from monitor.model.switch import Pause
+from monitor.model.status import Status
+from monitor.model.switch import Pause, Routine
 from monitor.model.verdict import GateState
 from monitor.report.actions import VALID_FOR, Links
 from monitor.web.actions import LONGEST_NAME, MAX_BYTES, MOST_WAITING, VIA_LINK, Actions
@@ -198,12 +200,12 @@ async def test_without_a_leader_the_page_says_so(desk: Desk) -> None:
     await phone.open(await desk.link())
     plan = await phone.press(by="Ann")
     desk.turn = nobody
-    assert "This will happen" in plan
-    assert "none seems to lead now" in await phone.press()
+    assert "Steps and API calls" in plan
+    assert "hasn't started. No replica seems to be the leader" in await phone.press()
     assert phone.url.endswith(phone.content.links[0])
     other = Phone(desk.app)
     await other.open(await desk.link())
-    assert "No arc-monitor seems to lead now" in await other.press(by="Bob")
+    assert "No replica seems to be the leader" in await other.press(by="Bob")
     desk.turn = None
     assert "Started" in await desk.ended(phone)
 
@@ -213,9 +215,9 @@ async def test_a_store_that_does_not_answer_is_named(desk: Desk) -> None:
     await phone.open(await desk.link())
     await phone.press(by="Ann")
     desk.turn = desk.process.store.close
-    assert "It is not known whether your action was stored" in await phone.press()
+    assert "may or may not have been saved" in await phone.press()
     for text in (await phone.press_again(), await phone.open(phone.url)):
-        assert "The store does not answer This attempt changed nothing" in text
+        assert "The store is unreachable This attempt changed nothing" in text
         assert phone.answer.status_code == 503
     desk.process.store._closed, desk.turn = False, None
     assert "Waiting for the leader" in await phone.open(phone.url)
@@ -305,11 +307,11 @@ async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: Desk) -> 
     stranger, operator = Phone(desk.app), Phone(desk.app, {"Authorization": basic(f"ann:{TOKEN}")})
     await stranger.open("/act")
     assert stranger.answer.status_code == 401
-    assert "paused by bob: upgrade arc-monitor unpause linux-x64" in await operator.open("/act")
+    assert "paused by bob: upgrade End the pause" in await operator.open("/act")
     await operator.open(operator.content.links[0])
     assert operator.content.fields["by"] == "ann"
     publish(desk.publisher, samples.well())
-    assert "No action is offered now" in await operator.open("/act")
+    assert "Nothing to approve" in await operator.open("/act")
 
 
 async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: Desk) -> None:
@@ -330,6 +332,73 @@ async def test_the_status_page_leads_there_without_scripts_too(desk: Desk) -> No
         phone = Phone(served, {"Authorization": f"Bearer {TOKEN}"})
         assert "arc-monitor approve p-" in await phone.open("/")
         assert [one for one in phone.content.links if one == "/act"] == links
+
+
+def one_switch_for_two_pools(now: float) -> Status:
+    """Return a status with a proposal for each of two pools behind the same gates, and their incident."""
+    status = fleets.small(now)
+    (first,) = status.proposals
+    second = replace(first, id="p-arm", pool="linux-arm64")
+    decision = status.decisions[first.pool]
+    decisions = {
+        first.pool: replace(decision, scope=(second.pool,)),
+        second.pool: replace(decision, pool=second.pool, proposal=second.id, scope=(first.pool,)),
+    }
+    return replace(status, proposals=(first, second), decisions={**status.decisions, **decisions})
+
+
+QUESTION = "Fail over linux-arm64 and linux-x64 to west-1?"
+
+
+async def test_one_switch_is_one_question_with_its_impact(desk: Desk) -> None:
+    status = one_switch_for_two_pools(desk.stage.clock.now())
+    publish(desk.publisher, status)
+    phone = Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
+    assert (await phone.open("/act")).count("Fail over") == 1
+    for proposal in status.proposals:
+        for url in (await desk.link(f"approve {proposal.id}"), f"/act?proposal={proposal.id}"):
+            text = await phone.open(url)
+            assert f"<h1>{QUESTION}</h1>" in phone.answer.text
+            assert "14 linux-x64 jobs queued in east-1" in text
+            assert proposal.id not in text
+
+
+async def test_proposed_overflow_is_not_called_a_failover(desk: Desk) -> None:
+    status = fleets.small(desk.stage.clock.now())
+    publish(desk.publisher, replace(status, proposals=(replace(status.proposals[0], code=Routine.OVERFLOW),)))
+    text = await Phone(desk.app).open(await desk.link(f"approve {status.proposals[0].id}"))
+    assert "Open west-1 as an overflow for linux-x64?" in text
+
+
+async def test_link_from_the_page_lasts_as_long_as_its_proposal(desk: Desk) -> None:
+    status = one_switch_for_two_pools(desk.stage.clock.now())
+    publish(desk.publisher, status)
+    phone = Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
+    await phone.open("/act?proposal=p-arm")
+    desk.stage.clock.advance(status.proposals[0].expires_at - status.at - 5)
+    assert "Your name" in await phone.open(phone.url)
+    desk.stage.clock.advance(10)
+    assert "This link has expired" in await phone.open(phone.url)
+
+
+async def test_button_of_a_proposal_needs_a_token_and_a_waiting_proposal(desk: Desk) -> None:
+    publish(desk.publisher, one_switch_for_two_pools(desk.stage.clock.now()))
+    stranger, operator = Phone(desk.app), Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
+    await stranger.open("/act?proposal=p-arm")
+    assert stranger.answer.status_code == 401
+    assert "no longer proposed" in await operator.open("/act?proposal=p-gone")
+    assert operator.answer.status_code == 410
+
+
+async def test_plan_shows_its_effect_and_folds_the_requests(desk: Desk) -> None:
+    phone = Phone(desk.app)
+    await phone.open(await desk.link())
+    await phone.press(by="Ann")
+    shown, _, folded = phone.answer.text.partition("<main>")[2].partition("<details>")
+    assert f"Failover of linux from {EU} to {US}" in shown
+    assert "PUT /" not in shown
+    assert "PUT /" in folded
+    assert phone.answer.text.count("<button") == 1
 
 
 async def test_a_name_is_text(desk: Desk) -> None:
@@ -393,7 +462,7 @@ async def test_nothing_else_takes_a_form(desk: Desk, method: str, path: str) -> 
 
 async def test_without_the_setting_there_is_no_such_page(desk: Desk) -> None:
     off = app(desk.publisher, desk.stage.clock, access=AccessRules(lambda: desk.good))
-    for served, status, words in ((off, 404, "This page only shows"), (desk.app, 503, "what you can do now")):
+    for served, status, words in ((off, 404, "Read-only"), (desk.app, 503, "available actions")):
         phone = Phone(served, {"Authorization": f"Bearer {TOKEN}"})
         await phone.open("/act")
         assert phone.answer.status_code == status

@@ -12,9 +12,9 @@ import uvicorn
 from act.test_commands import proposed
 from playwright.async_api import Page, async_playwright
 from web import axe
+from web.browser import ARGUMENTS, SCREENSHOTS
 from web.phone import PAGE
 from web.test_actions import Desk
-from web.test_page_for_everybody import ARGUMENTS
 
 pytestmark = [pytest.mark.anyio, pytest.mark.real("chromium")]
 
@@ -45,17 +45,18 @@ async def opened(folder: Path, *, scripts: bool, scheme: str = "light", width: i
 async def test_a_browser_without_scripts_gets_from_the_link_to_the_switch(tmp_path: Path) -> None:
     async with opened(tmp_path, scripts=False) as page:
         await page.get_by_label("Your name").fill("Ann")
-        await page.get_by_role("button", name="See the plan").click()
+        await page.get_by_role("button", name="Review the plan").click()
         await page.get_by_role("button", name="Approve now").click()
         await page.get_by_role("heading", name="Started").wait_for()
         assert "Confirmed by Ann" in await page.inner_text("main")
 
 
 @pytest.mark.real("axe-core")
-@pytest.mark.parametrize(("scheme", "width"), [("light", PHONE), ("dark", PHONE), ("dark", DESKTOP)])
+@pytest.mark.parametrize(("scheme", "width"), [("light", PHONE), ("dark", DESKTOP)])
 async def test_each_step_fits_and_is_accessible(tmp_path: Path, scheme: str, width: int) -> None:
     async with opened(tmp_path, scripts=True, scheme=scheme, width=width) as page:
-        for step in ("See the plan", "Approve now", ""):
+        for number, step in enumerate(("Review the plan", "Approve now", ""), 1):
+            await page.screenshot(path=SCREENSHOTS / f"approve-{number}-{width}-{scheme}.png")
             assert await page.evaluate("document.documentElement.scrollWidth") <= width
             await page.evaluate(axe.script().read_text())
             found = await page.evaluate("axe.run(document, {resultTypes: ['violations']})")

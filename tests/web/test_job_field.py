@@ -7,8 +7,8 @@ import pytest
 from cli.site import arc_monitor
 from playwright.sync_api import expect
 from report import samples
+from web.browser import HOSTILE, browser, visit  # noqa: F401 - a fixture
 from web.site import serving
-from web.test_page_in_browser import HOSTILE, browser, visit  # noqa: F401 - a fixture
 
 from monitor.cli.options import Exit
 from monitor.model.errors import Unauthorised

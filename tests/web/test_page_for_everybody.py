@@ -1,63 +1,57 @@
-"""The status page for people who see, point or read otherwise: axe-core, the keyboard, the roles, a crowded fleet."""
+"""Every view of the small and the large fleet: content, axe-core, width, and a picture in ``build/screenshots``."""
 
-import shutil
 import time
-from collections.abc import Callable, Iterator
-from dataclasses import replace
-from typing import Any
+from collections.abc import Iterator
+from dataclasses import dataclass
 
 import pytest
-from playwright.sync_api import Browser, Page, expect, sync_playwright
-from report import samples
-from web import axe
-from web.site import Site, serving
+from playwright.sync_api import Browser, Page, expect
+from web import axe, fleets
+from web.browser import SCREENSHOTS, SIZES, browser, unfold, visit
+from web.past import aside, fill, with_past
+from web.site import LastShown, Site, serving
 
 from monitor.model.status import Status
-from monitor.model.verdict import Subject, SubjectKind
+from monitor.store.sqlite import SqliteStore
 
-expect.set_options(timeout=30_000)  # Chromium has little of a busy machine
-CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
-ARGUMENTS = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"]
-SCENES: dict[str, Callable[[float], Status]] = {
-    "well": samples.well,
-    "conflict": samples.conflict,
-    "suspect": samples.counted,
-    "half-dead": samples.half_dead,
-    "switching": samples.switching,
-    "github": samples.github_down,
-    "blind": samples.blind,
-    "killed": samples.killed,
-    "drained": samples.drained,
-    "proposed": samples.proposed,
-    "drifted": samples.drifted,
-}
+__all__ = ["browser"]
 pytestmark = pytest.mark.real("chromium")
 
-
-@pytest.fixture(scope="module")
-def browser() -> Iterator[Browser]:
-    with sync_playwright() as playwright:
-        opened = playwright.chromium.launch(executable_path=CHROMIUM, args=ARGUMENTS)
-        yield opened
-        opened.close()
+FLEETS = {"small": (fleets.small, "linux-x64", "gpu-a100"), "large": (fleets.large, "search-arm64", "ml-gpu")}
 
 
-@pytest.fixture
-def site() -> Iterator[Site]:
-    with serving() as found:
-        yield found
+@dataclass
+class Shown:
+    """A fleet on its site. ``pool`` has an incident and counts failed jobs; ``other`` does not count them."""
+
+    name: str
+    site: Site
+    status: Status
+    pool: str
+    other: str
+
+    def open(self, browser: Browser, path: str = "", **options: object) -> Page:
+        self.site.complaints.clear()
+        return visit(browser, self.site, path, **options)
 
 
-def visit(browser: Browser, site: Site, **options: Any) -> Page:
-    page = browser.new_page(**options)
-    page.goto(site.url)
-    expect(page.locator(".banner")).to_be_visible()
-    return page
+@pytest.fixture(scope="module", params=FLEETS)
+def fleet(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shown]:
+    build, pool, other = FLEETS[request.param]
+    status, clock = with_past(build(time.time()), pool), LastShown()
+    store = SqliteStore.open(str(tmp_path_factory.mktemp("page") / "store.db"), clock)
+    fill(store, status, [pool, other])
+    with serving(clock=clock, store=store) as site:
+        site.show(status)
+        clock.at = status.at
+        yield Shown(request.param, site, status, pool, other)
+    aside(store.close())
 
 
-def faults(page: Page) -> list[str]:
-    """What axe-core holds to be serious, each with the elements that it is about."""
-    page.evaluate(axe.script().read_text())
+def violations(page: Page) -> list[str]:
+    """Return what axe-core rates as serious, each with its element."""
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(axe.script().read_text())
     rules = "{resultTypes: ['violations'], rules: {'target-size': {enabled: true}}}"  # of WCAG 2.2, off by default
     found = page.evaluate(f"axe.run(document, {rules})")
     return [
@@ -68,173 +62,106 @@ def faults(page: Page) -> list[str]:
     ]
 
 
-@pytest.mark.real("axe-core")
-@pytest.mark.parametrize("scheme", ["light", "dark"])
-@pytest.mark.parametrize("scene", SCENES)
-def test_axe_finds_no_serious_fault(browser: Browser, site: Site, scene: str, scheme: str) -> None:
-    site.show(SCENES[scene](time.time()))
-    page = visit(browser, site, color_scheme=scheme)
-    page.evaluate("document.querySelectorAll('details').forEach(item => { item.open = true; })")
-    assert faults(page) == []
-    page.close()
+VIEWS = {
+    "overview": ("", "open incident", ".pools .sparkline"),
+    "pool": ("pools/{pool}", "{pool}", ".plot"),
+    "incidents": ("incidents", "Incidents", ".figures"),
+    "incident": ("incidents/{incident}", "queued in", ".chips"),
+    "checklist": ("checklist", "Checklist", ".chips"),
+    "clusters": ("clusters", "Clusters", ".entry"),
+    "activity": ("activity", "Activity", ".events"),
+}
+"""Path, heading, and an element that is there once everything has loaded."""
 
 
 @pytest.mark.real("axe-core")
-@pytest.mark.parametrize("late", [0.0, 600.0], ids=["live", "no news"])
-def test_axe_finds_no_serious_fault_on_a_phone(browser: Browser, site: Site, late: float) -> None:
-    site.show(samples.half_dead(time.time() - late))
-    page = visit(browser, site, viewport={"width": 390, "height": 844})
-    page.evaluate("document.querySelectorAll('details').forEach(item => { item.open = true; })")
-    assert faults(page) == []
+@pytest.mark.parametrize("view", VIEWS)
+def test_view_fits_and_is_accessible(browser: Browser, fleet: Shown, view: str) -> None:
+    incident = next(one.id for one in fleet.status.records.incidents if fleet.pool in one.open_pools)
+    path, heading, loaded = (text.format(pool=fleet.pool, incident=incident) for text in VIEWS[view])
+    page = fleet.open(browser, path)
+    requested: list[str] = page.evaluate("performance.getEntriesByType('resource').map(entry => entry.name)")
+    expect(page.get_by_role("heading", level=1)).to_contain_text(heading)
+    expect(page.locator(loaded).first).to_be_visible()
+    unfold(page, 2)
+    SCREENSHOTS.mkdir(parents=True, exist_ok=True)
+    schemes = ("light", "dark") if fleet.name == "small" else ("dark", "light")
+    for (size, viewport), scheme in zip(SIZES.items(), schemes, strict=True):
+        page.set_viewport_size(viewport)
+        page.emulate_media(color_scheme=scheme)
+        page.screenshot(path=SCREENSHOTS / f"{fleet.name}-{view}-{size}-{scheme}.png")
+        assert page.evaluate("document.documentElement.scrollWidth") <= viewport["width"]
+        assert violations(page) == []
+    assert [url for url in requested if not url.startswith(fleet.site.url)] == []
+    assert fleet.site.complaints == []
     page.close()
 
 
 @pytest.mark.real("axe-core")
-def test_axe_is_really_asked(browser: Browser, site: Site) -> None:
-    site.show(samples.well(time.time()))
-    page = visit(browser, site)
-    page.evaluate("document.querySelector('main').append(Object.assign(new Image(), {src: '/static/mark.svg'}))")
-    assert any(fault.startswith("image-alt") for fault in faults(page))
+@pytest.mark.parametrize("fleet", ["small"], indirect=True)
+def test_axe_reports_a_planted_violation(browser: Browser, fleet: Shown) -> None:
+    page = fleet.open(browser, "checklist")
+    page.evaluate("document.querySelector('footer').append(Object.assign(new Image(), {src: '/static/mark.svg'}))")
+    assert any(found.startswith("image-alt") for found in violations(page))
     page.close()
 
 
-def test_everything_can_be_reached_and_opened_by_keyboard(browser: Browser, site: Site) -> None:
-    site.show(samples.conflict(time.time()))
-    page = visit(browser, site)
-    page.keyboard.press("Tab")
-    expect(page.get_by_role("link", name="Skip to pools")).to_be_focused()
-    page.keyboard.press("Enter")
-    for _ in range(12):
-        page.keyboard.press("Tab")
-        if page.evaluate("document.activeElement.parentElement?.dataset.key") == "member:linux-x64@west-1":
-            break
-    page.keyboard.press("Enter")
-    member = page.locator('[data-key="member:linux-x64@west-1"]')
-    expect(member.get_by_text("6 listener starts in 5 min")).to_be_visible()
+@pytest.mark.parametrize("fleet", ["large"], indirect=True)
+def test_first_screen_shows_all_five_problems_worst_first(browser: Browser, fleet: Shown) -> None:
+    page = fleet.open(browser, viewport=SIZES["desktop"])
+    causes = [cause.sentence for cause in (fleets.PENDING, fleets.DOWN, fleets.LISTENER, fleets.FAILING)]
+    expect(page.locator(".incident-row .cause")).to_have_text(causes)
+    for text in (*causes, fleets.DENIED):
+        expect(page.get_by_text(text)).to_be_in_viewport(ratio=1)
+    expect(page.locator(".pools tbody tr")).to_have_count(60)
+    expect(page.locator(".pools tbody tr:nth-child(-n + 16)").get_by_role("link", name="Incident")).to_have_count(16)
+    page.get_by_role("link", name="Clusters", exact=True).click()
+    expect(page.locator('[id="cluster/ci-use1-b"] > summary')).to_contain_text("Unhealthy")
     page.close()
 
 
-def test_a_screen_reader_gets_the_same_content(browser: Browser, site: Site) -> None:
-    site.show(samples.killed(time.time()))
-    page = visit(browser, site)
-    expect(page.get_by_role("alert")).to_contain_text("network maintenance until noon, ask sam")
-    expect(page.get_by_role("heading", level=1)).to_have_count(1)
-    drawing = page.get_by_role("img", name="linux-x64: us-east lets jobs in, 2 jobs run, more wait, us-west is shut")
-    expect(drawing).to_be_visible()
-    expect(page.get_by_role("img", name="Last 24 h: served all the time.")).to_have_count(2)
-    expect(page.get_by_role("img", name="Last 24 h: not served for 11 min 40 s from")).to_be_visible()
-    for name in ("Where jobs go", "Pools", "Regions", "GitHub", "History", "arc-monitor itself"):
-        expect(page.get_by_role("region", name=name, exact=True)).to_be_visible()
+def test_charts_have_three_ranges_with_overflows_and_failovers(browser: Browser, fleet: Shown) -> None:
+    page = fleet.open(browser, f"pools/{fleet.pool}")
+    queue_time = page.get_by_role("img", name="Queue time")
+    for label, failovers in (("Day", 1), ("Week", 2), ("Month", 3)):
+        page.get_by_role("link", name=label, exact=True).click()
+        expect(page).to_have_url(f"{fleet.site.url}pools/{fleet.pool}?range={label.lower()}")
+        expect(queue_time.locator(".mark-label")).to_have_text(["Failover"] * failovers)
+        expect(queue_time.locator(".band-incident")).to_have_count(failovers + 1)
+        expect(queue_time.locator(".band-overflow").first).to_be_attached()
+        expect(page.locator(".plot")).to_have_count(3)
+    page.goto(f"{fleet.site.url}pools/{fleet.other}")
+    expect(page.get_by_text("Failures aren't counted")).to_be_visible()
+    expect(page.locator(".plot")).to_have_count(2)
     page.close()
 
 
-def test_a_row_names_its_columns(browser: Browser, site: Site) -> None:
-    site.show(samples.half_dead(time.time()))
-    page = visit(browser, site)
-    row = page.locator('[data-key="member:linux-x64@east-1"] summary')
-    read = " ".join(row.aria_snapshot().split())
-    for words in (
-        "Cluster: east-1 us-east ,",
-        "Jobs: jobs wait ,",
-        "Role: serves ,",
-        "Health: failed ,",
-        "New jobs: open ,",
-    ):
-        assert words in read
+@pytest.mark.parametrize("fleet", ["small"], indirect=True)
+def test_chart_values_can_be_read_by_keyboard_and_pointer(browser: Browser, fleet: Shown) -> None:
+    page = fleet.open(browser, f"pools/{fleet.pool}")
+    points = page.request.get(f"{fleet.site.url}api/v1/series?pool={fleet.pool}").json()["points"]
+    jobs = page.get_by_role("img", name="Peaks: Running")
+    jobs.hover()
+    expect(page.locator(".cursor")).to_have_count(3)
+    for key, point in (("End", points[-1]), ("ArrowLeft", points[-2]), ("Home", points[0])):
+        jobs.press(key)
+        moment = time.strftime("%H:%M UTC", time.gmtime(point["at"]))
+        expect(page.locator("#news")).to_contain_text(f"{moment}: Running {point['running']}, Queued {point['queued']}")
     page.close()
 
 
-def test_a_screen_reader_is_told_what_matters_once(browser: Browser, site: Site) -> None:
-    now = time.time()
-    site.show(samples.well(now))
-    page = visit(browser, site)
-    expect(page.locator("#link")).to_have_text("live")
-    page.evaluate("""() => {
-      window.said = [];
-      const live = '[aria-live]:not([aria-live=off]), [role=status], [role=alert], [role=log]';
-      const look = new MutationObserver(all => all.forEach(({ target }) => {
-        const region = (target.closest ? target : target.parentElement)?.closest(live);
-        if (region?.textContent) window.said.push(region.textContent);
-      }));
-      look.observe(document.body, { childList: true, characterData: true, subtree: true });
-    }""")
-    title = "Runners do not start: linux-x64 in east-1; new jobs wait"
-    for waiting in (3, 4, 5):
-        site.show(waits(time.time(), waiting))
-        expect(page.locator(".banner")).to_contain_text(f"{waiting} jobs wait")
-    assert page.evaluate("window.said") == [f"{title}. Needs attention now"]
-    page.close()
-
-
-def waits(now: float, jobs: int) -> Status:
-    """A dead region, with the number of jobs that wait in its sentence."""
-    status = samples.half_dead(now)
-    subject = Subject(SubjectKind.MEMBER, "linux-x64@east-1")
-    verdict = status.assessment.verdicts[subject]
-    found = replace(verdict.findings[0], sentence=f"east-1 starts no runners; {jobs} jobs wait.")
-    verdicts = {**status.assessment.verdicts, subject: replace(verdict, findings=(found,))}
-    return replace(status, assessment=replace(status.assessment, verdicts=verdicts))
-
-
-@pytest.mark.parametrize("broken", ["no JavaScript", "a script that does not load"])
-def test_without_its_scripts_the_page_says_the_truth_first(browser: Browser, site: Site, broken: str) -> None:
-    site.show(samples.half_dead(time.time()))
-    context = browser.new_context(java_script_enabled=broken != "no JavaScript")
-    page = context.new_page()
-    if context.pages and broken != "no JavaScript":
-        page.route("**/static/parts.js", lambda route: route.abort())
-    page.goto(site.url)
-    words = page.locator("body").inner_text().split("\n")
-    lines = [line.strip() for line in words if line.strip()]
-    title = next(at for at, line in enumerate(lines) if "linux-x64 in east-1; new jobs wait" in line)
-    assert title < 6
-    assert "arc-monitor approve p-2ea862f8" in lines[title + 1]
-    text = " ".join(lines)
-    assert "gpu-a100: " in text
-    assert "connecting" not in text
-    assert "Waiting for the first cycle" not in text
-    expect(page.get_by_role("heading", level=1)).to_be_in_viewport()
-    context.close()
-
-
-def test_scheduled_requests_and_drains_are_shown(browser: Browser, site: Site) -> None:
-    site.show(samples.drained(time.time()))
-    page = visit(browser, site)
-    waiting = page.locator("#waiting")
-    expect(waiting).to_contain_text("switchover of gpu-a100 begins in 1 h")
-    expect(waiting).to_contain_text("arc-monitor deny 20260921T131500-77aa")
-    expect(waiting).to_contain_text("west-1 (linux-x64, linux-arm64) by kim: node upgrade. Ends in")
-    pool = page.get_by_role("article", name="Pool linux-x64")
-    expect(pool).to_contain_text("Drill: last succeeded 8 d ago, last tried 24 h ago")
-    expect(pool).to_contain_text("The drain of west-1 ends by itself in 1 h 59 min.")
-    page.close()
-
-
-@pytest.mark.parametrize(
-    ("scene", "next_"),
-    [
-        ("suspect", "linux-x64: Switches from east-1 to west-1 in 1 min"),
-        ("half-dead", "linux-x64: Switches from east-1 to west-1 after approval: arc-monitor approve p-2ea862f8"),
-        ("conflict", "linux-x64: No switch is made for this"),
-        ("github", "every pool: No switch begins"),
-    ],
-)
-def test_the_first_glance_says_what_happens_next(browser: Browser, site: Site, scene: str, next_: str) -> None:
-    site.show(SCENES[scene](time.time()))
-    page = visit(browser, site)
-    expect(page.get_by_role("list", name="What happens next")).to_contain_text(next_)
-    page.close()
-
-
-def test_a_crowd_that_is_well_is_folded_away(browser: Browser, site: Site) -> None:
-    site.show(samples.large(100, 4, time.time()))
-    page = visit(browser, site)
-    page.get_by_text("200 pools well").click()
-    expect(page.locator(".pool-folded")).to_have_count(200)
-    assert page.evaluate("document.querySelectorAll('*').length") < 10_000
-    expect(page.locator(".member")).to_have_count(0)
-    page.locator(".pool-folded summary").first.click()
-    expect(page.locator(".member").first).to_be_visible()
-    page.get_by_text("20 regions healthy").click()
-    expect(page.get_by_text("5 clusters healthy").first).to_be_visible()
+@pytest.mark.parametrize("fleet", ["small"], indirect=True)
+def test_past_incidents_show_their_impact_and_open_their_page(browser: Browser, fleet: Shown) -> None:
+    page = fleet.open(browser, "incidents")
+    resolved = page.get_by_role("region", name="Resolved").get_by_role("listitem")
+    expect(resolved).to_have_count(3)
+    expect(resolved.first).to_contain_text("Longest wait 27m · 378 job-minutes")
+    page.get_by_role("link", name="Day", exact=True).click()
+    expect(resolved).to_have_count(1)
+    resolved.get_by_role("link").click()
+    expect(page.get_by_role("heading", level=1)).to_contain_text("40 linux-x64 jobs delayed")
+    page.get_by_role("link", name="linux-x64").click()
+    expect(page).to_have_url(f"{fleet.site.url}pools/linux-x64")
+    page.go_back()
+    expect(page.get_by_role("heading", level=1)).to_contain_text("40 linux-x64 jobs delayed")
     page.close()

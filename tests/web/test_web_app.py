@@ -26,6 +26,11 @@ from monitor.web.publisher import Publisher
 
 PATHS = [
     "/",
+    "/pools/linux-x64",
+    "/incidents",
+    "/checklist",
+    "/clusters",
+    "/activity",
     "/metrics",
     "/healthz",
     "/readyz",
@@ -85,8 +90,8 @@ async def test_the_status_is_the_document() -> None:
 @pytest.mark.parametrize(
     ("status", "late", "title", "words"),
     [
-        (samples.well(), 0.0, "All is well", "<strong>gpu-a100</strong>: jobs run; served by north-1."),
-        (samples.well(), 60.0, "No news for 60 s", "It was: All is well."),
+        (samples.well(), 0.0, "All is well", "<strong>gpu-a100</strong>: jobs run; active in north-1."),
+        (samples.well(), 60.0, "No updates for 60 s", "Last status: All is well."),
         (samples.half_dead(), 0.0, "new jobs wait", "<code>arc-monitor approve p-2ea862f8</code>"),
         (
             samples.hostile("<script>x</script>"),
@@ -333,7 +338,6 @@ INCIDENT = "i-1790000000-0a1b"
         ("/incidents/i-1790000001-0a1b", 404),
         ("/incidents/s-1790000000-0a1b", 404),
         ("/incidents/%3Cscript%3E", 404),
-        ("/incidents/", 404),
     ],
 )
 async def test_an_incident_has_a_page_in_which_foreign_text_stays_text(path: str, status: int) -> None:

@@ -273,27 +273,6 @@ def rendered(markdown: str) -> str:
     return str(MarkdownIt("commonmark", {"html": False}).enable("table").render(markdown))
 
 
-def incident_page(title: str, markdown: str) -> str:
-    """Return the page of an incident for the daemon's own site, which has its style and script.
-
-    Args:
-        title: for the browser's tab.
-        markdown: its text, from ``outage``; raw HTML in it stays text.
-    """
-    body = rendered(markdown)
-    return (
-        '<!doctype html>\n<html lang="en">\n<head>\n<meta charset="utf-8">\n'
-        '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
-        '<meta name="color-scheme" content="light dark">\n'
-        f"<title>{escape(title)}</title>\n"
-        '<link rel="icon" href="/static/mark.svg" type="image/svg+xml">\n'
-        '<link rel="stylesheet" href="/static/style.css">\n<link rel="stylesheet" href="/static/incident.css">\n'
-        '<script type="module" src="/static/incident.js"></script>\n</head>\n<body>\n<header class="top">\n'
-        '<img class="mark" src="/static/mark.svg" alt="" width="28" height="28"> <a class="wordmark" href="/">'
-        f'arc-monitor: what to do now</a>\n</header>\n<main class="incident">\n{body}</main>\n</body>\n</html>\n'
-    )
-
-
 def _folded(title: str, content: str) -> str:
     return f"<details>\n<summary><h2>{title}</h2></summary>\n{content}</details>\n"
 

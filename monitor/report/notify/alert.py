@@ -6,7 +6,7 @@ the shipped Alertmanager example, and a test compares them.
 
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import TypeAlias
 from urllib.parse import quote
@@ -53,10 +53,12 @@ class OfferedCommand:
     Attributes:
         command: without the program's name.
         premise: the situation that it is offered for; see ``decide.premise``.
+        expires_at: when the proposal that it names expires; 0 if it names none.
     """
 
     command: str
     premise: str
+    expires_at: float = field(default=0.0, compare=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,7 +1,7 @@
 """Switches that wait for approval. Each pool has a proposal; approving one moves all pools behind the same gates."""
 
 from monitor.model.status import Status
-from monitor.model.switch import Proposal
+from monitor.model.switch import Proposal, Routine
 from monitor.model.text import listed, name_list
 from monitor.model.verdict import FAILBACK
 from monitor.report.records.schema import ApprovalDoc
@@ -18,7 +18,8 @@ def approvals(status: Status) -> list[ApprovalDoc]:
         if name in covered or (proposal := waiting.get(name)) is None:
             continue
         decision = status.decisions.get(name)
-        pools = sorted({name, *(decision.scope if decision and decision.proposal == proposal.id else ())})
+        own = [one for one in (decision, decision and decision.relief) if one and one.proposal == proposal.id]
+        pools = sorted({name, *(own[0].scope if own else ())})
         covered.update(pools)
         incident = next((incidents[pool] for pool in pools if pool in incidents), "")
         source, target = list(proposal.source), list(proposal.target)
@@ -33,4 +34,6 @@ def _question(status: Status, proposal: Proposal, pools: list[str]) -> str:
         return f"Stop sending jobs of {names} to {listed(proposal.source)}?"
     pool = status.fleet.pools.get(proposal.pool)
     target = listed([pool.called(cluster) if pool else cluster for cluster in proposal.target])
+    if proposal.code == Routine.OVERFLOW:
+        return f"Open {target} as an overflow for {names}?"
     return f"Fail {'back' if proposal.code == FAILBACK else 'over'} {names} to {target}?"

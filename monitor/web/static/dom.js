@@ -38,6 +38,9 @@ export function show(live, ...children) {
 function morphChildren(live, fresh) {
   const keyed = new Map();
   for (const child of live.children) if (child.dataset.key) keyed.set(child.dataset.key, child);
+  // Removing what is gone first spares its siblings a move, which would take the focus from a field in them.
+  const wantedKeys = new Set([...fresh.children].map((child) => child.dataset.key));
+  for (const [key, child] of keyed) if (!wantedKeys.has(key)) child.remove();
   let position = live.firstChild;
   for (const wanted of [...fresh.childNodes]) {
     const known = wanted.dataset?.key ? keyed.get(wanted.dataset.key) : undefined;

@@ -1,33 +1,40 @@
-// A field for the address of a job, and the daemon's answer. The page loads this only if job lookups are on.
+// A field for the address of a job, and the daemon's answer.
 
-import { h, show } from "./dom.js";
+import { redraw } from "./api.js";
+import { h } from "./dom.js";
 import { hints } from "./parts.js";
 
-const field = h("input", {
-  id: "job-address", type: "text", required: true, autocomplete: "off", spellcheck: "false",
-  placeholder: "https://github.com/OWNER/REPOSITORY/actions/runs/…",
-});
-const button = h("button", { type: "submit" }, "Explain");
-const form = h("form", { class: "job" }, h("label", { for: "job-address" }, "Why is my job queued?"), field, button);
-const result = h("div", { id: "job-answer", role: "status" });
+let answer = () => null;
+let asked = 0;
 
+export function jobField() {
+  return h("section", { class: "card card-body", "aria-label": "Explain a job", "data-key": "job" },
+    h("form", { id: "job", class: "job" }, h("label", { for: "job-address" }, "Why is my job queued?"),
+      h("input", { id: "job-address", type: "text", required: true, autocomplete: "off", spellcheck: "false", placeholder: "https://github.com/OWNER/REPOSITORY/actions/runs/…" }),
+      h("button", { type: "submit", class: "button second" }, "Explain")),
+    h("div", { id: "job-answer", role: "status" }, answer()));
+}
+
+/** Return a function that builds the answer, since each redraw needs new elements. */
 async function lookUp(address) {
+  const warning = (text) => () => h("p", { class: "tone-warn" }, text);
   try {
     const response = await fetch(`/api/v1/explain?${new URLSearchParams({ job: address })}`, { cache: "no-store" });
-    if (!response.ok) return h("p", { class: "tone-warn" }, `No answer: ${(await response.text()).trim()}.`);
-    const answer = await response.json();
-    return [h("p", { class: answer.stuck ? "tone-warn" : "tone-ok" }, answer.sentence), hints(answer.step)];
+    if (!response.ok) return warning(`No answer: ${(await response.text()).trim()}.`);
+    const { stuck, sentence, step } = await response.json();
+    return () => [h("p", { class: stuck ? "tone-warn" : "tone-ok" }, sentence), hints(step)];
   } catch {
-    return h("p", { class: "tone-warn" }, "The daemon is unreachable.");
+    return warning("arc-monitor is unreachable.");
   }
 }
 
-form.addEventListener("submit", async (event) => {
+document.addEventListener("submit", async (event) => {
+  if (event.target.id !== "job") return;
   event.preventDefault();
-  show(result, h("p", { class: "quiet" }, "Asking GitHub…"));
-  const address = field.value;
-  const answer = await lookUp(address.trim());
-  show(result, field.value === address ? answer : null);
+  const own = ++asked;
+  answer = () => h("p", { class: "quiet" }, "Asking GitHub…");
+  redraw();
+  const found = await lookUp(document.getElementById("job-address").value.trim());
+  if (own === asked) answer = found;
+  redraw();
 });
-
-document.getElementById("headline").after(h("section", { "aria-label": "Explain a job" }, form, result));

@@ -1,6 +1,8 @@
-// All instants are the daemon's. The browser's clock only measures how long ago the document came.
+// Times and durations. All instants are the daemon's; the browser's clock only measures the age of the document.
 
 import { h } from "./dom.js";
+
+const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
 let documentAt = 0;
 let receivedAt = 0;
@@ -11,64 +13,61 @@ export function setNow(at) {
   receivedAt = performance.now();
 }
 
-/** The daemon's present time, estimated from the last document. */
+/** Return the daemon's current time, estimated from the last document. */
 export function now() {
   return documentAt + (performance.now() - receivedAt) / 1000;
 }
 
-/** The instant that lay so many seconds before the document. */
-export function before(seconds) {
-  return documentAt - seconds;
-}
-
-/** A length of time in at most two units. */
+/** Return a rounded duration: 45s, 27m, 3h 50m, 8d. */
 export function span(seconds) {
   const whole = Math.max(0, Math.round(seconds));
-  if (whole < 60) return `${whole} s`;
-  if (whole < 3600) return two(whole, 60, "min", 1, "s");
-  if (whole < 172800) return two(whole, 3600, "h", 60, "min");
-  return two(whole, 86400, "d", 3600, "h");
+  const minutes = Math.floor(whole / 60);
+  if (whole < 120 && whole !== 60) return `${whole}s`;
+  if (minutes < 60) return `${minutes}m`;
+  if (minutes < 48 * 60) return `${Math.floor(minutes / 60)}h${minutes % 60 ? ` ${minutes % 60}m` : ""}`;
+  return `${Math.floor(whole / 86400)}d`;
 }
 
-function two(whole, unit, name, smaller, smallName) {
-  const rest = Math.floor((whole % unit) / smaller);
-  return rest ? `${Math.floor(whole / unit)} ${name} ${rest} ${smallName}` : `${Math.floor(whole / unit)} ${name}`;
+/** Return the time of day in UTC: 08:15. */
+export function clock(at) {
+  return new Date(at * 1000).toISOString().slice(11, 16);
 }
 
-/** An instant as words, before or after now. */
-export function words(at) {
+/** Return the day in UTC: Jan 15. */
+export function day(at) {
+  const date = new Date(at * 1000);
+  return `${MONTHS[date.getUTCMonth()]} ${date.getUTCDate()}`;
+}
+
+function relative(at) {
   const distance = now() - at;
   if (Math.abs(distance) < 1.5) return "now";
   return distance > 0 ? `${span(distance)} ago` : `in ${span(-distance)}`;
 }
 
-/** An instant that keeps itself up to date; the whole date is its tooltip. */
-export function when(at, unknown = "not known") {
-  if (at === null || at === undefined) return h("span", { class: "unknown" }, unknown);
-  const date = new Date(at * 1000);
-  return h("time", { datetime: date.toISOString(), title: date.toISOString(), "data-at": at }, words(at));
-}
-
-/** The same with the time of day in UTC, for what people compare with logs. */
-export function stamp(at, unknown) {
-  const instant = when(at, unknown);
-  if (at === null || at === undefined) return instant;
+/** Return a relative time that keeps itself up to date, or `missing` if there is none. */
+export function when(at, missing = "unknown") {
+  if (at === null || at === undefined) return missing;
   const date = new Date(at * 1000).toISOString();
-  const day = now() - at > 72000 ? `${date.slice(0, 10)} ` : "";
-  return [instant, h("span", { class: "clock" }, ` ${day}${date.slice(11, 16)} UTC`)];
+  return h("time", { datetime: date, title: date, "data-at": at }, relative(at));
 }
 
-/** A future time; once it has passed, it is shown as "now". */
+/** Return an absolute time, to compare with logs. */
+export function stamp(at) {
+  return h("time", { datetime: new Date(at * 1000).toISOString() }, `${day(at)}, ${clock(at)} UTC`);
+}
+
+/** Return a future time; once it has passed, it reads "now". */
 export function due(at) {
   const element = when(Math.max(at, now()));
   element.dataset.due = at;
   return element;
 }
 
-/** Bring every instant on the page up to date. */
+/** Update every relative time on the page. */
 export function tick() {
   for (const element of document.querySelectorAll("time[data-at]")) {
-    const text = words(Math.max(Number(element.dataset.at), element.dataset.due ? now() : 0));
+    const text = relative(Math.max(Number(element.dataset.at), element.dataset.due ? now() : 0));
     if (element.textContent !== text) element.textContent = text;
   }
 }

@@ -1,0 +1,49 @@
+"""The HTML document that all views of the status page share, and the paths of the views."""
+
+from html import escape
+from importlib.resources import files
+from string import Template
+from typing import Final
+from urllib.parse import urlencode
+
+from monitor.report.actions import PATH as ACT
+from monitor.report.incident import rendered
+from monitor.report.records.schema import ApprovalDoc
+
+VIEWS: Final = ("/", "/pools/{pool:path}", "/incidents", "/checklist", "/clusters", "/activity")
+"""Paths of the views that the page's scripts draw."""
+
+_READ_ONLY: Final = "Read-only. To make changes, use the <code>arc-monitor</code> command."
+_ACTING: Final = f'To make changes, see the <a href="{ACT}">available actions</a> or use <code>arc-monitor</code>.'
+
+
+class Shell:
+    """Wraps content in the page's frame.
+
+    Args:
+        acts: operators may confirm actions in the browser.
+        explains: job lookups are on.
+    """
+
+    def __init__(self, *, acts: bool, explains: bool) -> None:
+        self._template = Template((files("monitor.web") / "static" / "index.html").read_text("utf-8"))
+        self._acts = acts
+        self._features = " ".join(name for name, enabled in (("act", acts), ("explain", explains)) if enabled)
+
+    def page(self, content: str, title: str = "arc-monitor") -> str:
+        """Return a whole page; ``content`` is HTML and ``title`` is text."""
+        acting = _ACTING if self._acts else _READ_ONLY
+        return self._template.substitute(title=escape(title), features=self._features, content=content, acting=acting)
+
+    def incident(self, name: str, markdown: str, approvals: list[ApprovalDoc]) -> str:
+        """Return the page of an incident, with the switches that wait for approval below its heading."""
+        heading, end, rest = rendered(markdown).partition("</h1>")
+        waiting = "".join(map(self._approval, approvals))
+        return self.page(f'<article class="card incident">{heading}{end}{waiting}{rest}</article>', f"Incident {name}")
+
+    def _approval(self, approval: ApprovalDoc) -> str:
+        button = f'<a class="button" href="{ACT}?{urlencode({"proposal": approval.id})}">Review and approve</a>'
+        command = f"<code>arc-monitor approve {escape(approval.id)}</code>"
+        return (
+            f'<p class="approval"><strong>{escape(approval.question)}</strong> {button if self._acts else command}</p>'
+        )

@@ -1,0 +1,70 @@
+// The activity view: switches, and the daemon's log of events.
+
+import { h } from "./dom.js";
+import { badge, card, empty, fold, heading, quiet, withCode } from "./parts.js";
+import { switchEntry } from "./switches.js";
+import { stamp } from "./time.js";
+import { HEALTH, capital, listed } from "./words.js";
+
+const SHOWN = 20;
+const SAME_EVENT_WITHIN = 15;
+const IMPLIED = ["decided none", "decided hold", "decided switch"];
+const EVENTS = {
+  "decided propose": ["Switch proposed", "busy"], "decided alert": ["Alert", "warn"], "jobs wait": ["Jobs queued", "bad"],
+  "incident changed": ["Incident updated"], "incident over": ["Resolved", "ok"],
+};
+
+/** The start of a logged sentence that its label already covers. */
+const PREAMBLE = /^(?:proposed: move \S+ from \S+ to \S+: |was [a-z ]+: [A-Z]\w+: )/;
+
+export function activity(status) {
+  const switches = allSwitches(status);
+  const events = merged(status.history, new Set(switches.map((item) => item.id)));
+  const shown = events.slice(0, SHOWN);
+  return [
+    heading("Activity", "Recent switches and events, newest first."),
+    card("Switches", null, switches.length ? switches.map(switchEntry) : empty("No recent switches.")),
+    card("Events", null, shown.length ? eventList("Events", shown) : empty("No recent events."),
+      shown.length < status.history.length ? fold("log", `Full log (${status.history.length})`, () =>
+        eventList("Full log", status.history.map((item) => ({ ...item, pools: [item.pool] })), true), { class: "entry" }) : null),
+  ];
+}
+
+/** Return running switches, then ended ones. */
+export function allSwitches(status) {
+  return [...status.running, ...status.switches.filter((item) => !status.running.some(({ id }) => id === item.id))];
+}
+
+/** Return label and tone for the kind of an event. */
+function label(what) {
+  const [, subject, health] = /^(?:member .*@|cluster |pool |github )(.+) (healthy|degraded|failed|blind|not known)$/.exec(what) ?? [];
+  if (!subject) return EVENTS[what] ?? [capital(what)];
+  const [word, tone] = HEALTH[health] ?? HEALTH.blind;
+  return [`${subject}: ${word.toLowerCase()}`, tone];
+}
+
+function eventList(name, events, full = false) {
+  return h("ol", { class: "events", "aria-label": name }, events.map((item) => h("li", {},
+    quiet(stamp(item.at)),
+    h("strong", {}, listed(item.pools.map((pool) => pool || "All pools"), 2)),
+    h("span", {}, badge(label(item.what)), " ", withCode(full ? item.sentence : item.sentence.replace(PREAMBLE, "")),
+      item.by ? quiet(` (${item.by})`) : null, item.incident ? [" ", h("a", { href: `/incidents/${item.incident}` }, "Incident")] : null))));
+}
+
+/** Return the events that add something to the list of switches, with repeats for other pools merged. */
+function merged(history, switches) {
+  const kept = [];
+  for (const item of history) {
+    if (switches.has(item.intent) || IMPLIED.includes(item.what)) continue;
+    const core = (item.pool ? item.sentence.replaceAll(item.pool, "") : item.sentence).replace(/\d+/g, "");
+    const same = core && kept.find((other) =>
+      Math.abs(other.at - item.at) < SAME_EVENT_WITHIN && other.core && (other.core.endsWith(core) || core.endsWith(other.core)));
+    if (!same) {
+      kept.push({ ...item, core, pools: [item.pool] });
+      continue;
+    }
+    if (!same.pools.includes(item.pool)) same.pools.push(item.pool);
+    if (core.length > same.core.length) Object.assign(same, { core, what: item.what, sentence: item.sentence });
+  }
+  return kept;
+}

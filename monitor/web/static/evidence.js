@@ -1,0 +1,53 @@
+// Findings, checks and readings: what supports a verdict.
+
+import { h } from "./dom.js";
+import { external, hints, quiet, sign, state, withCode } from "./parts.js";
+import { when } from "./time.js";
+import { ANSWER, HEALTH, SEVERITY, count, term } from "./words.js";
+
+/** Return the health to show. A healthy subject that can't be read any more has no data. */
+export function health(verdict) {
+  return verdict.health === "healthy" && verdict.seen === "blind" ? "blind" : verdict.health;
+}
+
+/** Return the findings of a verdict, and what is not confirmed or not known. */
+export function findings(verdict) {
+  const { run, unknown } = verdict;
+  return [
+    run ? h("p", { class: "quiet" }, `Latest reading: ${term(HEALTH, run.towards)[0].toLowerCase()}. Not confirmed yet (${Math.min(run.readings, run.needed)} of ${run.needed} readings).`) : null,
+    verdict.findings.map(finding),
+    verdict.outranked.length ? h("p", { class: "quiet" }, `Also found: ${verdict.outranked.join(", ")}`) : null,
+    unknown.length ? h("p", { class: "quiet" }, `${count(unknown.length, "check")} had no data: ${unknown.join(", ")}`) : null,
+  ];
+}
+
+function finding(item) {
+  return h("div", { class: `finding edge-${term(SEVERITY, item.severity)[1]}` },
+    h("p", {}, h("strong", {}, withCode(item.sentence))),
+    hints(item.hints),
+    evidence(item.evidence),
+    h("p", { class: "quiet" }, "Clears with: ", item.would_change),
+    h("p", { class: "quiet" }, item.since === null ? null : ["Started ", when(item.since), " · "], external(item.runbook_url, `Runbook: ${item.code}`)));
+}
+
+export function evidence(items) {
+  if (!items.length) return null;
+  return h("ul", { class: "readings", "aria-label": "Evidence" }, items.map((item) =>
+    h("li", {}, h("span", { class: "source" }, item.path), h("span", {}, item.text), quiet(when(item.at)))));
+}
+
+/** Return the newest response of each source. */
+export function signals(items) {
+  if (!items.length) return null;
+  return [h("h3", {}, "Latest readings"), h("ul", { class: "readings" }, items.map((item) =>
+    h("li", {}, h("span", { class: "source" }, item.path), h("span", {}, state(term(ANSWER, item.answer)), " ", item.detail), quiet(when(item.at)))))];
+}
+
+export function checks(title, items) {
+  if (!items.length) return null;
+  const results = { true: ["Passed", "ok"], false: ["Failed", "bad"], null: ["No data", "blind"] };
+  const failedFirst = [false, null, true].flatMap((result) => items.filter((item) => item.passed === result));
+  return [h("h3", {}, title), h("ul", { class: "readings checks" }, failedFirst.map(({ name, passed, text, at }) =>
+    h("li", {}, h("span", { class: "state" }, sign(results[passed][1]), name, h("span", { class: "hidden" }, `: ${results[passed][0]}`)),
+      h("span", {}, text), quiet(when(at, "")))))];
+}

@@ -1,0 +1,25 @@
+// The overview: problems first, then one row for each pool.
+
+import { silence } from "./api.js";
+import { checklistPreview } from "./checklist.js";
+import { h } from "./dom.js";
+import { openIncidents } from "./incidents.js";
+import { jobField } from "./job.js";
+import { notices } from "./notices.js";
+import { card, enabled } from "./parts.js";
+import { poolTable } from "./pool-table.js";
+import { summary } from "./summary.js";
+
+const INCIDENTS_SHOWN = 6;
+
+export function overview(status) {
+  const { incidents } = status.overview;
+  const more = incidents.length > INCIDENTS_SHOWN ? `All ${incidents.length} open incidents` : "All incidents";
+  return [
+    silence() === null ? summary(status) : null,
+    incidents.length ? card("Open incidents", h("a", { href: "/incidents" }, more), openIncidents(status, incidents.slice(0, INCIDENTS_SHOWN))) : null,
+    h("div", { class: "side-by-side", "data-key": "side-by-side" }, checklistPreview(status), notices(status)),
+    enabled("explain") ? jobField() : null,
+    poolTable(status),
+  ];
+}

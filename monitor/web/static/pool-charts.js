@@ -1,0 +1,120 @@
+// The charts of a pool. They share one cursor, which follows the pointer or the arrow keys.
+
+import { option, route, withOptions } from "./address.js";
+import { redraw, resource } from "./api.js";
+import { chart, countAxis, durationAxis, timeAt, unbroken } from "./chart.js";
+import { h } from "./dom.js";
+import { card, empty, quiet } from "./parts.js";
+import { clock, day, span } from "./time.js";
+import { ROUTINE, SWITCH, count, percent } from "./words.js";
+
+const RANGES = { day: "Day", week: "Week", month: "Month" };
+const CARD_PADDING = 34;
+const NARROWEST = 200;
+
+const QUEUE_TIME = [{ field: "p95", shape: "area", name: "main", label: "95th percentile" }, { field: "p50", shape: "line", name: "second", label: "Median" }];
+const JOBS = [
+  { field: "running", shape: "area", name: "main", label: "Running" },
+  { field: "queued", shape: "line", name: "queued", label: "Queued" },
+  { field: "limit", shape: "steps", name: "limit", label: "Limit" },
+];
+const FAILURES = [{ field: "failed", shape: "bars", name: "failed", label: "Failed" }];
+
+let cursorAt = null;
+
+function range() {
+  return Object.hasOwn(RANGES, option("range")) ? option("range") : "day";
+}
+
+export function poolSeries(pool) {
+  return resource(`/api/v1/series?${new URLSearchParams({ pool, range: range() })}`, 60);
+}
+
+export function poolCharts(pool) {
+  const { data, error } = poolSeries(pool);
+  const cursor = data?.points.find((point) => point.at === cursorAt);
+  const tools = [
+    h("span", { class: "quiet grow" }, cursor ? moment(cursor.at) : data ? attainment(data.objective) : null),
+    h("nav", { class: "segments", "aria-label": "Period" }, Object.entries(RANGES).map(([key, label]) =>
+      h("a", { href: withOptions({ range: key }), "aria-current": key === range() ? "true" : null }, label))),
+  ];
+  if (!data) return card("History", tools, empty(error ? `Can't load the history: ${error}.` : "Loading…"));
+  if (!data.points.length) return card("History", tools, empty("No data for this period yet."));
+  return card("History", tools, h("div", { class: "card-body charts" }, charts(data, cursor), notes(data), error ? h("p", { class: "tone-warn" }, `Can't update the history: ${error}.`) : null));
+}
+
+function moment(at) {
+  return `${day(at)}, ${clock(at)} UTC`;
+}
+
+function attainment({ achieved, jobs, within }) {
+  return achieved === null ? null : `${percent(achieved)} of ${count(jobs, "job")} started within ${span(within)}`;
+}
+
+function charts(series, cursor) {
+  const view = document.getElementById("view");
+  const width = Math.max(NARROWEST, view.clientWidth - 2 * parseFloat(getComputedStyle(view).paddingLeft) - CARD_PADDING);
+  const peak = (...layers) => Math.max(0, ...layers.flatMap(({ field }) => series.points.map((point) => point[field] ?? 0)));
+  const known = ({ field }) => series.points.some((point) => point[field] !== null);
+  const marks = series.marks.filter((mark) => !ROUTINE.has(mark.kind)).map((mark) => ({ at: mark.at, label: SWITCH[mark.kind] ?? mark.kind }));
+  const figure = (title, layers, format, options) => h("figure", {},
+    h("figcaption", {}, h("h3", {}, title), h("span", { class: "legend" },
+      layers.map(({ field, name, label }) => key(`series-${name}`, label, cursor ? h("strong", {}, cursor[field] === null ? "no data" : format(cursor[field])) : null)),
+      options.threshold ? key("series-limit", `Objective ${span(options.threshold)}`) : null)),
+    chart(series, {
+      width, layers, cursor, bands: bands(series), marks: marks.map(({ at }) => ({ at })), ...options,
+      description: `${title}. Peaks: ${layers.map((layer) => `${layer.label} ${known(layer) ? format(peak(layer)) : "no data"}`).join(", ")}. Use the arrow keys to read values.`,
+    }));
+  const { within } = series.objective;
+  return [
+    figure("Queue time", QUEUE_TIME, span, { height: 190, axis: durationAxis(Math.max(within, peak(...QUEUE_TIME))), threshold: within, marks }),
+    figure("Jobs", JOBS, String, { height: 170, axis: countAxis(peak(...JOBS)) }),
+    known(FAILURES[0]) ? figure("Failed jobs", FAILURES, String, { height: 120, axis: countAxis(peak(...FAILURES)) })
+      : h("div", {}, h("h3", {}, "Failed jobs"), h("p", { class: "quiet" }, "Failures aren't counted. To count them, set up webhooks or listener metrics.")),
+  ];
+}
+
+function bands({ points, step, incidents, until }) {
+  const overflows = unbroken(points.filter((point) => point.overflow), (before, point) => point.at - before.at === step);
+  return [
+    ...overflows.map((run) => ({ from: run[0].at, to: run.at(-1).at + step, name: "overflow" })),
+    ...incidents.map((item) => ({ from: item.started_at, to: item.ended_at ?? until, name: "incident" })),
+  ];
+}
+
+function key(name, label, value) {
+  return h("span", {}, h("span", { class: `key ${name}` }), label, value ? [" ", value] : null);
+}
+
+function notes(series) {
+  return h("p", { class: "legend" }, key("band-overflow", "Overflow"), key("band-incident", "Incident"), key("key-mark", "Switch"),
+    quiet(`Times are UTC. Jobs show the peak of each ${span(series.step)}. Queue times are rounded up${series.estimated ? " and partly estimated" : ""}.`));
+}
+
+function select(point) {
+  if ((point?.at ?? null) === cursorAt) return;
+  cursorAt = point?.at ?? null;
+  redraw();
+}
+
+function pointed(event) {
+  const plot = event.target.closest?.(".plot");
+  if (!plot) return document.activeElement.matches(".plot") || select(null);
+  const series = poolSeries(route().name).data;
+  const box = plot.getBoundingClientRect();
+  const at = timeAt(series, box.width, event.clientX - box.left);
+  return select(series.points.find((point) => point.at <= at && at < point.at + series.step));
+}
+
+document.addEventListener("pointermove", pointed);
+document.addEventListener("pointerdown", pointed);
+document.addEventListener("keydown", (event) => {
+  const move = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity }[event.key];
+  if (!move || event.altKey || event.metaKey || !event.target.matches(".plot")) return;
+  event.preventDefault();
+  const { points } = poolSeries(route().name).data;
+  const index = points.findIndex((point) => point.at === cursorAt);
+  select(points[Math.max(0, Math.min(points.length - 1, (index < 0 ? points.length : index) + move))]);
+  const values = [...event.target.closest("figure").querySelectorAll(".legend > span")].map((item) => item.textContent);
+  document.dispatchEvent(new CustomEvent("announce", { detail: `${moment(cursorAt)}: ${values.join(", ")}` }));
+});

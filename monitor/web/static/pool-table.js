@@ -1,0 +1,138 @@
+// The table of pools. Its filter and order are options of the address.
+
+import { option, setOptions, withOptions } from "./address.js";
+import { sparkline } from "./chart.js";
+import { h } from "./dom.js";
+import { badge, card, empty, missing, poolLink, quiet, sign, state } from "./parts.js";
+import { span } from "./time.js";
+import { SERVICE, SERVICE_MEANING, STANDBY, count, listed, percent, rank, term } from "./words.js";
+
+const SHOWN = 200;
+
+/** `order` returns a value by which the worst row comes first; null comes last in both directions. */
+const COLUMNS = {
+  pool: { title: "Pool", order: (row) => row.name, cell: (row) => [poolLink(row.name), h("span", { class: "narrow quiet" }, listed(row.active, 2))] },
+  state: { title: "State", order: urgency, cell: stateCell },
+  active: { title: "Active cluster", order: (row) => row.active.join(), cell: (row) => (row.active.length ? listed(row.active, 2) : missing()) },
+  queued: { title: "Queued", descending: true, order: (row) => negative(row.queued), cell: queuedCell },
+  running: { title: "Running", descending: true, order: (row) => negative(row.running), cell: runningCell },
+  time: { title: "Queue time", hint: "95th percentile: the latest hour, and the last 24 hours", descending: true, order: (row) => negative(row.queue_time), cell: timeCell },
+  objective: { title: "On time, 7d", hint: "Jobs that started within the objective in the last 7 days", order: (row) => row.objective.achieved, cell: (row) => achieved(row.objective) },
+  standby: { title: "Standby", order: (row) => rank(STANDBY, row.standby), cell: standbyCell },
+};
+
+export function poolTable(status) {
+  const all = status.overview.pools;
+  const rows = sorted(matching(status));
+  const shown = option("all") ? rows : rows.slice(0, SHOWN);
+  const only = Boolean(option("look"));
+  const tools = [
+    h("span", { id: "pool-count", class: "quiet grow" }, rows.length === all.length ? all.length : `${rows.length} of ${all.length}`),
+    h("nav", { class: "segments", "aria-label": "Pools to show" },
+      h("a", { href: withOptions({ look: "" }), "aria-current": only ? null : "true" }, "All"),
+      h("a", { href: withOptions({ look: "1" }), "aria-current": only ? "true" : null }, `Needs attention (${all.filter(needsAttention).length})`)),
+    h("input", { id: "filter", type: "search", "aria-label": "Filter by pool, cluster or region", placeholder: "Filter pools", autocomplete: "off", spellcheck: "false" }),
+  ];
+  if (!rows.length) return card("Pools", tools, empty(all.length ? "No pool matches." : "No pools are configured."));
+  return card("Pools", tools,
+    h("table", { class: "pools" }, h("thead", {}, h("tr", {}, Object.keys(COLUMNS).map(columnHead))), h("tbody", {}, shown.map(tableRow))),
+    shown.length < rows.length ? empty(h("a", { href: withOptions({ all: "1" }) }, `Show all ${count(rows.length, "pool")}`)) : null);
+}
+
+/** An overflow is routine, so it is no reason for attention. */
+function needsAttention(row) {
+  return Boolean(row.incident) || ["down", "stalled", "unknown"].includes(row.state)
+    || (["slow", "full"].includes(row.state) && !row.overflow.length) || ["not ready", "disabled", "unknown"].includes(row.standby);
+}
+
+/** Serving and idle rank alike, so that rows don't jump whenever a job starts. */
+function urgency(row) {
+  return (row.incident ? 0 : needsAttention(row) ? 10 : 20) + Math.min(rank(SERVICE, row.state), rank(SERVICE, "serving"));
+}
+
+function negative(value) {
+  return value === null ? null : -value;
+}
+
+function matching(status) {
+  const words = option("filter").toLowerCase().split(/\s+/).filter(Boolean);
+  const rows = option("look") ? status.overview.pools.filter(needsAttention) : status.overview.pools;
+  if (!words.length) return rows;
+  const texts = new Map(status.pools.map((pool) =>
+    [pool.name, [pool.name, ...pool.members.flatMap((member) => [member.cluster, member.region, member.group])].join(" ").toLowerCase()]));
+  return rows.filter((row) => words.every((word) => texts.get(row.name).includes(word)));
+}
+
+function sorting() {
+  const key = option("sort").replace(/^-/, "");
+  return Object.hasOwn(COLUMNS, key) ? { key, reversed: option("sort").startsWith("-") } : { key: "state", reversed: false };
+}
+
+const NAMES = new Intl.Collator("en", { numeric: true });
+
+function sorted(rows) {
+  const { key, reversed } = sorting();
+  return [...rows].sort((first, second) => {
+    const [a, b] = [first, second].map(COLUMNS[key].order);
+    if (a === b) return NAMES.compare(first.name, second.name);
+    if (a === null || b === null) return a === null ? 1 : -1;
+    return (typeof a === "string" ? NAMES.compare(a, b) : a - b) * (reversed ? -1 : 1);
+  });
+}
+
+function columnHead(key) {
+  const { title, hint, descending = false } = COLUMNS[key];
+  const current = sorting();
+  const direction = current.key !== key ? null : descending === current.reversed ? "ascending" : "descending";
+  return h("th", { scope: "col", class: `col-${key}`, "aria-sort": direction },
+    h("button", { type: "button", title: hint, "data-sort": direction && !current.reversed ? `-${key}` : key }, title));
+}
+
+function tableRow(row) {
+  return h("tr", { "data-key": row.name }, Object.entries(COLUMNS).map(([key, { cell }]) =>
+    h(key === "pool" ? "th" : "td", { class: `col-${key}`, scope: key === "pool" ? "row" : null }, cell(row))));
+}
+
+/** Return a pool's state. While an overflow absorbs the load, being full or slow is routine. */
+export function poolState(row) {
+  const [label, tone] = term(SERVICE, row.state);
+  if (row.incident && ["ok", "idle"].includes(tone)) return [label, "warn"];
+  return [label, tone === "warn" && row.overflow.length && !row.incident ? "busy" : tone];
+}
+
+function stateCell(row) {
+  return [state(poolState(row), SERVICE_MEANING[row.state]),
+    row.incident ? [" ", h("a", { class: "badge tone-bad", href: `/incidents/${row.incident}` }, "Incident")] : null];
+}
+
+function queuedCell(row) {
+  if (!row.queued) return row.queued === null ? missing() : quiet(0);
+  return [h("strong", {}, row.queued), row.oldest ? [" ", h("span", { class: "quiet oldest", title: "Oldest queued job" }, span(row.oldest))] : null];
+}
+
+function runningCell(row) {
+  return row.running === null ? missing() : [row.running, row.limit === null ? null : quiet(` / ${row.limit}`)];
+}
+
+function timeCell(row) {
+  return h("span", { class: "trend" }, h("span", {}, row.queue_time === null ? missing("No recent job") : span(row.queue_time)), sparkline(row.sparkline, row.objective.within));
+}
+
+/** Return the share of jobs that met the objective. */
+export function achieved({ achieved: value, met }) {
+  if (value === null) return missing("No jobs");
+  return met ? percent(value) : h("span", { class: "state tone-warn", title: "Objective missed" }, percent(value), sign("warn"), h("span", { class: "hidden" }, "objective missed"));
+}
+
+function standbyCell(row) {
+  if (row.standby === "none") return quiet("None");
+  return [badge(term(STANDBY, row.standby)), " ", quiet(listed(row.standby_clusters, 1))];
+}
+
+document.addEventListener("click", ({ target }) => target.dataset?.sort && setOptions({ sort: target.dataset.sort }));
+document.addEventListener("change", ({ target }) => target.id === "filter" && history.replaceState(null, ""));
+document.addEventListener("input", ({ target }) => {
+  if (target.id !== "filter") return;
+  setOptions({ filter: target.value }, true);
+  document.dispatchEvent(new CustomEvent("announce", { detail: `Pools shown: ${document.getElementById("pool-count").textContent}` }));
+});

@@ -1,0 +1,90 @@
+// The page's label and tone for each value of the API. The tone selects a colour and a symbol.
+
+export const SERVICE = {
+  down: ["Down", "bad"], stalled: ["Stalled", "bad"], slow: ["Slow", "warn"], full: ["Full", "warn"],
+  unknown: ["No data", "blind"], serving: ["Serving", "ok"], idle: ["Idle", "idle"],
+};
+
+export const SERVICE_MEANING = {
+  down: "The cluster or the listener is gone, and no job is starting.",
+  stalled: "Jobs are queued, and no runner is starting.",
+  slow: "Jobs are starting, but later than usual.",
+  full: "Jobs are queued, and all runners up to the limit are busy.",
+  unknown: "Too little could be read.",
+  serving: "Jobs are starting within the usual time.",
+  idle: "There are no jobs.",
+};
+
+export const HEALTH = {
+  failed: ["Unhealthy", "bad"], degraded: ["Degraded", "warn"], blind: ["No data", "blind"], healthy: ["Healthy", "ok"],
+};
+
+export const STANDBY = {
+  "not ready": ["Not ready", "warn"], disabled: ["Disabled", "warn"], unknown: ["No data", "blind"],
+  untested: ["Untested", "idle"], open: ["Overflow", "busy"], ready: ["Ready", "ok"], none: ["None", "idle"],
+};
+
+export const ROLE = {
+  active: ["Active", "ok"], overflow: ["Overflow", "busy"], shed: ["Catching up", "busy"],
+  standby: ["Standby", "idle"], fenced: ["Disabled", "warn"], never: ["Not a target", "idle"],
+};
+
+export const GATE = { open: "Open", shut: "Closed", partial: "Partly open", unknown: "No data" };
+
+export const MODE = { auto: "Automatic failover", propose: "Failover needs approval", observe: "Monitoring only" };
+
+export const SWITCH = {
+  failover: "Failover", switchover: "Switchover", failback: "Failback", drain: "Drain", resume: "Resume", undo: "Undo",
+  drill: "Drill", overflow: "Overflow", "overflow-end": "End of overflow", shed: "Load shedding", "shed-end": "End of load shedding",
+};
+
+/** Kinds of switches that only adapt a pool to its load. */
+export const ROUTINE = new Set(["overflow", "overflow-end", "shed", "shed-end"]);
+
+export const OUTCOME = {
+  done: ["Complete", "ok"], incomplete: ["Unverified", "warn"], "rolled-back": ["Rolled back", "warn"], abandoned: ["Abandoned", "bad"],
+};
+
+export const INCIDENT = {
+  ongoing: ["Ongoing", "bad"], unknown: ["No data", "blind"], recovering: ["Recovering", "busy"], resolved: ["Resolved", "ok"],
+};
+
+export const SEVERITY = { page: ["Urgent", "bad"], ticket: ["To do", "warn"], info: ["Info", "idle"] };
+
+export const ANSWER = { ok: ["OK", "ok"], bad: ["Error", "bad"], unreachable: ["Unreachable", "bad"], unknown: ["No data", "blind"] };
+
+/** Return label and tone; a value that the table lacks is shown as it is. */
+export function term(table, value) {
+  return table[value] ?? [value, "idle"];
+}
+
+/** Return a value's position in its table, which lists the worst first. */
+export function rank(table, value) {
+  return Object.keys(table).indexOf(value);
+}
+
+/** Return a number with its noun. */
+export function count(number, noun) {
+  return `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
+}
+
+/** Return the first names and the number of others. Isolating marks keep right-to-left names in order. */
+export function listed(names, most = 8) {
+  const shown = names.slice(0, most).map((name) => (/[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/.test(name) ? `\u2066${name}\u2069` : name));
+  return shown.join(", ") + (names.length > most ? ` +${names.length - most} more` : "");
+}
+
+/** Return a text that ends with one full stop. */
+export function sentence(text) {
+  return text.replace(/\.?\s*$/, ".");
+}
+
+/** Return a text that starts with a capital letter. Not for texts that may start with a name. */
+export function capital(text) {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** Return a percentage, rounded down so that a missed objective never looks met. */
+export function percent(value) {
+  return `${Math.floor(value * 10 + 1e-9) / 10}%`;
+}
