@@ -179,7 +179,8 @@ class StrandingEvidence:
     def _closed_at(self, member: Member) -> float | None:
         """Return when a switch of the last day closed the member's gate; None if it has been opened since."""
         intents = self._intents(member)
-        closed = [at for intent in intents for at in step_times(intent, StepAction.SHUT, member.name)]
+        closing = (intent for intent in intents if _was_open(intent, member))
+        closed = [at for intent in closing for at in step_times(intent, StepAction.SHUT, member.name)]
         opened = [at for intent in intents for at in step_times(intent, StepAction.OPEN, member.name)]
         return max(closed) if closed and max(closed) >= max(opened, default=0.0) else None
 
@@ -218,6 +219,13 @@ class StrandingEvidence:
         """Return whether the member's runners are gone, and not only unable to start: running jobs go on then."""
         found = (*self.assessment.member(member.name).findings, *self.assessment.cluster(member.cluster).findings)
         return any(one.code in LOST and one.health is Health.FAILED for one in found)
+
+
+def _was_open(intent: Intent, member: Member) -> bool:
+    """Return whether the member got jobs before or during a switch; a closed standby can be drained too."""
+    before = next((state for state in intent.states if state.pool == member.pool), None)
+    opened = bool(step_times(intent, StepAction.OPEN, member.name))
+    return before is None or opened or member.cluster in before.open + before.shed
 
 
 def _queued_at(job: Job, run: RunJobs) -> float:

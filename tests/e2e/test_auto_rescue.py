@@ -361,3 +361,13 @@ async def test_crash_at_any_request_loses_no_run_and_repeats_none(tmp_path_facto
     while await crash_at(tmp_path_factory.mktemp("crash"), request, lands=lands):
         request += 1
     assert request > 10
+
+
+async def test_draining_a_closed_standby_strands_no_job_of_the_active_member(tmp_path: Path) -> None:
+    outage = await Outage(tmp_path).start()
+    outage.faults.start("region_dark", cluster=HOME)
+    outage.queue()
+    await submit(outage.rig, Verb.DRAIN, f"linux@{AWAY}", reason="upgrade")
+    status = await outage.rig.run(420)
+    (drain,) = status.switches
+    assert not (drain.stranded and drain.stranded.jobs)
