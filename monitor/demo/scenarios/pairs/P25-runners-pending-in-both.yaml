@@ -1,6 +1,6 @@
 id: P25
 title: Both regions start no runners, for different reasons
-why: A fault in all members at once is not the fault of one, and jobs do not move between two failed regions.
+why: A fault in all members at once is not the fault of one, so neither is fenced. The first one only sheds load while the second still starts jobs.
 fleet:
   layout: active-active
   policy: {serve: all}
@@ -13,8 +13,7 @@ expect:
     - {code: SameFaultEverywhere, subject: linux, within: 4m30s}
   decided:
     - {pool: linux, kind: hold, blocks: [correlated]}
-  open: [eu-west, us-east]
 never:
-  write: true
+  fenced: [eu-west, us-east]
   switch: true
 sources: ["design: several faults at once"]
