@@ -8,9 +8,10 @@ from contextlib import suppress
 from rich.console import Console
 
 from monitor.assess.checks import FENCE
+from monitor.demo import scenario_player
 from monitor.demo.environment import POOLS, TOO_BUSY, Stage, set_stage
 from monitor.demo.narrator import Narrator, NotSeen, findings, found, pool, serving, switch
-from monitor.demo.scenario import Scenario, named, run
+from monitor.demo.scenario import Scenario, named
 from monitor.model.errors import MonitorError
 from monitor.report.document.schema import FindingDoc, StatusDocument, SwitchDoc
 
@@ -97,9 +98,7 @@ async def back(stage: Stage, narrator: Narrator) -> None:
     narrator.act("The region returns")
     narrator.does(f"{HOME}: runner pods can be scheduled again")
     stage.world.faults.clear("runners_pending")
-    status = await narrator.until(
-        f"{HOME} is healthy again", lambda status: _well(status, HOME)
-    )
+    status = await narrator.until(f"{HOME} is healthy again", lambda status: _well(status, HOME))
     fenced = all(member.role == "fenced" for item in status.pools for member in item.members if member.cluster == HOME)
     await narrator.check("it stays fenced; nothing fails back by itself", holds=fenced)
     finding = found(status, "ReturnedMember", "FencedMemberReturned")
@@ -193,7 +192,7 @@ def _steps(narrator: Narrator, done: SwitchDoc) -> None:
 
 def show_scenarios() -> None:
     """Print the scenarios that are included in the program."""
-    _console().print(run.listing())
+    _console().print(scenario_player.listing())
 
 
 def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bool = False) -> bool:
@@ -263,7 +262,7 @@ async def _play(
 
 async def _scenario(scenario: Scenario, console: Console, speed: float, port: int) -> bool:
     try:
-        return await run.play(scenario, console, speed=speed, port=port)
+        return await scenario_player.play(scenario, console, speed=speed, port=port)
     except MonitorError as error:
         console.print(f"\n{error}", style="red", markup=False, soft_wrap=True)
         return False

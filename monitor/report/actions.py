@@ -13,7 +13,7 @@ import re
 import secrets
 import shlex
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field
 
 import msgspec
 
@@ -24,7 +24,6 @@ from monitor.model.ports import Clock
 from monitor.model.request import Verb
 from monitor.model.status import Status
 from monitor.model.text import inline, quoted, span
-from monitor.report.notify.alert import ACTION_URL, AlertUpdate, OfferedCommand
 from monitor.report.records.approvals import approvals
 from monitor.report.records.overview import incident_title, open_incidents
 from monitor.report.records.schema import ApprovalDoc
@@ -37,6 +36,21 @@ MOST_OFFERED = 50
 
 _REMEDY = re.compile(r"`arc-monitor ([^`]+)`$")
 """The command at the end of a remedy; before it, a remedy may quote an operator's reason."""
+
+
+@dataclass(frozen=True, slots=True)
+class OfferedCommand:
+    """A command that an operator can confirm in a browser.
+
+    Attributes:
+        command: without the program's name.
+        premise: the situation that it is offered for; see ``decide.premise``.
+        expires_at: when the proposal that it names expires; 0 if it names none.
+    """
+
+    command: str
+    premise: str
+    expires_at: float = field(default=0.0, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,16 +217,14 @@ class Links:
         given = mark.encode("utf-8", "replace")
         return any([hmac.compare_digest(_signature(one, text).encode(), given) for one in self._tokens()])  # noqa: C419
 
-    def added(self, update: AlertUpdate) -> AlertUpdate:
-        """Return the alert with a new link to what can be done about it, if there is anything."""
-        action = update.alert.action
-        if update.over or action is None or not self._page_url:
-            return update
+    def url(self, action: OfferedCommand) -> str:
+        """Return the address of a new link; empty if the page has no public address or the tokens can't be read."""
+        if not self._page_url:
+            return ""
         try:
-            url = f"{self._page_url}{PATH}?token={self.sign(action.command, action.premise, action.expires_at)}"
+            return f"{self._page_url}{PATH}?token={self.sign(action.command, action.premise, action.expires_at)}"
         except MonitorError:  # the page refuses its readers for the same reason, and logs it
-            return update
-        return replace(update, alert=replace(update.alert, annotations={**update.alert.annotations, ACTION_URL: url}))
+            return ""
 
 
 def _signature(token: bytes, text: str) -> str:

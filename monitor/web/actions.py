@@ -27,9 +27,8 @@ from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, Request
 from monitor.model.switch import Intent, Outcome
 from monitor.model.text import date, listed, quoted, span
 from monitor.observe.log import plain, redact
-from monitor.report.actions import Action, Link, Links, Offer, action_of
+from monitor.report.actions import Action, Link, Links, Offer, OfferedCommand, action_of
 from monitor.report.document.outlook import current_step, route
-from monitor.report.notify.alert import OfferedCommand
 from monitor.web.auth import user
 from monitor.web.publisher import Publisher, with_commands
 from monitor.web.webhook import received

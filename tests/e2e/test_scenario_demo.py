@@ -17,8 +17,9 @@ from report import samples
 from rich.console import Console
 
 from monitor.demo import environment as stages
+from monitor.demo import scenario_player
 from monitor.demo.environment import Stage
-from monitor.demo.scenario import library, named, read, run
+from monitor.demo.scenario import library, named, read
 from monitor.model.status import Status
 from monitor.report.document.build import packed
 
@@ -108,11 +109,11 @@ async def test_a_scenario_without_enough_time_is_reported_as_such(
     async def busy(*_: object) -> AsyncIterator[Any]:
         yield SimpleNamespace(url="", busy=late, status=silent)
 
-    monkeypatch.setattr(run, "set_stage", busy)
-    monkeypatch.setattr(run, "TIMEOUT", 0.0)
+    monkeypatch.setattr(scenario_player, "set_stage", busy)
+    monkeypatch.setattr(scenario_player, "TIMEOUT", 0.0)
     path, paper = tmp_path / "short.yaml", StringIO()
     path.write_text(SHORT.replace("settle: 1m", "settle: 0s").replace("CODE", "RegionDark").replace("LASTS", "1m"))
-    assert not await run.play(read(path), Console(file=paper, width=300), speed=30, port=0)
+    assert not await scenario_player.play(read(path), Console(file=paper, width=300), speed=30, port=0)
     assert "not seen within 0 s" in paper.getvalue()
     assert ("Try a lower --speed" in paper.getvalue()) is late
 

@@ -18,8 +18,8 @@ from monitor.model.request import Request, RequestState
 from monitor.model.settings import AlertmanagerAccess, NotifySettings, PagerDutyAccess, SlackAccess, WebhookAccess
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
-from monitor.report.actions import VALID_FOR, Links, action_of, command_in, offers
-from monitor.report.notify.alert import Alert, AlertUpdate, OfferedCommand
+from monitor.report.actions import Links, OfferedCommand, action_of, command_in, offers
+from monitor.report.notify.alert import Alert, AlertUpdate, with_action_link
 from monitor.report.notify.notifier import Notifications
 from monitor.report.notify.slack import message
 from monitor.store.sqlite import SqliteStore
@@ -143,7 +143,7 @@ def test_a_fault_that_becomes_urgent_has_the_link_in_slack_too() -> None:
     alert = Alert({"alertname": "ArcMonitorMemberFailed", "severity": "page"}, told, NOW)
     alert = replace(alert, action=OfferedCommand("failover linux", "linux "))
     update = AlertUpdate(alert, NOW, again=True, was=Severity.TICKET)
-    linked = Links(lambda: (KEY,), PAGE, FakeClock(NOW)).added(update)
+    linked = with_action_link(update, Links(lambda: (KEY,), PAGE, FakeClock(NOW)))
     before, after = (message([one], PAGE) for one in (update, linked))
     assert after.startswith(f"{before}\n<{PAGE}/act?token=")
     assert after.endswith("|Take action>")

@@ -14,7 +14,8 @@ from monitor.model.request import Request, Verb
 from monitor.model.status import SwitchEnd, SwitchTotals
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.verdict import Severity
-from monitor.report.notify.alert import Alert, Incident, OfferedCommand
+from monitor.report.actions import OfferedCommand
+from monitor.report.notify.alert import Alert, Incident
 from monitor.report.notify.collect import alerts_of
 from monitor.report.notify.escalation import Escalations
 

@@ -1,7 +1,7 @@
 """Scenario files: a fleet, a timeline of faults, expected findings and decisions, and what must not happen.
 
-``read`` and ``library`` load them, ``Judge`` compares the daemon's status with one, and ``run`` plays one for
-``arc-monitor demo``. The tests play all of them in simulated time.
+``read`` and ``library`` load them, ``Judge`` compares the daemon's status with one, and ``demo.scenario_player``
+plays one for ``arc-monitor demo``. The tests play all of them in simulated time.
 """
 
 from monitor.demo.scenario.expectations import Judge, Sight

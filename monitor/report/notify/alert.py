@@ -6,12 +6,13 @@ the shipped Alertmanager example, and a test compares them.
 
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import TypeAlias
 from urllib.parse import quote
 
 from monitor.model.verdict import Severity
+from monitor.report.actions import Links, OfferedCommand
 from monitor.report.alerts import FOLLOWER_BLIND, LOUDNESS, OBSERVER_BLIND, headline, runbook_url
 from monitor.report.metrics.health import FINDING
 
@@ -44,21 +45,6 @@ class Incident:
     id: str
     group: Key
     thread: str = ""
-
-
-@dataclass(frozen=True, slots=True)
-class OfferedCommand:
-    """A command that an operator can confirm in a browser.
-
-    Attributes:
-        command: without the program's name.
-        premise: the situation that it is offered for; see ``decide.premise``.
-        expires_at: when the proposal that it names expires; 0 if it names none.
-    """
-
-    command: str
-    premise: str
-    expires_at: float = field(default=0.0, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -270,3 +256,11 @@ def _as_ticket(blind: Alert) -> Alert:
         labels={**blind.labels, "alertname": FOLLOWER_BLIND, "severity": Severity.TICKET},
         annotations={**blind.annotations, "runbook_url": runbook_url("follower-blind")},
     )
+
+
+def with_action_link(update: AlertUpdate, links: Links) -> AlertUpdate:
+    """Return the update with a new link to its alert's action, if it has one and is still active."""
+    action = update.alert.action
+    if update.over or action is None or not (url := links.url(action)):
+        return update
+    return replace(update, alert=replace(update.alert, annotations={**update.alert.annotations, ACTION_URL: url}))

@@ -20,6 +20,7 @@ from monitor.report.notify.alert import (
     group_of,
     thread_of,
     unexplained,
+    with_action_link,
     without_lead,
 )
 from monitor.report.notify.chores import CHECKLIST, ChoreTickets
@@ -325,7 +326,7 @@ class Notifications:
 
     def _linked(self, updates: Sequence[AlertUpdate]) -> tuple[AlertUpdate, ...]:
         """Return the alerts with fresh links to actions, if they are allowed."""
-        return tuple(map(self._links.added, updates) if self._links else updates)
+        return tuple(with_action_link(update, self._links) if self._links else update for update in updates)
 
     async def _left_behind(self, status: Status, *, news: bool) -> tuple[AlertUpdate, ...]:
         """Return what an earlier process did not send, and store what this one sends."""
