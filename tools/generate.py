@@ -272,7 +272,7 @@ def files() -> dict[str, str]:
         "docs/scenarios.md": scenarios_page(),
         "docs/runbooks/README.md": index_page(),
         "docs/response.md": response_page(),
-        "docs/switching.md": switching_page(),
+        "docs/development/phases.md": phases_page(),
         "docs/reference/configuration.md": MADE + configuration_page(),
         "docs/reference/commands.md": MADE + commands_page(),
         "docs/reference/api.md": MADE + api_page(),
@@ -296,9 +296,9 @@ def response_page() -> str:
     return page
 
 
-def switching_page() -> str:
+def phases_page() -> str:
     """Return the hand-written page with the current table of phases."""
-    page = _read("docs/switching.md") or ""
+    page = _read("docs/development/phases.md") or ""
     head, _, rest = page.partition("<!-- phases -->\n")
     _, _, tail = rest.partition("\n<!-- /phases -->")
     return f"{head}<!-- phases -->\n{markdown()}\n<!-- /phases -->{tail}"

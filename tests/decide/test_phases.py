@@ -53,6 +53,6 @@ def test_the_page_has_every_row() -> None:
 
 
 def test_the_page_in_the_repository_is_made_of_the_table() -> None:
-    page = (Path(__file__).parents[2] / "docs/switching.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[2] / "docs/development/phases.md").read_text(encoding="utf-8")
     told = page.partition("<!-- phases -->\n")[2].partition("\n<!-- /phases -->")[0]
     assert told == markdown()

@@ -24,7 +24,7 @@ VALUES = {"ORG": "acme", "ENTERPRISE": "acme-corp", "OWNER": "acme", "REPO": "we
 """What the page's variables stand for; every other one is an id."""
 
 LOOK = "A group is open when"
-THERE_BY_LIST = ("**Open the target**", "**Shut the source**")
+THERE_BY_LIST = ("**Open the target**", "**Close the source**")
 THERE_BY_VISIBILITY = ("If the source has no list", "If it has no list")
 BACK = ("**Undo**: first open the source", "and once jobs start there again")
 """The page's words before the commands of each step."""
