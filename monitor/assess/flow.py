@@ -192,11 +192,14 @@ def _queued_jobs(
     waited, at = max(0.0, view.now - queue.oldest_at), member.github_at
     requested = not _listens(member, memory) or _reached_limit(member)
     if not requested:
-        fenced_at = max((fence.since for fence in member.state.fences), default=0.0) if member.state else 0.0
-        # GitHub may assign jobs to a closed member for a while.
-        queue = _between(queue, max(theirs_until, fenced_at and fenced_at + member.thresholds.queue_age), math.inf)
-        waited = view.now - (queue.oldest_at or view.now)
         assigned = bound_in_vain(member) is not None or member.memory.unserved is not None
+        if not assigned:
+            # GitHub may assign jobs to a closed member for a while.
+            fenced = (
+                (fence.since + member.thresholds.queue_age for fence in member.state.fences) if member.state else ()
+            )
+            queue = _between(queue, max((theirs_until, *fenced)), math.inf)
+            waited = view.now - (queue.oldest_at or view.now)
         patience = member.thresholds.pending_after if assigned else member.thresholds.queue_age
         if queue.count < SEVERAL_JOBS or waited < patience:
             return None

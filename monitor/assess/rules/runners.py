@@ -80,9 +80,11 @@ def _only_spares(member: MemberView, since: float) -> bool:
 
 
 def _too_few(member: MemberView, flow: JobFlow, why: str) -> str:
-    what = (
-        "Nodes are being added or images pulled" if flow.progressing else f"The cluster can't start enough runners{why}"
-    )
+    what = f"The cluster can't start enough runners{why}"
+    if member.memory.progress_at >= member.at:
+        what = "Nodes are being added or images pulled"
+    elif flow.progressing:
+        what = f"The member has just opened, and its first node may still be starting{why}"
     return f"Jobs of {member.name} are queued for {span(flow.waited)}. {what}. It has {_counts(member)}."
 
 
