@@ -8,10 +8,18 @@ import jsonschema_rs
 import pytest
 from jsonschema_rs import Draft202012Validator
 from report import samples
-from web.test_web_app import get
+from web import fleets
+from web.test_web_app import Clock, get, publish
 
+from monitor.model.records import Sample
 from monitor.model.status import Status
-from monitor.web.app import openapi
+from monitor.observe.http import HttpClient
+from monitor.report.explain.job_answer import PATH as EXPLAIN
+from monitor.report.records.archive import Archive
+from monitor.store.sqlite import SqliteStore
+from monitor.web import records
+from monitor.web.app import app, openapi
+from monitor.web.publisher import Publisher
 
 SCENES = {
     "well": samples.well(),
@@ -27,6 +35,7 @@ SCENES = {
     "hostile": samples.hostile('"><script>\u202e'),
 }
 DESCRIPTION = openapi()
+OF_RECORDS = (records.INCIDENTS, records.INCIDENT, records.SERIES, records.REPORT)
 
 
 def validator(path: str, status: int) -> Draft202012Validator:
@@ -51,11 +60,27 @@ def test_its_schemas_are_valid_and_every_reference_leads_somewhere() -> None:
 
 
 @pytest.mark.anyio
-@pytest.mark.parametrize("path", [path for path in DESCRIPTION["paths"] if path != "/api/v1/explain"])
+@pytest.mark.parametrize("path", [path for path in DESCRIPTION["paths"] if path not in {EXPLAIN, *OF_RECORDS}])
 @pytest.mark.parametrize("scene", SCENES.values(), ids=SCENES)
 async def test_every_answer_is_as_described(scene: Status, path: str) -> None:
     answer = await get(scene, path)
     assert answer.status == 200
+    validator(path, 200).validate(json.loads(answer.body))
+
+
+@pytest.mark.anyio
+@pytest.mark.parametrize("path", OF_RECORDS)
+async def test_records_are_as_described(path: str) -> None:
+    status, publisher = fleets.small(samples.NOW), Publisher()
+    publish(publisher, status)
+    store = SqliteStore.in_memory(Clock())
+    await Archive(store).add(samples.NOW - 600, samples.NOW - 590, {"linux-x64": Sample(10, (1, 2), queued=3)})
+    http = HttpClient("http://monitor.example.com", timeout=5.0, app=app(publisher, Clock(), store=store))
+    answer = await http.request("GET", f"{path.format(incident=status.records.incidents[0].id)}?pool=linux-x64")
+    await http.close()
+    await store.close()
+    assert answer.status == 200
+    assert b"linux-x64" in answer.body
     validator(path, 200).validate(json.loads(answer.body))
 
 
