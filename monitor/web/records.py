@@ -1,6 +1,7 @@
 """The API of the records: incidents, the history of a pool, and the review of a period."""
 
 import asyncio
+import re
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -28,6 +29,7 @@ TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc)
 """The answers of the four paths."""
 
 _ALL = f"{KEPT_DAYS}d"
+_SINCE = re.compile(r"^([1-9][0-9]{0,2}[mh]|[1-9][0-9]?d)$")
 
 
 class _RefusedError(Exception):
@@ -99,10 +101,10 @@ class RecordsApi:
         return self._store
 
     def _since(self, request: Request, default: str) -> float:
-        try:
-            return self._clock.now() - parse_duration(request.query_params.get("since", default))
-        except ValueError as error:
-            raise _RefusedError(400, "since must be a duration such as 12h or 7d") from error
+        since = request.query_params.get("since", default)
+        if not _SINCE.fullmatch(since):
+            raise _RefusedError(400, "since must be a duration such as 12h or 7d: up to 999m, 999h or 99d")
+        return self._clock.now() - parse_duration(since)
 
 
 def paths(incidents: Any, incident: Any, of_pool: Any, report: Any) -> dict[str, Any]:
@@ -128,7 +130,13 @@ def paths(incidents: Any, incident: Any, of_pool: Any, report: Any) -> dict[str,
             [pool | {"required": True}, ranges | {"schema": {"type": "string", "enum": [*RANGES], "default": "day"}}],
             {"400": "there is no such range", "404": "there is no such pool"},
         ),
-        REPORT: _get("report", "Objectives, incidents, runner hours and cost", report, [_since("7d")], bad_since),
+        REPORT: _get(
+            "report",
+            "Objectives, incidents, runner hours and cost",
+            report,
+            [_since("7d")],
+            bad_since | {"404": "this server has no history"},
+        ),
     }
 
 
@@ -137,7 +145,8 @@ def _parameter(name: str, description: str) -> dict[str, Any]:
 
 
 def _since(default: str) -> dict[str, Any]:
-    return _parameter("since", "how far back, such as 12h or 7d") | {"schema": {"type": "string", "default": default}}
+    schema = {"type": "string", "pattern": _SINCE.pattern, "default": default}
+    return _parameter("since", "how far back, such as 12h or 7d") | {"schema": schema}
 
 
 def _get(name: str, summary: str, schema: Any, parameters: list[Any], errors: dict[str, str]) -> dict[str, Any]:

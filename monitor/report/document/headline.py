@@ -171,7 +171,12 @@ def _members(status: Status) -> HeadlineDoc | None:
     serving = [one for one in failed if one.serves]
     if serving:
         return _recovering(status, serving) or _stuck(status, serving, failed)
-    return _left(status, failed) if failed else None
+    if not failed:
+        return None
+    fenced = any(status.pools[one.pool.name].fences for one in failed)
+    if not fenced and not any(one.verdict.finding for one in failed):
+        return None  # standbys whose problem is over are reported as recovering
+    return _left(status, failed)
 
 
 def _recovering(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc | None:
