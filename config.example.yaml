@@ -25,8 +25,8 @@ github:
     # private_key_file (PEM). further_key_files are tried if GitHub refuses that one, during a key
     # rotation.
     #app: {id: Iv23liExample, installation: 12345678, private_key_file: /etc/arc-monitor/app.pem, further_key_files: [/etc/arc-monitor/next.pem]}
-    # Repositories whose waiting jobs are watched. They show user impact, which an automatic switch
-    # needs.
+    # Repositories whose queued jobs are watched. They show the jobs that never reach a cluster, and
+    # confirm that an unreachable one is down.
     sentinel_repositories: [web, api]
     # PEM bundle for a GitHub Enterprise Server with its own authority. Default: the system's.
     #ca_file: /etc/arc-monitor/ghes-ca.pem

@@ -176,7 +176,7 @@ def respond(view: View) -> Mapping[str, Response]:
 
 def _respond(view: View, member: MemberView, members: Sequence[MemberView], state: Service) -> Response | None:
     flow, others = view.flows[member.name], [one for one in members if one is not member]
-    comparison = _comparison(view, flow, others)
+    comparison = _comparison(view, flow, others) if member.expected else None
     feed = member.github.observation.feed if member.github and member.github.observation else None
     outlook = Outlook(
         flow,

@@ -440,8 +440,8 @@ def _pools(settings: Settings) -> Iterator[str]:
         where = f"pools.{pool.name}"
         if not settings.connections[pool.connection].sentinel_repositories:
             yield (
-                f"{where}: connection '{pool.connection}' has no sentinel_repositories; waiting jobs are unknown, and"
-                " an automatic switch needs user impact or total loss"
+                f"{where}: connection '{pool.connection}' has no sentinel_repositories; without them or webhooks,"
+                " queued jobs are unknown while a cluster is unreachable"
             )
         # With a variable as the gate, a workflow can always name the parked scale set itself.
         if not pool.canary_repositories and not pool.members[0].gate.variable:

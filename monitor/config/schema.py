@@ -280,8 +280,8 @@ class GitHubSection(Section):
     )
     sentinel_repositories: tuple[RepositoryName, ...] = Field(
         default=(),
-        description="Repositories whose waiting jobs are watched. They show user impact, which an automatic switch"
-        " needs.",
+        description="Repositories whose queued jobs are watched. They show the jobs that never reach a cluster, and"
+        " confirm that an unreachable one is down.",
     )
     ca_file: FilePath | None = Field(
         default=None,

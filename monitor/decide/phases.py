@@ -167,7 +167,7 @@ def move(phase: Phase, event: Event, course: Course | None = None) -> Phase:
 
 
 def markdown() -> str:
-    """Return the table for ``docs/switching.md``; rows that differ only in phase or course are merged."""
+    """Return the table for ``docs/development/phases.md``; rows that differ only in phase or course are merged."""
     grouped: dict[tuple[Event, Phase, str], tuple[list[str], list[str]]] = {}
     for row in TABLE:
         why = row.why.partition("; ")[2] if row.event is Event.BEGUN else row.why

@@ -14,7 +14,9 @@ from assess.values import (
     fleet,
     github_obs,
     group_name,
+    listener,
     no_runners,
+    pod,
     pool,
     runner_set,
     scale_set,
@@ -23,8 +25,9 @@ from assess.values import (
 )
 
 from monitor.model.github import QueuedJobs
-from monitor.model.kubernetes import CREATING, NO_ROOM, PULLING, SCALING_UP, RunnerTrouble
+from monitor.model.kubernetes import CREATING, NO_ROOM, PULLING, SCALING_UP, ContainerState, RunnerTrouble
 from monitor.model.service import Service
+from monitor.model.verdict import Health
 
 EAST, WEST = "linux@east", "linux@west"
 
@@ -147,3 +150,13 @@ def test_first_pending_runner_is_no_obstacle_while_a_neighbour_starts_jobs(neigh
 
     daemon = Daemon(fleet(pool(), pool("gpu")), states() | states(name="gpu"))
     assert play(30, board, daemon).readiness[WEST].ready is ready
+
+
+def test_closed_standby_is_not_outperformed_by_the_active_member():
+    def board(at):
+        own = listener(scale_set("west"))
+        crashed = pod(own, f"pod-{at}", at - 2.0, phase="Failed", state=ContainerState.TERMINATED)
+        west = cluster_obs("west", at, listener_pods=(crashed,))
+        return snapshot(at, west, github=github_obs(at, runners=starting(at)))
+
+    assert play(600, board).member(WEST).seen is Health.DEGRADED

@@ -302,7 +302,7 @@ def test_a_check_beside_the_daemon_finds_its_address_and_its_store(ask: Here, si
 def test_stranded_jobs_are_data_too(ask: Here) -> None:
     said = ask("stranded", "-o", "json")
     assert (said.code, json.loads(said.out)["jobs"]) == (0, [])
-    assert ask("stranded", "--rescue", "--yes").line.startswith("arc-monitor: refused (not-allowed): ")
+    assert ask("stranded", "--rescue", "--yes").line.startswith("arc-monitor: refused (nothing-to-do): ")
 
 
 def test_a_daemon_that_writes_no_status_any_more_is_not_waited_for(
