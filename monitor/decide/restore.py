@@ -8,7 +8,7 @@ from monitor.assess.rules.gates import GATE_NOT_AS_DESIRED
 from monitor.decide.moves import Move, effect_of
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member, Mode, Pool
-from monitor.model.switch import Outcome, Phase, PoolState
+from monitor.model.switch import Phase, PoolState
 from monitor.model.verdict import Assessment, GateState, Health
 
 RESTORE = "Restore"
@@ -125,12 +125,11 @@ def _works(member: Member, assessment: Assessment) -> bool:
 
 
 def _was_reverted(pool: Pool, move: Move, assessment: Assessment, situation: Situation) -> bool:
-    """Return whether another gate has the access now, or a switch of the last day had opened the closed one.
+    """Return whether another gate has the access now, or a failover of the last day had opened the closed one.
 
     Otherwise an administrator has closed the pool on purpose, and nothing shows which access it should have.
     """
-    return any(assessment.gates.get(member.name) in _AJAR for member in pool.places) or any(
-        switch.outcome in {Outcome.DONE, Outcome.INCOMPLETE} and not switch.kind.routine
-        for switch in situation.of_pool(pool.name)
-        if {*switch.target} & {*move.target}
-    )
+    if any(assessment.gates.get(member.name) in _AJAR for member in pool.places):
+        return True
+    fencing = {fence.intent for fence in situation.pools[pool.name].fences}
+    return any(switch.id in fencing and {*switch.target} & {*move.target} for switch in situation.of_pool(pool.name))

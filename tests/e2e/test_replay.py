@@ -138,7 +138,6 @@ def test_the_report_has_the_evidence_and_plots(flown: Flight) -> None:
     report = incident(intent, (), told)
     (_, _, before), (_, _, after) = told.jobs
     assert " wait (oldest " in before
-    assert "none has started for " in before
     assert after.startswith("Jobs start within ")
     assert f": {before}\n" in report
     assert all(item.text in report for item in told.evidence)

@@ -87,7 +87,7 @@ STORIES = {
     "a variable": Story(TakeoverOutcome.AUTOMATIC, "jobs move to us-east", kind=VariableRig),
     "a shared gate": Story(TakeoverOutcome.NONE, "give builds a member in us-east", kind=SharedRig),
     "one region": Story(
-        TakeoverOutcome.AUTOMATIC, "If eu-west fails now: jobs move to us-east", regions={"eu": (HOME, AWAY)}
+        TakeoverOutcome.AUTOMATIC, "If eu-west fails now: us-east is open already", regions={"eu": (HOME, AWAY)}
     ),
     "a region of two": Story(
         TakeoverOutcome.AUTOMATIC, "If eu fails now: jobs move to us-east", regions={"eu": (HOME, NORTH), "us": (AWAY,)}

@@ -267,6 +267,8 @@ ANY_STANDBY = together(
     put("monitor.decide.blocks.correlated", nothing),
 )
 NEVER_EXCLUSIVE = together(
-    put("monitor.decide.overflow.exclusive", nothing), put("monitor.decide.overflow_moves.exclusive", nothing)
+    put("monitor.decide.overflow.exclusive", nothing),
+    put("monitor.decide.overflow_moves.exclusive", nothing),
+    put("monitor.assess.response._overflow_of", lambda pool: pool.policy.overflow),
 )
 FORGETS_ROLES = put("monitor.model.switch.PoolState.with_roles", lambda state, *_: state)

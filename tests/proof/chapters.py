@@ -17,7 +17,7 @@ from proof.stories import TIMEOUT, Story
 from monitor.model.fleet import Mode
 from monitor.model.request import RequestState, Verb
 from monitor.model.switch import Intent, Outcome, Phase
-from monitor.model.verdict import BlockCode
+from monitor.model.verdict import BlockCode, Severity
 from monitor.report.metrics import render
 from monitor.report.preflight.time_to_switch import terms
 
@@ -162,6 +162,11 @@ class Failovers(Story):
         # Whoever leads newly looks first, and so does a process that had begun just before; and people may hold it.
         led = leader is not None and leader is house.leader
         undisturbed = led and free and not fates and doom is None
+        if not begun and target in house.judge.open_clusters() and self.nobody_waits_unnoticed(source):
+            # The overflow gets every new job, so a second source may never show that the first region has failed.
+            house.tally["served by an overflow alone"] += 1
+            house.store.doomed = None
+            return
         if undisturbed:
             assert begun, f"L1: {source} has {kind}, {target} is ready, and {bound:.0f} s later nothing has begun"
         await house.run_until(self.is_over, TIMEOUT)
@@ -169,6 +174,12 @@ class Failovers(Story):
         if undisturbed:
             assert house.judge.open_clusters() == {target}, "L1: the switch did not bring the jobs over"
             house.tally["left in time"] += 1
+
+    def nobody_waits_unnoticed(self, cluster: str) -> bool:
+        """Return whether no job is stuck in the cluster, or a finding about the cluster pages."""
+        status = self.it.leader.status if self.it.leader else None
+        findings = status.assessment.cluster(cluster).findings if status else ()
+        return cluster not in self.it.judge.waited() or any(one.severity is Severity.PAGE for one in findings)
 
     async def acts_by_itself(self) -> bool:
         """Whether the policy and people let it: a story may have reloaded another mode, or paused the pool."""
