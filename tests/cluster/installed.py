@@ -168,7 +168,8 @@ class Installed:
     @property
     def daemon(self) -> str:
         """The address of the daemon's pod."""
-        [pod] = self.pods(NAMESPACE, "app.kubernetes.io/name=arc-monitor")
+        pods = self.pods(NAMESPACE, "app.kubernetes.io/name=arc-monitor")
+        [pod] = [pod for pod in pods if "deletionTimestamp" not in pod["metadata"]]
         return str(pod["status"]["podIP"])
 
     def status(self) -> StatusDocument:
