@@ -19,8 +19,8 @@ HOME, AWAY = "eu-west", "us-east"
 CONFLICT = ("DuplicateScaleSet", "SharedScaleSetId")
 
 
-async def tell(stage: Stage, narrator: Narrator) -> str:
-    """Play all acts, and return the id of the failover for the report.
+async def tell(stage: Stage, narrator: Narrator, *, rescue: bool = True) -> str:
+    """Play all acts, and return the id of the failover; ``rescue`` is whether the pools have ``rescue: auto``.
 
     Raises:
         NotSeen: an expected step did not happen in time.
@@ -28,6 +28,9 @@ async def tell(stage: Stage, narrator: Narrator) -> str:
     await calm(stage, narrator)
     await conflict(stage, narrator)
     failover = await half_dead(stage, narrator)
+    if rescue:
+        narrator.note(f"GitHub does not move the jobs that it has assigned to {HOME}; the pools have rescue: auto")
+        await narrator.until(f"the first stranded job is re-run in {AWAY}", lambda _: _rerun(stage) or None)
     await back(stage, narrator)
     await failback(stage, narrator, failover)
     return failover.id
@@ -88,8 +91,6 @@ async def half_dead(stage: Stage, narrator: Narrator) -> SwitchDoc:
         lambda status: all(serving(status, name) == {AWAY} for name in POOLS) or None,
     )
     await narrator.until("jobs run again", lambda _: _running(stage, AWAY) or None)
-    narrator.note(f"GitHub does not move the jobs that it has assigned to {HOME}; the pools have rescue: auto")
-    await narrator.until(f"the first stranded job is re-run in {AWAY}", lambda _: _rerun(stage) or None)
     return done
 
 

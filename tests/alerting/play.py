@@ -280,7 +280,7 @@ async def _play(theatre: Theatre) -> None:
     async with set_stage(SPEED, int(theatre.address.rsplit(":", 1)[1]), fleet) as stage:
         theatre.log = stage.log
         narrator = Listener(stage, theatre)
-        await tell(stage, narrator)
+        await tell(stage, narrator, rescue=False)
         await asked(stage, narrator, theatre)
         await incident(stage, narrator, theatre)
         await blind(stage, narrator, theatre)
