@@ -138,6 +138,7 @@ def test_the_report_has_the_evidence_and_plots(flown: Flight) -> None:
     report = incident(intent, (), told)
     (_, _, before), (_, _, after) = told.jobs
     assert " wait (oldest " in before
-    assert after.startswith("Jobs start within ")
+    assert before.startswith("Jobs start within "), "the overflow runs new jobs already"
+    assert after.startswith("Jobs usually start within "), "the stranded jobs are still queued"
     assert f": {before}\n" in report
     assert all(item.text in report for item in told.evidence)
