@@ -168,7 +168,13 @@ def _measured_wait(member: MemberView) -> float:
 
 
 def _first_start_until(member: MemberView, memory: FlowMemory, quiet_since: float) -> float:
-    """Return until when a newly opened member may wait for its first node, which not every autoscaler reports."""
+    """Return until when a newly opened member may wait for its first node, which not every autoscaler reports.
+
+    After a planned move there is no such grace, because the pool can go back to a member that works.
+    """
+    state = member.state
+    if state is None or not (state.fences or member.member.cluster in state.overflow):
+        return 0.0
     if memory.closed or memory.moved_at is None or member.running or (member.last_job_at or 0.0) >= memory.moved_at:
         return 0.0
     reasons = {one.reason for one in member.troubles}

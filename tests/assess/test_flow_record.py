@@ -119,7 +119,8 @@ def test_newly_opened_standby_gets_time_for_its_first_node(seconds, reason, stat
             return snapshot(at)
         return snapshot(at, runners("west", at, 3, 0, reason), github=github_obs(at, ("east", "west")))
 
-    assert play(seconds, board, Daemon(pools=states("east", "west"))).flows[WEST].service is state
+    overflow = {"linux": replace(states("east", "west")["linux"], overflow=("west",))}
+    assert play(seconds, board, Daemon(pools=overflow)).flows[WEST].service is state
 
 
 @pytest.mark.parametrize(("running", "kept_up"), [(0, False), (1, True)])
