@@ -21,8 +21,8 @@ TRUTH = {
     "second-region": ("linux, gpu in us-east; new jobs wait", "arc-monitor switchover --back s-", "now"),
     "both-regions": ("linux, gpu: no cluster can run jobs", "Repair us-east first: `kubectl", "now"),
     "github-down": ("The fault is at GitHub", "", "working hours"),
-    "dark-standby": ("reach a cluster: linux, gpu in us-east; jobs run in eu-west", "", "working hours"),
-    "after-github": ("Recovering: us-east; jobs run", "", "none"),
+    "dark-standby": ("Standby not known: gpu, linux in us-east; jobs run in eu-west", "", "working hours"),
+    "after-github": ("Recovering: eu-west, us-east; jobs run", "", "none"),
 }
 """What somebody must believe after five seconds: title, command, and when to act."""
 
