@@ -426,8 +426,11 @@ def _perhaps_slow(case: Case) -> Block | None:
     until = began + min(MARGIN * least, SLOWEST)
     if case.now >= until:
         return None
-    text = f"runners of {case.pool.name} took at least {span(least)} to start before, so it may be slow again: {ask}"
-    return Block(BlockCode.ASK_FIRST, text, until)
+    text = f"runners of {case.pool.name} took at least {span(least)} to start before, so it may be slow again"
+    if case.target and case.target.cluster in case.state.overflow:
+        # The standby takes new jobs, and the wait ends by itself, so it is not worth a page.
+        return Block(BlockCode.NOT_CONFIRMED, text, until)
+    return Block(BlockCode.ASK_FIRST, f"{text}: {ask}", until)
 
 
 def _asking(case: Case) -> Finding | None:

@@ -8,7 +8,8 @@ from decide.scene import AP, EU, NOW, US, Scene, fault, verdict
 from monitor.assess import RULES
 from monitor.decide import decide
 from monitor.model.flow import StartTimes
-from monitor.model.verdict import BlockCode, DecisionKind, Health, SubjectKind
+from monitor.model.switch import PoolState
+from monitor.model.verdict import BlockCode, DecisionKind, GateState, Health, SubjectKind
 
 TRAITS = {rule.code: rule.traits for rule in RULES}
 HOME, AWAY = f"linux@{EU}", f"linux@{US}"
@@ -47,3 +48,12 @@ def test_a_job_that_ran_before_monitoring_began_says_nothing_about_starts():
     scene.put(verdict(SubjectKind.MEMBER, HOME, Health.FAILED, findings=(pending,)))
     seen = replace(scene.assessment, last_job_at={HOME: NOW - 9000.0}, found_running=frozenset({HOME}), starts={})
     assert decide(scene.fleet, seen, scene.with_states(), NOW)["linux"].kind is DecisionKind.PROPOSE
+
+
+@pytest.mark.parametrize(("lasted", "kind"), [(130.0, DecisionKind.HOLD), (190.0, DecisionKind.SWITCH)])
+def test_with_an_open_standby_a_slow_start_is_awaited_without_a_proposal(lasted, kind):
+    scene = Scene(states={"linux": PoolState("linux", 1, (EU, US), overflow=(US,))}, gates={AWAY: GateState.OPEN})
+    pending = replace(fault(HOME), traits=TRAITS["RunnersPending"], since=NOW - lasted)
+    scene.put(verdict(SubjectKind.MEMBER, HOME, Health.FAILED, findings=(pending,)))
+    seen = replace(scene.assessment, starts={HOME: StartTimes(1, (90,))})
+    assert decide(scene.fleet, seen, scene.with_states(), NOW)["linux"].kind is kind
