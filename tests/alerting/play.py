@@ -302,7 +302,7 @@ def _configuration(theatre: Theatre) -> dict[str, Any]:
     return {
         "github": {CONNECTION: {"actions_service": True}},
         "clusters": {name: {"listener_metrics": True} for name in (HOME, AWAY)},
-        "defaults": {"drill_every": "7d", "drill_window": "{:02}:00-{:02}:00".format(*later)},
+        "defaults": {"drill_every": "7d", "drill_window": "{:02}:00-{:02}:00".format(*later), "runner_hour_price": 1},
         "webhook": {"secret_file": str(theatre.folder / "hook"), "listen": theatre.hooks},
         "alertmanager": {"urls": [theatre.pushed.url, theatre.both.url, f"{theatre.box.url}/dead"], "labels": EXTERNAL},
         "notify": {

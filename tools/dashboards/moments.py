@@ -32,7 +32,12 @@ MOMENTS: Mapping[str, Mapping[str, str]] = {
         "Parts that could not be read": BLIND,
     },
     "github": {"Runners that do not run": HALF_DEAD},
-    "switches": {"Running": FAILBACK, "Running for": FAILBACK, "Blocks": HALF_DEAD},
+    "switches": {
+        "Running": FAILBACK,
+        "Running for": FAILBACK,
+        "Blocks": HALF_DEAD,
+        "Overflow and load shedding": HALF_DEAD,
+    },
     "daemon": {
         "Polls that fail": GITHUB,
         "Polls left out": BLIND,

@@ -48,14 +48,16 @@ def _now() -> list[Panel]:
             "Overflow and load shedding",
             "Standbys that are open next to the active member, and active members that are closed to shed load.",
             "state-timeline",
-            {
-                "{{pool}} overflows to {{cluster}}": 'max by (pool, cluster) (arc_monitor_overflow{pool=~"$pool"})',
-                "{{pool}} sheds {{cluster}}": 'max by (pool, cluster) (arc_monitor_shed{pool=~"$pool"})',
-            },
+            {"{{pool}}@{{cluster}}: {{role}}": f"{_in_role('overflow')} or {_in_role('shed')}"},
             mapping=RUNNING,
             width=24,
         ),
     ]
+
+
+def _in_role(role: str) -> str:
+    members = f'max by (pool, cluster) (arc_monitor_{role}{{pool=~"$pool"}})'
+    return f'label_replace({members}, "role", "{role}", "", "")'
 
 
 def _done() -> list[Panel]:
