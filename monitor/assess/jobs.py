@@ -96,7 +96,8 @@ def locate(
     """
     position = position or QueuePosition(queued_at(job))
     verdicts = {}
-    for candidate in candidates:
+    # Among equal verdicts a closed scale set comes first: it had the job before another one was opened in its place.
+    for candidate in sorted(candidates, key=lambda one: one.holding.serves or not one.holding.group):
         own = replace(position, known=True) if job.id in candidate.stranded else position
         holding = candidate.holding
         verdicts[holding.name] = stranding(job, holding, candidate.others, queue_age, now, own, scale)
