@@ -65,7 +65,7 @@ class Present:
 
 
 def takeovers(present: Present) -> Mapping[str, Takeover]:
-    """Return the answer for every pool at once, by name; for pools of which nothing is open, there is none."""
+    """Return the answer for every pool at once, by name; there is none if nothing or an overflow is open."""
     found: dict[str, Takeover] = {}
     for pools in connected(present.fleet):
         for answers, _ in _simulated(present, pools):
@@ -208,6 +208,8 @@ def _simulated(present: Present, pools: Mapping[str, Pool]) -> Iterator[tuple[Ma
     for name, pool in pools.items():
         state = present.situation.pools.get(name)
         if state is None or not state.open or present.situation.running(name) or _fails(present, pool, state):
+            continue
+        if state.overflow:  # the standby has taken over already; a simulation would freeze its runners as they start
             continue
         known = _without_simulation(present, pool, state)
         if known is not None:
