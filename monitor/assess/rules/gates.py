@@ -141,13 +141,17 @@ def _differs(view: View, member: MemberView, *, wanted: GateState) -> Finding:
     )
     serving = [] if alone else [one.member.cluster for one in others if one.gate is GateState.OPEN]
     names = {"target": serving[0]} if serving and wanted is GateState.OPEN else {}
+    # A switch copies the access from an open gate or an earlier switch; without either, it has nothing to restore.
+    switched = member.state is not None and member.state.switched_at is not None
+    if wanted is GateState.OPEN and (ajar or partly or switched or not member.member.gate.carries_access):
+        names["active"] = member.member.cluster
     sentence = f"The gate of {member.name} is {member.gate.value} and should be {wanted.value}: {why}{end}."
     return GATE_NOT_AS_DESIRED.finding(
         member.name,
         sentence,
         (member.github_fact(f"{control} is {member.gate.value}"),),
         health=Health.FAILED if alone else Health.DEGRADED,
-        names=member.names | names | ({"active": member.member.cluster} if wanted is GateState.OPEN else {}),
+        names=member.names | names,
         impact=alone,
     )
 
