@@ -245,7 +245,7 @@ def relieved_by(load: PoolLoad, member: Member) -> Member | None:
     for other in load.coping(member):
         flow = load.flow(other)
         # One that has not started a job since either may have the same problem, which its next jobs would show.
-        untested = (flow.started_at or 0.0) <= load.now - waited + load.fleet.timing.poll
+        untested = waited > 0 and (flow.started_at or 0.0) <= load.now - waited + load.fleet.timing.poll
         if untested and (flow.waiting or (other.cluster in load.state.active and waited < load.seconds(HOLD))):
             continue
         # A smaller member is only worth it if GitHub passes it over.

@@ -40,7 +40,9 @@ async def test_what_messages_tell_people_to_type_leads_to_the_end(tmp_path: Path
     for line in lines("explain"):
         assert await shell.run(line)
     assert lines("deny")
-    await shell.run(lines("approve")[0])
+    await shell.run(lines("approve")[0])  # the overflow
+    await rig.run(900.0, lambda _: lines("approve")[1:], watch=read)
+    await shell.run(lines("approve")[1])  # the failover
     await rig.run(900.0, lambda _: lines("report"), watch=read)
     assert rig.serving() == {AWAY}
     for line in lines("report", "history"):

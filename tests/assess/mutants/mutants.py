@@ -10,13 +10,22 @@ from importlib import import_module
 from typing import Any
 
 import pytest
-from assess.test_assess_clusters import TestRegionDark
+from assess.test_assess_clusters import TestControlPlaneOverloaded, TestRegionDark
 from assess.test_assess_duplicates import TestDuplicates
 from assess.test_assess_sessions import TestRecognition
 from assess.values import START, Daemon, cluster_obs, observer, snapshot
 from decide.scene import EU, NOW, US, Scene, pool, verdict
 
-from monitor.assess import checks, github_memory, grading, matching, memory_update, outages, verdicts, view_builder
+from monitor.assess import (
+    checks,
+    github_memory,
+    grading,
+    matching,
+    memory_update,
+    outages,
+    verdicts,
+    view_builder,
+)
 from monitor.assess.memory import extend
 from monitor.assess.registry import RULES
 from monitor.assess.rule import Rule
@@ -298,6 +307,18 @@ def _unknown_is_ready(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(Readiness, "ready", property(lambda self: all(one.passed is not False for one in self.checks)))
 
 
+def a_dark_region_is_not_confirmed_too_early() -> None:
+    TestRegionDark().test_it_is_confirmed_neither_too_early_nor_too_late()
+
+
+def one_lost_answer_is_no_dark_region() -> None:
+    TestRegionDark().test_one_lost_answer_is_no_dark_region_and_breaks_no_run()
+
+
+def a_region_whose_runners_ended_is_not_dark() -> None:
+    TestControlPlaneOverloaded().test_it_is_left_once_its_last_runner_has_ended()
+
+
 def a_dark_standby_is_an_alert() -> None:
     TestRegionDark().test_a_dark_standby_is_an_alert()
 
@@ -343,8 +364,8 @@ MUTANTS = (
     Mutant(
         "a fault must last",
         "it counts with the first reading",
-        _all(_at_once, _without(blocks.one_path_only, blocks.no_user_impact)),
-        "P29",
+        _at_once,
+        case=a_dark_region_is_not_confirmed_too_early,
     ),
     Mutant(
         "what comes and goes has not lasted",
@@ -426,13 +447,13 @@ MUTANTS = (
         "one lost answer proves nothing",
         "it is a dark region at once",
         _set("monitor.assess.view.ClusterView.missed", property(lambda _: False)),
-        "B1b",
+        case=one_lost_answer_is_no_dark_region,
     ),
     Mutant(
         "runners that end with their jobs prove no dead region",
         "none online is none alive",
         _set("monitor.assess.outages.lived_on", outages.still_online),
-        "D12a",
+        case=a_region_whose_runners_ended_is_not_dark,
     ),
     Mutant(
         "who stays open can take more jobs",
