@@ -175,7 +175,10 @@ def test_nobody_else_s_edit_is_lost_and_the_switch_ends_right_or_asks_a_person(e
     event(f"{intent.outcome or intent.phase}")
     emptied = any(edit.what is Admin.empty for edit in edits)
     for name in {EU, US} - admin.gone:
-        assert admin.foreign(name) == admin.meant[name], "dropped or granted outside the scope"
+        assert admin.foreign(name) <= admin.meant[name], "granted outside the scope"
+        # A group that is open to all repositories shows no list, so there is none to keep when it is closed.
+        widened = any(edit.what is Admin.widen and edit.cluster == name for edit in edits)
+        assert widened or admin.foreign(name) == admin.meant[name], "dropped outside the scope"
         assert admin.group(name).allows_public_repositories == admin.public[name]
     match intent.outcome:
         case Outcome.DONE:

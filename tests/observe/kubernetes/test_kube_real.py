@@ -160,7 +160,7 @@ async def test_a_runner_is_found_by_its_name_among_real_objects(plane: ControlPl
     try:
         found = await probe.trace(name)
         assert found is not None
-        assert (found.name, found.exists, found.end) == (name, True, "")
+        assert (found.name, found.exists, found.end) == (name, True, "its pod was deleted"), "these runners have no pod"
         assert await probe.trace("busy-runner-none") is None
     finally:
         await probe.close()
