@@ -77,8 +77,8 @@ def _lived(pod: ListenerPod, at: float, number: int) -> ListenerPod:
     life = 60.0 if looping else 3 * 3600.0
     born = at - (at + 600.0 * number) % life
     uid = f"{pod.uid}-{born:.0f}"
-    death = ListenerExit(f"{uid}-before", born, ExitCause.CONFLICT, "already has an active session", 1)
-    return replace(pod, uid=uid, created_at=born, running_since=born, exits=(death,) if looping else ())
+    exit_info = ListenerExit(f"{uid}-before", born, ExitCause.CONFLICT, "already has an active session", 1)
+    return replace(pod, uid=uid, created_at=born, running_since=born, exits=(exit_info,) if looping else ())
 
 
 def week() -> list[dict[str, float]]:

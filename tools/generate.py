@@ -68,7 +68,7 @@ DOES = {
     ),
 }
 
-MENDED = (
+REPAIRABLE = (
     " It can be repaired in place, so a ticket with the commands below is sent as soon as it is found. If it is not "
     "repaired within `confirm_after`, the pool leaves the member."
 )
@@ -171,7 +171,7 @@ scenarios that a rule covers.
 {reactions}
 
 arc-monitor changes nothing in a cluster. `arc-monitor explain` and the alerts name the exact commands that repair a
-fault. Faults that are best repaired in place ({mended}) raise a ticket as soon as they are found. If one is not
+fault. Faults that are best repaired in place ({repairable}) raise a ticket as soon as they are found. If one is not
 repaired within `confirm_after`, the pool leaves the member.
 
 """
@@ -374,8 +374,8 @@ def findings_page() -> str:
     reactions = "\n".join(
         ["| reaction | what it does |", "|---|---|", *(f"| {one} | {DOES[one]} |" for one in Reaction)]
     )
-    mended = ", ".join(f"`{rule.code}`" for rule in RULES if rule.mended)
-    return MADE + FINDINGS_HEAD.format(reactions=reactions, mended=mended) + head + "\n".join(rows) + "\n"
+    repairable = ", ".join(f"`{rule.code}`" for rule in RULES if rule.repairable)
+    return MADE + FINDINGS_HEAD.format(reactions=reactions, repairable=repairable) + head + "\n".join(rows) + "\n"
 
 
 def scenarios_page() -> str:
@@ -460,7 +460,7 @@ def runbook(rule: Rule) -> str:
         WAY_OUT.format(subject=_subject(rule.kind).partition("@")[0]) if rule.reaction.switches else "",
         f"## What it means\n\narc-monitor looks for: {_sentence(rule.looks_for)}",
         f"## Where the fault is\n\n{WHOSE_BY_CODE.get(rule.code, WHOSE[rule.kind])}",
-        f"## What arc-monitor does\n\n{DOES[rule.reaction]}{MENDED if rule.mended else ''}",
+        f"## What arc-monitor does\n\n{DOES[rule.reaction]}{REPAIRABLE if rule.repairable else ''}",
         f"## What to look at\n\n`arc-monitor explain {_subject(rule.kind)}` {EXPLAINS}",
         f"## What to do\n\n{FILLED_IN if names_in(rule.hints) else ''}{commands}",
         f"## When it resolves\n\n{until}",

@@ -17,7 +17,7 @@ from monitor.assess.next_poll import doubted_counts, suspect_listeners, unclear_
 from monitor.assess.registry import RANK, RULES
 from monitor.assess.response import Response, respond
 from monitor.assess.runner_versions import wanted_versions
-from monitor.assess.unmanaged import strangers
+from monitor.assess.unmanaged import unmanaged
 from monitor.assess.verdicts import Judge
 from monitor.assess.view import MemberView, View
 from monitor.assess.view_builder import build
@@ -80,7 +80,7 @@ def assess(
             for pool in fleet.pools.values()
             if pool.last_resort is not None
         },
-        strangers=strangers(view, judge.verdicts),
+        unmanaged=unmanaged(view, judge.verdicts),
         relief={name: one.relief for name, one in responses.items()},
         gone=frozenset(member.name for member in view.members if _gone(member)),
         runner_versions=wanted_versions(view),

@@ -12,7 +12,7 @@ from functools import lru_cache
 
 from monitor.assess.evidence import describe
 from monitor.assess.gates import variable_proof
-from monitor.assess.listener_memory import dying_of
+from monitor.assess.listener_memory import exit_caused_by
 from monitor.assess.matching import Matched, group_of, release, stray
 from monitor.assess.runner_facts import idle_in_vain, unregistered
 from monitor.assess.runner_versions import Refusals, judged, refusal, refusals
@@ -475,8 +475,8 @@ def _credential(member: MemberView) -> Result:
         return False, f"{member.name}: GitHub refuses the daemon's credentials: {member.github.signal.detail}"
     if member.listeners is None:
         return None, f"{member.name}: listeners were not read"
-    death = dying_of(member, *LOGIN_REFUSED)
-    return (False, f"{member.name}: GitHub refused its listener: {death.line}") if death else WELL
+    exit_info = exit_caused_by(member, *LOGIN_REFUSED)
+    return (False, f"{member.name}: GitHub refused its listener: {exit_info.line}") if exit_info else WELL
 
 
 def _versions(view: View, cluster: ClusterView, members: Iterable[MemberView]) -> Check:

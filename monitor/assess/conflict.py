@@ -91,10 +91,10 @@ def losing_session(view: View, holder: Holder) -> tuple[Evidence, ...]:
     times = f"{count(len(listener.starts), 'time')} within {span(view.thresholds.churn_window)}"
     at = view.clusters[holder.cluster].at
     facts = [Evidence(at, Path.KUBERNETES, f"the listener in cluster {holder.cluster} started {times}")]
-    death = listener.newest_exit(ExitCause.CONFLICT)
-    if death is not None:
-        line = f": {death.line}" if death.line else ""
-        facts.append(Evidence(death.at, Path.KUBERNETES, f"listener exited: {death.cause.value}{line}"))
+    exit_info = listener.newest_exit(ExitCause.CONFLICT)
+    if exit_info is not None:
+        line = f": {exit_info.line}" if exit_info.line else ""
+        facts.append(Evidence(exit_info.at, Path.KUBERNETES, f"listener exited: {exit_info.cause.value}{line}"))
     return tuple(facts)
 
 
@@ -119,8 +119,8 @@ def loses(member: MemberView) -> bool:
     listener = member.listener
     if listener is None:
         return False
-    death = listener.death
-    unexplained = death is None or death.cause in {ExitCause.OTHER, ExitCause.CONFLICT}
+    exit_info = listener.best_exit
+    unexplained = exit_info is None or exit_info.cause in {ExitCause.OTHER, ExitCause.CONFLICT}
     return listener.conflicted or (listener.looping and unexplained)
 
 
@@ -190,7 +190,7 @@ def _keeps_losing(view: View, holder: Holder) -> bool:
     return listener.conflict_since is not None or not died_of_conflict
 
 
-def lonely(view: View, member: MemberView) -> float | None:
+def unexplained_conflict_since(view: View, member: MemberView) -> float | None:
     """Return since when a member has session conflicts that no known installation explains; None if it has none.
 
     There may still be another installation, in a cluster that is not watched.
@@ -223,4 +223,8 @@ def _newest_exit(member: MemberView, causes: tuple[ExitCause, ...]) -> ListenerE
     if listener is None:
         return None
     ended = [listener.memory.newest_exit(cause) for cause in causes]
-    return max((death for death in ended if death), key=lambda death: (death.at, death.cause), default=None)
+    return max(
+        (exit_info for exit_info in ended if exit_info),
+        key=lambda exit_info: (exit_info.at, exit_info.cause),
+        default=None,
+    )

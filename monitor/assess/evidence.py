@@ -37,7 +37,7 @@ def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
 
 def _group_quiet(member: MemberView) -> Evidence | None:
     """Return evidence that GitHub has seen no job start for as long as one takes, without gaps in the readings."""
-    watched, window = member.saw.watched, member.starts_within
+    watched, window = member.group_memory.watched, member.starts_within
     if member.counts is None or watched is None or watched.last - max(watched.since, last_worked(member) or 0) < window:
         return None
     where = member.name if member.spread else f"runner group {member.member.gate.group}"
@@ -82,7 +82,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         started_at=member.last_job_at,
         ended=jobs.recent(view.now),
         jobs=jobs,
-        listed=member.saw.begun,
+        listed=member.group_memory.begun,
         shared=member.shared,
         from_listener=jobs is member.memory.jobs,
         window=jobs.window(view.now),

@@ -23,7 +23,7 @@ from monitor.assess.runner_facts import (
 )
 from monitor.assess.service import Backlog, JobFlow, service, usual_wait
 from monitor.assess.view import MemberView, View
-from monitor.model.flow import LATELY
+from monitor.model.flow import RECENT
 from monitor.model.github import QueuedJobs
 from monitor.model.kubernetes import CREATING, NO_ROOM, PULLING, SCALING_UP
 from monitor.model.service import Service
@@ -121,7 +121,7 @@ def _cut_off(view: View, member: MemberView) -> bool:
 
 def _overtaken_at(member: MemberView) -> float:
     """Return the time before which queued jobs are not this member's, because it has started newer ones."""
-    newest = 0.0 if member.shared else member.saw.overtaken_at - DISORDER
+    newest = 0.0 if member.shared else member.group_memory.overtaken_at - DISORDER
     if member.runner_sets is None or _reached_limit(member):
         return newest
     # Below its limit, a listener that gets jobs asks for a runner for every job that is offered to it.
@@ -217,7 +217,7 @@ def _queued_jobs(
 
 def _listens(member: MemberView, memory: FlowMemory) -> bool:
     """Return whether a queued job would show in the cluster as a missing runner."""
-    if memory.cut is not None or member.runner_sets is None or member.memory.astray is not None:
+    if memory.cut is not None or member.runner_sets is None or member.memory.stale_listener is not None:
         return False
     return member.scale_set is not None and member.memory.max_runners != 0 and idle_for(member) < DISORDER
 
@@ -227,7 +227,7 @@ def _quiet_since(member: MemberView, memory: FlowMemory) -> float:
 
     A member that is cut off is judged from then on, because another problem may have held the jobs before.
     """
-    watched = member.saw.watched if member.counts is not None else None
+    watched = member.group_memory.watched if member.counts is not None else None
     if member.runner_sets is None:
         since = math.inf if watched is None else max(watched.since, last_worked(member) or 0.0)
     else:
@@ -252,7 +252,7 @@ def _reached_limit(member: MemberView) -> bool:
     if not limit:
         return False
     if member.runner_sets is None:
-        return not member.shared and member.saw.working is not None and limit <= (busy_runners(member) or 0)
+        return not member.shared and member.group_memory.working is not None and limit <= (busy_runners(member) or 0)
     return limit <= member.wanted
 
 
@@ -260,7 +260,7 @@ def _at_limit(member: MemberView) -> bool:
     """Return whether all runners that the member may have run jobs, or are being replaced after one."""
     if not _reached_limit(member) or left_over(member) or unregistered(member):
         return False
-    working = None if member.shared or member.counts is None else member.saw.working
+    working = None if member.shared or member.counts is None else member.group_memory.working
     if jobless(member) if working is None else 2 * working.high < member.running:
         return False
     own = member.scale_set
@@ -278,7 +278,7 @@ def _job_flow(view: View, member: MemberView, memory: FlowMemory, backlog: Backl
     if backlog is None and memory.cut is None and not at_limit and member.runner_sets is not None:
         return _WORKING if working else _IDLE
     waited = backlog.waited if backlog else 0.0
-    recently = memory.overdue_at is not None and member.at - memory.overdue_at < LATELY
+    recently = memory.overdue_at is not None and member.at - memory.overdue_at < RECENT
     down_since = _down_since(member, memory)
     missing = backlog is not None and backlog.source is Path.KUBERNETES
     in_use = member.running if missing else 0 if jobless(member) else member.running if busy is None else busy

@@ -29,7 +29,7 @@ from monitor.model.verdict import Assessment, Health
 _PROGRESS = frozenset({SCALING_UP, PULLING})
 _STARTING = frozenset({"", CREATING})
 
-RAN_LATELY = 3600.0
+RAN_RECENTLY = 3600.0
 """A group that ran a similar job this many seconds before a job was queued may have been open to that job too."""
 
 
@@ -166,7 +166,7 @@ def candidates(
     }
     # While every open scale set has failed too, an earlier search does not show which of them has the job.
     any_works = any(one.refusal is None and one.condition is not Condition.FAILED for one in found)
-    previous = next((other for other in reading.similar if 0 <= job.created_at - other.created_at < RAN_LATELY), None)
+    previous = next((other for other in reading.similar if 0 <= job.created_at - other.created_at < RAN_RECENTLY), None)
     for prospect in found:
         installed, refused, record = prospect.installed, prospect.refusal, prospect.installed.record
         if refused and not refused.obstacle.is_gate:

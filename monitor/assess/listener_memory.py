@@ -10,7 +10,7 @@ from monitor.assess.memory import (
     LIVES_WINDOW,
     NO_LISTENER,
     ListenerMemory,
-    Spell,
+    Period,
     Start,
     extend,
 )
@@ -51,7 +51,7 @@ def fold_listeners(
         if not here and at - before.seen_at > KEPT_EXITS:
             continue
         own = sorted(pods.get(name, ()), key=newest_first)
-        absent: Spell | None = before.absent
+        absent: Period | None = before.absent
         if not here or any(pod.runs for pod in own):
             absent = None
         elif observation.listener_pods is not None:
@@ -73,7 +73,7 @@ def _fold_listener(
     at: float,
     thresholds: Thresholds,
     seen_at: float,
-    absent: Spell | None,
+    absent: Period | None,
 ) -> ListenerMemory:
     """Return one listener's memory with a new reading at ``at`` added; ``pods`` are sorted newest first."""
     starts = {start.key: start.at for start in before.starts}
@@ -82,21 +82,21 @@ def _fold_listener(
         starts[event.pod_uid] = min(event.at, at)
     for pod in pods:
         _add_starts(starts, before, pod, at, thresholds)
-        for death in pod.exits:
+        for exit_info in pod.exits:
             # A watch also reports exits of earlier pods with the same name; each of them is a start too.
-            if death.pod_uid != pod.uid:
-                starts.setdefault(death.pod_uid, min(death.at, at))
+            if exit_info.pod_uid != pod.uid:
+                starts.setdefault(exit_info.pod_uid, min(exit_info.at, at))
     oldest = at - thresholds.churn_window
     recent = sorted((moment, key) for key, moment in starts.items() if moment > oldest)[-KEPT_STARTS:]
     lives = {start.key: start.at for start in before.lives} | starts
     long_ago = at - LIVES_WINDOW
     kept_lives = sorted((moment, key) for key, moment in lives.items() if moment > long_ago)[-KEPT_LIVES:]
-    exits = {(death.cause, bool(death.line)): death for death in before.exits}
+    exits = {(exit_info.cause, bool(exit_info.line)): exit_info for exit_info in before.exits}
     for pod in pods:
-        for death in pod.exits:
-            known = exits.get((death.cause, bool(death.line)))
-            if known is None or death.at > known.at:
-                exits[death.cause, bool(death.line)] = death
+        for exit_info in pod.exits:
+            known = exits.get((exit_info.cause, bool(exit_info.line)))
+            if known is None or exit_info.at > known.at:
+                exits[exit_info.cause, bool(exit_info.line)] = exit_info
     kept = sorted((one for one in exits.values() if at - one.at <= KEPT_EXITS), key=lambda one: (one.at, one.cause))
     newest = pods[0] if pods else None
     settled_at = _settled_at(before, kept, newest, at, thresholds)
@@ -140,7 +140,7 @@ def _settled_at(
     before: ListenerMemory, exits: Iterable[ListenerExit], pod: ListenerPod | None, at: float, thresholds: Thresholds
 ) -> float:
     """Return when the listener had a session again after its last conflict: its log says so, or it ran for so long."""
-    conflict = next((death for death in exits if death.cause is ExitCause.CONFLICT), None)
+    conflict = next((exit_info for exit_info in exits if exit_info.cause is ExitCause.CONFLICT), None)
     if conflict is not None and pod is not None and pod.runs and pod.has_session and conflict.at < at:
         return at if before.settled_at <= conflict.at else before.settled_at
     since = pod.running_since if pod and pod.state is ContainerState.RUNNING else None
@@ -160,11 +160,11 @@ def _conflict_since(
     thresholds: Thresholds,
 ) -> float | None:
     """Return when the current series of session conflicts began; None if there is none or it is over."""
-    conflict = next((death for death in exits if death.cause is ExitCause.CONFLICT), None)
+    conflict = next((exit_info for exit_info in exits if exit_info.cause is ExitCause.CONFLICT), None)
     if conflict is None or conflict.at < settled_at:
         return None
     quiet = (ExitCause.OTHER, ExitCause.SHUTDOWN)
-    if any(death.at > conflict.at and death.cause not in quiet for death in exits):
+    if any(exit_info.at > conflict.at and exit_info.cause not in quiet for exit_info in exits):
         return None
     started = bool(starts) and starts[-1] > at - thresholds.churn_window
     looping = started or (pod is not None and pod.waiting_reason == "CrashLoopBackOff")
@@ -174,7 +174,7 @@ def _conflict_since(
         return before.conflict_since
     if at - conflict.at > thresholds.churn_window:
         return None
-    known = (death.at for death in exits if death.at < conflict.at and death.cause not in quiet)
+    known = (exit_info.at for exit_info in exits if exit_info.at < conflict.at and exit_info.cause not in quiet)
     return max((_loop_since(starts, conflict.at, thresholds), *known))
 
 
@@ -192,13 +192,13 @@ def _loop_since(starts: Iterable[float], at: float, thresholds: Thresholds) -> f
     return since
 
 
-def dying_of(member: MemberView, *causes: ExitCause) -> ListenerExit | None:
+def exit_caused_by(member: MemberView, *causes: ExitCause) -> ListenerExit | None:
     """Return the newest exit of the member's listener if it has one of these causes and the listener is not steady."""
     listener = member.listener
     if listener is None or listener.steady:
         return None
-    death = listener.death
-    return death if death is not None and death.cause in causes else None
+    exit_info = listener.best_exit
+    return exit_info if exit_info is not None and exit_info.cause in causes else None
 
 
 def restarts(member: MemberView, listener: ListenerView) -> Evidence:
@@ -211,7 +211,7 @@ def restarts(member: MemberView, listener: ListenerView) -> Evidence:
     return member.cluster_fact(f"listener {listener.listener.name} started {times} within {window}, {way}")
 
 
-def last_words(member: MemberView, death: ListenerExit) -> Evidence:
+def exit_evidence(member: MemberView, exit_info: ListenerExit) -> Evidence:
     """Return evidence of a listener's exit, with the log line that shows the reason."""
-    line = f": {death.line}" if death.line else ""
-    return member.cluster_fact(f"listener exited: {death.cause.value}{line}", death.at)
+    line = f": {exit_info.line}" if exit_info.line else ""
+    return member.cluster_fact(f"listener exited: {exit_info.cause.value}{line}", exit_info.at)

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from monitor.assess.matching import Matched, rolling_out, stray
 from monitor.assess.memory import (
     MemberMemory,
-    Spell,
+    Period,
     extend,
 )
 from monitor.model.fleet import Fleet
@@ -43,7 +43,7 @@ def fold_member(was: MemberMemory, matched: Matched, observation: ClusterObserva
             jobs=was.jobs,
             starts=was.starts,
         )
-    running, stuck, alive, idle, manned = was.running, was.stuck, was.alive, was.idle, was.manned
+    running, stuck, alive, idle, no_new_job = was.running, was.stuck, was.alive, was.idle, was.no_new_job
     jobs, jobless_at = _jobs_of(scale_set, observation.runner_jobs or ()), was.jobless_at
     counted = _counted(was.jobs, matched, observation)
     # A short job may start and end between two readings of the runners, but not of the listener's counters.
@@ -73,10 +73,10 @@ def fold_member(was: MemberMemory, matched: Matched, observation: ClusterObserva
         if missing and waited < PROGRESS_WITHIN and _on_their_way(scale_set, observation.runner_troubles or ()):
             progress_at = at
         for_jobs = min(wanted, running) > scale_set.min_runners
-        manned = _manned(extend(manned, at, max_gap), running, jobs) if for_jobs else None
+        no_new_job = _without_new_job(extend(no_new_job, at, max_gap), running, jobs) if for_jobs else None
         if jobs is not None or not running:
             jobless_at = at if running and jobs is not None and not jobs.busy else None
-    unlistened, rollout, astray, unserved = _listener_periods(was, matched, observation, stuck, max_gap)
+    unlistened, rollout, stale_listener, unserved = _listener_periods(was, matched, observation, stuck, max_gap)
     return MemberMemory(
         first_at=was.first_at or at,
         running=running,
@@ -88,11 +88,11 @@ def fold_member(was: MemberMemory, matched: Matched, observation: ClusterObserva
         progress_at=progress_at,
         alive=alive,
         idle=idle,
-        manned=manned,
+        no_new_job=no_new_job,
         jobless_at=jobless_at,
         unlistened=unlistened,
         rollout=rollout,
-        astray=astray,
+        stale_listener=stale_listener,
         unserved=unserved,
         max_runners=scale_set.max_runners,
         registered=True,
@@ -106,23 +106,29 @@ def fold_member(was: MemberMemory, matched: Matched, observation: ClusterObserva
 
 
 def _listener_periods(
-    was: MemberMemory, matched: Matched, observation: ClusterObservation, stuck: Spell | None, max_gap: float
-) -> tuple[Spell | None, ...]:
-    """Return the periods ``unlistened``, ``rollout``, ``astray`` and ``unserved`` with this reading added."""
-    at, unlistened, rollout, astray, unserved = observation.at, was.unlistened, was.rollout, was.astray, was.unserved
+    was: MemberMemory, matched: Matched, observation: ClusterObservation, stuck: Period | None, max_gap: float
+) -> tuple[Period | None, ...]:
+    """Return the periods ``unlistened``, ``rollout``, ``stale_listener`` and ``unserved`` with this reading added."""
+    at, unlistened, rollout, stale_listener, unserved = (
+        observation.at,
+        was.unlistened,
+        was.rollout,
+        was.stale_listener,
+        was.unserved,
+    )
     if matched.listeners is not None:
         rolls = rolling_out(matched, observation.controllers or ())
         rollout = extend(rollout, at, max_gap) if rolls else None
         unlistened = None if matched.listeners or rolls else extend(unlistened, at, max_gap)
     if matched.listeners is not None and matched.runner_sets is not None and matched.scale_sets:
-        astray = extend(astray, at, max_gap) if stray(matched) else None
+        stale_listener = extend(stale_listener, at, max_gap) if stray(matched) else None
         reported = _gauges_of(matched, observation.listener_gauges or ())
         # A listener's metrics are not read in every poll, but again before ``max_gap`` ends the period.
         if reported is not None:
             wanted = sum(one.desired for one in matched.runner_sets)
             lost = stuck is None and _not_scaled(matched.scale_sets[0], reported, wanted)
             unserved = extend(unserved, at, max_gap) if lost else None
-    return unlistened, rollout, astray, unserved
+    return unlistened, rollout, stale_listener, unserved
 
 
 def _latest(one: float | None, other: float | None) -> float | None:
@@ -181,16 +187,16 @@ def _jobs_of(scale_set: ScaleSet, reported: Iterable[RunnerJobs]) -> RunnerJobs 
     )
 
 
-def _manned(spell: Spell, running: int, jobs: RunnerJobs | None) -> Spell | None:
+def _without_new_job(period: Period, running: int, jobs: RunnerJobs | None) -> Period | None:
     """Return the part of the period in which runners ran for jobs without reporting a new one; None if all have a job.
 
     A runner that was lost with its node still names its job, so only new jobs count, or one at every runner.
     """
     if jobs is None:
-        return spell
+        return period
     if jobs.busy >= running:
         return None
-    return Spell(min(max(spell.since, jobs.started_at or 0.0), spell.last), spell.last)
+    return Period(min(max(period.since, jobs.started_at or 0.0), period.last), period.last)
 
 
 def _gauges_of(matched: Matched, gauges: Iterable[ListenerGauges]) -> ListenerGauges | None:

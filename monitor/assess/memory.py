@@ -25,7 +25,7 @@ LIVES_WINDOW = 6 * 3600.0
 
 
 @dataclass(frozen=True, slots=True)
-class Spell:
+class Period:
     """A period, from ``since`` to ``last``, in which a condition held at every reading."""
 
     since: float
@@ -37,15 +37,15 @@ class Spell:
         return self.last - self.since
 
 
-def extend(spell: Spell | None, at: float, max_gap: float) -> Spell:
+def extend(period: Period | None, at: float, max_gap: float) -> Period:
     """Return the period with one more reading at ``at``.
 
     If more than ``max_gap`` seconds passed since the last reading, a new period begins, because the condition may have
     ended in between.
     """
-    if spell is None or at - spell.last > max_gap:
-        return Spell(at, at)
-    return Spell(spell.since, at)
+    if period is None or at - period.last > max_gap:
+        return Period(at, at)
+    return Period(period.since, at)
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,15 +80,15 @@ class ListenerMemory:
     restart_count: int = 0
     conflict_since: float | None = None
     settled_at: float = 0.0
-    absent: Spell | None = None
+    absent: Period | None = None
 
-    def outlived(self, death: ListenerExit) -> bool:
+    def outlived(self, exit_info: ListenerExit) -> bool:
         """Return whether an exit was a session conflict that is over, because the listener has held a session since."""
-        return death.cause is ExitCause.CONFLICT and death.at < self.settled_at
+        return exit_info.cause is ExitCause.CONFLICT and exit_info.at < self.settled_at
 
     def newest_exit(self, cause: ExitCause) -> ListenerExit | None:
         """Return the newest exit with that cause within the last hour; None if there is none."""
-        return next((death for death in self.exits if death.cause is cause), None)
+        return next((exit_info for exit_info in self.exits if exit_info.cause is cause), None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,12 +105,12 @@ class MemberMemory:
         progress_at: when most of the missing runners were last seen to be on their way.
         alive: the period in which it had running runners.
         idle: the period in which it had no runner at all.
-        manned: the period in which more runners ran than are kept idle, for assigned jobs, and none reported a new job.
+        no_new_job: the period in which runners beyond the idle ones ran, and none reported a new job.
         jobless_at: when it had runners that were all read and had no job; None once one of them has.
         unlistened: the period in which the scale set had no AutoscalingListener at all.
         rollout: the period in which ARC had removed its listener until the runners of its former spec ended; it does
             not count as ``unlistened``.
-        astray: the period in which its listener was configured for other values than the scale set has now.
+        stale_listener: the period in which its listener was configured for other values than the scale set has now.
         unserved: the period in which its listener counted jobs that did not run, and requested no runners for them.
         max_runners: the newest known limit; None for no limit.
         registered: its scale set has been found in the cluster.
@@ -128,17 +128,17 @@ class MemberMemory:
     ran: Range | None = None
     started_at: float | None = None
     job_at: float | None = None
-    stuck: Spell | None = None
+    stuck: Period | None = None
     stuck_with: int = 0
     progress_at: float = 0.0
-    alive: Spell | None = None
-    idle: Spell | None = None
-    manned: Spell | None = None
+    alive: Period | None = None
+    idle: Period | None = None
+    no_new_job: Period | None = None
     jobless_at: float | None = None
-    unlistened: Spell | None = None
-    rollout: Spell | None = None
-    astray: Spell | None = None
-    unserved: Spell | None = None
+    unlistened: Period | None = None
+    rollout: Period | None = None
+    stale_listener: Period | None = None
+    unserved: Period | None = None
     max_runners: int | None = None
     registered: bool = False
     labels: frozenset[str] | None = None
@@ -162,7 +162,7 @@ class FlowMemory:
         kept_up_since: since when it has been idle or serving without a break.
     """
 
-    cut: Spell | None = None
+    cut: Period | None = None
     closed: bool = False
     moved_at: float | None = None
     overtaken_at: float = 0.0
@@ -183,7 +183,7 @@ class ClusterMemory:
     """
 
     at: float | None = None
-    dark: Spell | None = None
+    dark: Period | None = None
     listeners: Mapping[str, ListenerMemory] = field(default_factory=dict)
     inventory: tuple[Holder, ...] = ()
     controller_seen: bool = False
@@ -219,7 +219,7 @@ class GroupMemory:
     """
 
     busy_ids: frozenset[int] = frozenset()
-    watched: Spell | None = None
+    watched: Period | None = None
     started_at: float | None = None
     overtaken_at: float = 0.0
     online_at: float | None = None
@@ -246,8 +246,8 @@ class ScaleSetMemory:
         labels: those that GitHub had for it at the newest reading, in lower case; None before the first one.
     """
 
-    starved: Spell | None = None
-    missing: Spell | None = None
+    starved: Period | None = None
+    missing: Period | None = None
     registered: bool = False
     labels: frozenset[str] | None = None
 
@@ -288,7 +288,7 @@ class Memory:
     scale_sets: Mapping[tuple[str, str, str], ScaleSetMemory] = field(default_factory=dict)
     github_at: Mapping[str, float] = field(default_factory=dict)
     status: StatusObservation | None = None
-    unlisted: Mapping[str, Spell] = field(default_factory=dict)
+    unlisted: Mapping[str, Period] = field(default_factory=dict)
     tracks: Mapping[Subject, Track] = field(default_factory=dict)
     sightings: Mapping[tuple[Subject, str], float] = field(default_factory=dict)
     suspects: Mapping[str, frozenset[str]] = field(default_factory=dict)

@@ -17,7 +17,7 @@ from monitor.assess.memory import (
     ClusterMemory,
     MemberMemory,
     Memory,
-    Spell,
+    Period,
     extend,
 )
 from monitor.model.board import ObserverObservation, Snapshot
@@ -35,7 +35,7 @@ _SILENT = (Answer.UNREACHABLE, Answer.BAD)
 _GITHUB_FAILS = (UnknownCause.SERVER_ERROR, UnknownCause.UNREADABLE)
 
 
-def jolted(observer: ObserverObservation, timing: Timing) -> bool:
+def timing_unreliable(observer: ObserverObservation, timing: Timing) -> bool:
     """Return whether the cycle was so late, or the clock jumped so far, that measured durations can't be trusted."""
     return observer.cycle_late >= timing.late or abs(observer.clock_jump) >= timing.late
 
@@ -50,7 +50,7 @@ def remember(memory: Memory, snapshot: Snapshot, fleet: Fleet, matched: Mapping[
         matched: the objects of each member, by cluster.
         now: the time of this cycle.
     """
-    if jolted(snapshot.observer, fleet.timing):
+    if timing_unreliable(snapshot.observer, fleet.timing):
         memory = _forget_durations(memory, now + fleet.timing.blind_hold)
     max_gap = fleet.timing.freshness
     clusters: dict[str, ClusterMemory] = {}
@@ -119,16 +119,16 @@ def _runner_versions(
     return {image: version for image, version in found.items() if image in used}
 
 
-def _unlisted(memory: Memory, snapshot: Snapshot, max_gap: float) -> dict[str, Spell]:
+def _unlisted(memory: Memory, snapshot: Snapshot, max_gap: float) -> dict[str, Period]:
     """Return, by connection, how long GitHub has failed to list waiting jobs.
 
     One good answer does not end such a period, because its list of jobs is soon outdated.
     """
-    spells = {name: spell for name, spell in memory.unlisted.items() if name in snapshot.github}
+    periods = {name: period for name, period in memory.unlisted.items() if name in snapshot.github}
     for name, observation in snapshot.github.items():
         if any(gap.part == "queue" and gap.cause in _GITHUB_FAILS for gap in observation.gaps):
-            spells[name] = extend(spells.get(name), observation.at, max_gap)
-    return spells
+            periods[name] = extend(periods.get(name), observation.at, max_gap)
+    return periods
 
 
 def _new_member(observer: ObserverObservation, name: str) -> MemberMemory:
@@ -160,10 +160,10 @@ def _forget_durations(memory: Memory, blind_until: float) -> Memory:
                 stuck=None,
                 alive=None,
                 idle=None,
-                manned=None,
+                no_new_job=None,
                 unlistened=None,
                 rollout=None,
-                astray=None,
+                stale_listener=None,
                 unserved=None,
                 ran=None,
                 first_at=0.0,

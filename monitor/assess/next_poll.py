@@ -58,8 +58,10 @@ def _unclear(view: View, member: MemberView) -> bool:
     if quiet_for >= soon and max(missing_for, _queued_for(view, member) / 2, idle_for(member) / 2) >= soon:
         return True
     # In a shared runner group, a constant number of runners never shows a first start.
-    unseen = member.shared and memory.started_at is None and member.saw.started_at is not None
-    return unseen and memory.jobless_at is None and memory.manned is not None and memory.manned.lasted >= QUICKEST
+    unseen = member.shared and memory.started_at is None and member.group_memory.started_at is not None
+    return (
+        unseen and memory.jobless_at is None and memory.no_new_job is not None and memory.no_new_job.lasted >= QUICKEST
+    )
 
 
 def _doubted(view: View, member: MemberView) -> bool:

@@ -7,7 +7,7 @@ from the timestamps of the objects, where they have any.
 from dataclasses import replace
 
 from monitor.assess.assess import assess, view_of
-from monitor.assess.memory import MemberMemory, Memory, Spell
+from monitor.assess.memory import MemberMemory, Memory, Period
 from monitor.assess.view import MemberView
 from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet
@@ -33,5 +33,5 @@ def _backdated(member: MemberView) -> MemberMemory:
     return memory
 
 
-def _since(spell: Spell, since: float) -> Spell:
-    return Spell(min(spell.since, since), spell.last)
+def _since(period: Period, since: float) -> Period:
+    return Period(min(period.since, since), period.last)

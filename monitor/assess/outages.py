@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from monitor.assess.conflict import lonely
+from monitor.assess.conflict import unexplained_conflict_since
 from monitor.assess.evidence import overdue, stalled
 from monitor.assess.runner_facts import bound_in_vain, last_worked, serves
 from monitor.assess.view import ClusterView, MemberView, View
@@ -20,11 +20,11 @@ def lost_runners(member: MemberView, max_gap: float) -> Evidence | None:
 
     A runner that was never online proves nothing: it is registered before its pod starts.
     """
-    counts, saw, dark = member.counts, member.saw, member.cluster.memory.dark
-    if counts is None or dark is None or member.spread or saw.online_at is None:
+    counts, group_memory, dark = member.counts, member.group_memory, member.cluster.memory.dark
+    if counts is None or dark is None or member.spread or group_memory.online_at is None:
         return None
-    gone = len(saw.online_ids & counts.offline_ids)
-    if counts.online > 0 or saw.online_at < dark.since - max_gap or not gone:
+    gone = len(group_memory.online_ids & counts.offline_ids)
+    if counts.online > 0 or group_memory.online_at < dark.since - max_gap or not gone:
         return None
     group = member.member.gate.group
     return member.github_fact(
@@ -38,9 +38,9 @@ def still_online(member: MemberView) -> Evidence | None:
     In a group that several clusters share, GitHub's counts are those of all of them, and only the newest time of the
     member's own runners is known. It counts until the next job should have started.
     """
-    counts, watched = member.counts, member.saw.watched
+    counts, watched = member.counts, member.group_memory.watched
     if member.spread:
-        at = last_worked(member) if member.saw.owners else None
+        at = last_worked(member) if member.group_memory.owners else None
         if at is None or watched is None or watched.last - at >= member.starts_within:
             return None
         return member.github_fact(f"runners of {member.name} are still online", at)
@@ -55,9 +55,9 @@ def signs_of_life(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     """Return evidence that jobs still start in the runner groups of a cluster that does not respond."""
     found = []
     for member in view.by_cluster.get(cluster.name, ()):
-        if not member.spread and serves(member, member.starts_within) and member.saw.started_at is not None:
+        if not member.spread and serves(member, member.starts_within) and member.group_memory.started_at is not None:
             group = member.member.gate.group
-            found.append(member.github_fact(f"a job started in runner group {group}", member.saw.started_at))
+            found.append(member.github_fact(f"a job started in runner group {group}", member.group_memory.started_at))
     return tuple(dict.fromkeys(found))
 
 
@@ -68,7 +68,7 @@ def lived_on(member: MemberView) -> Evidence | None:
     of a dead node go offline instead.
     """
     online = still_online(member)
-    dark, at = member.cluster.memory.dark, member.saw.online_at
+    dark, at = member.cluster.memory.dark, member.group_memory.online_at
     if online or member.counts is None or member.spread or dark is None or at is None or at <= dark.since:
         return online
     group, after = member.member.gate.group, span(at - dark.since)
@@ -248,8 +248,8 @@ def _listener_doubt(view: View, member: MemberView) -> Evidence | None:
     signal = member.github.signal if member.github else None
     if signal is not None and signal.answer in {Answer.BAD, Answer.UNREACHABLE}:
         return member.github_fact(f"GitHub's API fails as well: {signal.detail or signal.answer.value}")
-    death = listener.death
-    if (death is None or death.cause not in _MAYBE_GITHUB) and lonely(view, member) is None:
+    exit_info = listener.best_exit
+    if (exit_info is None or exit_info.cause not in _MAYBE_GITHUB) and unexplained_conflict_since(view, member) is None:
         return None
     connected = view.by_connection.get(member.member.gate.connection, ())
     others = [other for other in connected if other.member.cluster != member.member.cluster]

@@ -210,7 +210,7 @@ def _comparison(view: View, flow: JobFlow, others: Sequence[MemberView]) -> Evid
         started_at, works = other.last_job_at, view.service[other.name] not in {Service.STALLED, Service.DOWN}
         if flow.since and started_at and started_at > flow.since and works and other.gate is GateState.OPEN:
             text = f"jobs start in {other.member.cluster} meanwhile"
-            confirmed = (other.saw.started_at or 0.0) > flow.since
+            confirmed = (other.group_memory.started_at or 0.0) > flow.since
             return other.github_fact(text, started_at) if confirmed else other.cluster_fact(text, started_at)
     return None
 

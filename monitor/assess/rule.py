@@ -186,7 +186,7 @@ class Rule:
         alert: name of the alert for its findings.
         traits: what matters when its findings are compared with others.
         family: name for the rules that find one cause at different ages; empty if it is the only one.
-        mended: it can be repaired in place, so it is reported before it has lasted long enough for a switch.
+        repairable: it can be repaired in place, so it is reported before it has lasted long enough for a switch.
         chore: it is upkeep for the checklist, which never opens, joins or prolongs an incident.
         second_look: it needs the findings of the other rules, so it runs after them.
     """
@@ -206,7 +206,7 @@ class Rule:
     alert: str
     traits: Trait = Trait.NONE
     family: str = ""
-    mended: bool = False
+    repairable: bool = False
     second_look: bool = False
     chore: bool = False
 

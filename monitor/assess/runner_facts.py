@@ -37,18 +37,20 @@ def busy_runners(member: MemberView) -> int | None:
 
 def bound_in_vain(member: MemberView) -> Evidence | None:
     """Return evidence that jobs are assigned to a scale set without runners, for longer than runners take to start."""
-    spell, reading = member.served.starved, member.service
-    if spell is None or reading is None or reading.found is None or spell.lasted < member.thresholds.pending_after:
+    period, reading = member.served.starved, member.service
+    if period is None or reading is None or reading.found is None or period.lasted < member.thresholds.pending_after:
         return None
     jobs = count(reading.found.statistics.assigned or 0, "job")
-    text = f"{jobs} bound to scale set {reading.name}, and no runner of it has been registered for {span(spell.lasted)}"
+    text = (
+        f"{jobs} bound to scale set {reading.name}, and no runner of it has been registered for {span(period.lasted)}"
+    )
     return member.github_fact(text, path=Path.SERVICE)
 
 
 def unknown_to_github(member: MemberView) -> Evidence | None:
     """Return evidence that the service has had no such scale set in the runner group for a minute (two polls)."""
-    spell = member.served.missing
-    if spell is None or member.service is None or spell.lasted < MISSING_FOR:
+    period = member.served.missing
+    if period is None or member.service is None or period.lasted < MISSING_FOR:
         return None
     text = f"the Actions service has no scale set {member.service.name} in runner group {member.service.group}"
     return member.github_fact(text, path=Path.SERVICE)
@@ -61,9 +63,9 @@ def last_worked(member: MemberView) -> float | None:
     the member's own runners were last online, if GitHub names the runners of the group, or when they last got a job if
     they report that none has one now.
     """
-    owners = member.saw.owners
+    owners = member.group_memory.owners
     if not member.spread or not owners:
-        return member.saw.started_at
+        return member.group_memory.started_at
     if jobless(member):
         return member.memory.started_at
     installed = (holder.scale_set for holder in member.cluster.memory.inventory)
@@ -81,7 +83,7 @@ def jobless(member: MemberView) -> bool:
 def serves(member: MemberView, window: float | None = None) -> bool:
     """Return whether a job started in the member's runner group within the window, by default the serving window."""
     observation = member.github.observation if member.github else None
-    started = member.saw.started_at
+    started = member.group_memory.started_at
     if observation is None or started is None:
         return False
     return observation.at - started < (member.thresholds.serving_window if window is None else window)
@@ -89,12 +91,16 @@ def serves(member: MemberView, window: float | None = None) -> bool:
 
 def idle_for(member: MemberView) -> float:
     """Return how many seconds runners have run for assigned jobs without, according to GitHub, getting one."""
-    counts, manned, watched = member.counts, member.memory.manned, member.saw.watched
-    if manned is not None and member.shared and jobless(member):
-        return manned.lasted
-    if counts is None or manned is None or watched is None or counts.working:
+    counts, no_new_job, watched = member.counts, member.memory.no_new_job, member.group_memory.watched
+    if no_new_job is not None and member.shared and jobless(member):
+        return no_new_job.lasted
+    if counts is None or no_new_job is None or watched is None or counts.working:
         return 0.0
-    return max(0.0, min(manned.last, watched.last) - max(manned.since, watched.since, member.saw.started_at or 0.0))
+    return max(
+        0.0,
+        min(no_new_job.last, watched.last)
+        - max(no_new_job.since, watched.since, member.group_memory.started_at or 0.0),
+    )
 
 
 def idle_in_vain(member: MemberView) -> Evidence | None:
@@ -121,7 +127,7 @@ def unregistered(member: MemberView) -> Evidence | None:
     alive, running = member.memory.alive, member.running
     if alive is None or not running:
         return None
-    watched, counts, bound = member.saw.watched, member.counts, member.served.starved
+    watched, counts, bound = member.group_memory.watched, member.counts, member.served.starved
     if _claimed(member) and counts is not None:
         if counts.online or watched is None:
             return None
@@ -144,7 +150,12 @@ def left_over(member: MemberView) -> Evidence | None:
     Runners start and end between two readings, so the fewest in the cluster are compared with the most at GitHub. Some
     are enough to explain why jobs wait if the scale set is at its limit; otherwise it must be half of them.
     """
-    counts, ran, online, watched = member.counts, member.memory.ran, member.saw.online, member.saw.watched
+    counts, ran, online, watched = (
+        member.counts,
+        member.memory.ran,
+        member.group_memory.online,
+        member.group_memory.watched,
+    )
     if counts is None or ran is None or online is None or watched is None or not _claimed(member):
         return None
     if not (least := ran.low):
@@ -165,7 +176,7 @@ def few_online(member: MemberView) -> bool:
 
 def _worked_at(member: MemberView) -> float:
     """Return when GitHub last listed a runner of the group as online, or when an offline one ended; 0.0 if never."""
-    return max(member.saw.online_at or 0.0, member.saw.ended_at or 0.0)
+    return max(member.group_memory.online_at or 0.0, member.group_memory.ended_at or 0.0)
 
 
 def _claimed(member: MemberView) -> int:
@@ -189,7 +200,11 @@ def lost_jobs(view: View, member: MemberView) -> int:
     GitHub lists in the group. A node or region that fails takes its runners at once, and has findings of its own.
     """
     counts, own = member.counts, {one.name for one in member.runner_sets or ()}
-    if counts is None or own.isdisjoint(member.saw.lost) or member.member.gate.strategy is GateStrategy.SCALE_SET_GROUP:
+    if (
+        counts is None
+        or own.isdisjoint(member.group_memory.lost)
+        or member.member.gate.strategy is GateStrategy.SCALE_SET_GROUP
+    ):
         return 0
     found = [cluster.runner_sets_in(member.member.gate.group) for cluster in view.clusters.values()]
     known = [one for sets in found for one in sets or ()]
@@ -197,11 +212,17 @@ def lost_jobs(view: View, member: MemberView) -> int:
         return 0
     # ARC 0.15 gives the sets of one pool the same name in every cluster, which tells nothing in a common group.
     names = Counter(one.name for one in known)
-    times = [at for name in own if names[name] == 1 for at in member.saw.lost.get(name, ()) if view.now - at <= WINDOW]
+    times = [
+        at
+        for name in own
+        if names[name] == 1
+        for at in member.group_memory.lost.get(name, ())
+        if view.now - at <= WINDOW
+    ]
     return len(times) if len({at // 60 for at in times}) >= SEVERAL else 0
 
 
 def tally_of(member: MemberView) -> Tally:
     """Return GitHub's count if webhooks report the member's own runner group, else its listener's."""
-    from_github = not member.shared and member.saw.jobs.read is not None
-    return member.saw.jobs if from_github else member.memory.jobs
+    from_github = not member.shared and member.group_memory.jobs.read is not None
+    return member.group_memory.jobs if from_github else member.memory.jobs

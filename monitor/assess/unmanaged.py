@@ -6,13 +6,13 @@ from monitor.assess.matching import NOTHING_READ, GitHubIndex, belongs, group_of
 from monitor.assess.view import View
 from monitor.model.fleet import GateStrategy, Member
 from monitor.model.kubernetes import owners_of
-from monitor.model.verdict import Health, Stranger, Subject, SubjectKind, Verdict
+from monitor.model.verdict import Health, Subject, SubjectKind, UnmanagedScaleSet, Verdict
 
 Group = tuple[str, str]
 """A connection, and the case-folded name of one of its runner groups."""
 
 
-def strangers(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tuple[Stranger, ...]]:
+def unmanaged(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tuple[UnmanagedScaleSet, ...]]:
     """Return the scale sets that belong to no pool, by runner group, for the groups that are gates.
 
     For watched clusters all are known, idle or not. For other clusters only those are known of which GitHub has listed
@@ -22,28 +22,28 @@ def strangers(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tu
     for member in view.fleet.members:
         if member.gate.strategy is GateStrategy.RUNNER_GROUP_ACCESS:
             gates.setdefault(member.at_github[:2], member)
-    installed: dict[Group, dict[str, Stranger | None]] = {group: {} for group in gates}
-    for group, stranger, owner in _installed(view, verdicts, gates):
+    installed: dict[Group, dict[str, UnmanagedScaleSet | None]] = {group: {} for group in gates}
+    for group, scale_set, owner in _installed(view, verdicts, gates):
         if installed[group].get(owner) is None:
-            installed[group][owner] = stranger
+            installed[group][owner] = scale_set
     named: dict[Group, set[str]] = {group: set() for group in gates}
     for member in view.fleet.members:
         if member.at_github[:2] in gates:
             named[member.at_github[:2]].add(member.at_github[2])
     index = {name: GitHubIndex.of(one.observation) for name, one in view.github.items()}
-    found: dict[Group, tuple[Stranger, ...]] = {}
+    found: dict[Group, tuple[UnmanagedScaleSet, ...]] = {}
     for group, member in gates.items():
         counts = index.get(member.gate.connection, NOTHING_READ).counts(member.gate.group)
         online = {owner for name in counts.versions for owner in owners_of(name)} if counts else set[str]()
         seen = view.memory.groups[group].owners if group in view.memory.groups else {}
         own = [
-            Stranger(one.name, one.cluster, well=one.well or owner in online)
+            UnmanagedScaleSet(one.name, one.cluster, well=one.well or owner in online)
             for owner, one in installed[group].items()
             if one is not None
         ]
         known = installed[group].keys() | named[group]
         unknown = {owners_of(name)[0] for name in seen if known.isdisjoint(owners_of(name))}
-        own += [Stranger(owner, "", well=True) for owner in unknown]
+        own += [UnmanagedScaleSet(owner, "", well=True) for owner in unknown]
         if own:
             found[group] = tuple(sorted(own, key=lambda one: (one.name, one.cluster)))
     return found
@@ -51,7 +51,7 @@ def strangers(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tu
 
 def _installed(
     view: View, verdicts: Mapping[Subject, Verdict], gates: Mapping[Group, Member]
-) -> Iterator[tuple[Group, Stranger | None, str]]:
+) -> Iterator[tuple[Group, UnmanagedScaleSet | None, str]]:
     """Yield the scale sets of the clusters in these groups, with their object's name; None for those of a pool."""
     groups: dict[str, list[tuple[Group, Member]]] = {}
     for group, member in gates.items():
@@ -73,4 +73,4 @@ def _installed(
                 title = scale_set.scale_set_name
                 ours = (*group, title.casefold()) in pools
                 well = works and (scale_set.namespace, scale_set.name) not in stuck
-                yield group, None if ours else Stranger(title, name, well=well), scale_set.name.casefold()
+                yield group, None if ours else UnmanagedScaleSet(title, name, well=well), scale_set.name.casefold()

@@ -113,7 +113,7 @@ class ListenerView:
         return self.memory.conflict_since is not None
 
     @property
-    def death(self) -> ListenerExit | None:
+    def best_exit(self) -> ListenerExit | None:
         """Return the exit within the churn window that explains best why the listener does not keep running.
 
         That is the newest one with a known cause, else the newest one with a log line. A stop on request, such as by
@@ -121,11 +121,13 @@ class ListenerView:
         """
         window = self.thresholds.churn_window
         recent = [
-            death for death in self.memory.exits if self.at - death.at <= window and not self.memory.outlived(death)
+            exit_info
+            for exit_info in self.memory.exits
+            if self.at - exit_info.at <= window and not self.memory.outlived(exit_info)
         ]
-        known = [death for death in recent if death.cause not in {ExitCause.OTHER, ExitCause.SHUTDOWN}]
-        worded = [death for death in recent if death.line]
-        return max(known or worded or recent, key=lambda death: (death.at, death.pod_uid), default=None)
+        known = [exit_info for exit_info in recent if exit_info.cause not in {ExitCause.OTHER, ExitCause.SHUTDOWN}]
+        worded = [exit_info for exit_info in recent if exit_info.line]
+        return max(known or worded or recent, key=lambda exit_info: (exit_info.at, exit_info.pod_uid), default=None)
 
 
 def steady_after(thresholds: Thresholds) -> float:
@@ -234,7 +236,7 @@ class MemberView:
             ``counts`` are the runners of its group.
         quick: for days none of its runners took long to start, so that ``pending_after`` is shorter than configured.
         competing_pools: other pools that may take some of its waiting jobs.
-        saw: the memory of its runner group.
+        group_memory: the memory of its runner group.
         service: the Actions service's answer about its scale set; None if there is none.
         served: the memory of these answers.
         name: ``pool@cluster``; ``subject`` is that of its findings.
@@ -250,7 +252,7 @@ class MemberView:
     cluster: ClusterView
     github: GitHubView | None
     memory: MemberMemory
-    saw: GroupMemory
+    group_memory: GroupMemory
     thresholds: Thresholds
     state: PoolState | None = None
     gate: GateState = GateState.UNKNOWN
@@ -382,7 +384,7 @@ class MemberView:
     @property
     def group_started_at(self) -> float | None:
         """Return when a job last started in its runner group; None if it shares the group."""
-        return None if self.shared else self.saw.started_at
+        return None if self.shared else self.group_memory.started_at
 
     @property
     def busy(self) -> int | None:

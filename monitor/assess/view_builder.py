@@ -193,7 +193,7 @@ def _member(
         cluster=cluster,
         github=github,
         memory=remembered,
-        saw=memory.groups.get(key, NO_GROUP),
+        group_memory=memory.groups.get(key, NO_GROUP),
         thresholds=thresholds,
         state=state,
         gate=gate,

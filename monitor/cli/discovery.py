@@ -291,7 +291,7 @@ def _unexplained(memory: Memory, thresholds: Thresholds) -> bool:
     """Return whether a listener is in a crash loop without a known cause."""
     return any(
         len(listener.starts) >= thresholds.churn_restarts
-        and all(death.cause is ExitCause.OTHER for death in listener.exits)
+        and all(exit_info.cause is ExitCause.OTHER for exit_info in listener.exits)
         for cluster in memory.clusters.values()
         for listener in cluster.listeners.values()
     )

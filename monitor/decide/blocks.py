@@ -184,11 +184,11 @@ def not_confirmed(case: Case) -> Block | None:
         readings = f"{min(verdict.readings, verdict.confirm_readings)} of {verdict.confirm_readings} readings"
         text = f"it has lasted {lasted:.0f} of {verdict.confirm_after:.0f} s, {readings}"
         return Block(BlockCode.NOT_CONFIRMED, text, verdict.seen_since + verdict.confirm_after)
-    urging = next((finding for finding in case.findings if finding.reaction.urges), None)
-    if urging is None or _lasted(case, urging) or _asking(case):
+    triggering = next((finding for finding in case.findings if finding.reaction.requests_failover), None)
+    if triggering is None or _lasted(case, triggering) or _asking(case):
         return None
-    since = urging.since or case.now
-    text = f"{urging.code} is new: it lasted {max(0.0, case.now - since):.0f} of {verdict.confirm_after:.0f} s"
+    since = triggering.since or case.now
+    text = f"{triggering.code} is new: it lasted {max(0.0, case.now - since):.0f} of {verdict.confirm_after:.0f} s"
     return Block(BlockCode.NOT_CONFIRMED, text, since + verdict.confirm_after)
 
 
@@ -384,8 +384,8 @@ def ask_first(case: Case) -> Block | None:
     asking = _asking(case)
     if asking is None and (slow := _perhaps_slow(case)) is not None:
         return slow
-    urging = next((finding for finding in case.findings if finding.reaction.urges), None)
-    if asking is None or (urging and (_lasted(case, urging) or case.verdict.health is not Health.FAILED)):
+    triggering = next((finding for finding in case.findings if finding.reaction.requests_failover), None)
+    if asking is None or (triggering and (_lasted(case, triggering) or case.verdict.health is not Health.FAILED)):
         return None
     return Block(BlockCode.ASK_FIRST, f"{asking.code} needs approval: an operator decides whether a switch helps")
 
@@ -412,8 +412,8 @@ def _perhaps_slow(case: Case) -> Block | None:
     A quick start shows that the nodes are there; a slow one may have been an outage. Once starts were seen for a day,
     ``pending_after`` follows from them.
     """
-    urging = [finding for finding in case.findings if finding.reaction.urges]
-    if not all(Trait.SYMPTOM in finding.traits for finding in urging):
+    triggering = [finding for finding in case.findings if finding.reaction.requests_failover]
+    if not all(Trait.SYMPTOM in finding.traits for finding in triggering):
         return None
     names, ask = [member.name for member in case.pool.members], "an operator decides whether a switch helps"
     starts = [case.assessment.starts[name] for name in names if name in case.assessment.starts]
@@ -422,7 +422,7 @@ def _perhaps_slow(case: Case) -> Block | None:
         text = f"no runner of {case.pool.name} was seen to start yet, so it may be slow and not broken: {ask}"
         return Block(BlockCode.ASK_FIRST, text)
     least = min((one.quickest or min(one.slowest) for one in starts if one.usual is None), default=0)
-    began = min((finding.since for finding in urging if finding.since is not None), default=0.0)
+    began = min((finding.since for finding in triggering if finding.since is not None), default=0.0)
     until = began + min(MARGIN * least, SLOWEST)
     if case.now >= until:
         return None
@@ -554,7 +554,7 @@ def cut_off_sentence(effect: Effect, wanted: Move) -> str:
     """Return which members would get no more jobs because no other gate serves them; empty if there are none."""
     gates = ", ".join(map(str, wanted.shuts))
     if not effect.cut_off:
-        names = ", ".join(effect.strangers)
+        names = ", ".join(effect.unmanaged)
         return f"{gates} also lets jobs reach scale sets that belong to no pool: {names}" if names else ""
     well = "healthy " if effect.well else ""
     names = ", ".join(effect.well or effect.cut_off)

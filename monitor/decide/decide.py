@@ -174,9 +174,9 @@ def _with_switch(case: Case) -> Decision:
         hints=(*finding.hints, *_way_past(case)),
         proposal=case.proposal if kind is DecisionKind.PROPOSE else "",
         undoes=case.undoes,
-        loses=(*case.effect.loses, *case.effect.strangers),
+        loses=(*case.effect.loses, *case.effect.unmanaged),
         gets=case.effect.gets,
-        cut_off=(*case.effect.cut_off, *case.effect.strangers),
+        cut_off=(*case.effect.cut_off, *case.effect.unmanaged),
     )
 
 
@@ -207,9 +207,9 @@ def _with_failback(case: Case, target: Member) -> Decision:
         else (),
         proposal=proposal if kind is DecisionKind.PROPOSE else "",
         returns=fence.intent if fence else "",
-        loses=(*case.effect.loses, *case.effect.strangers),
+        loses=(*case.effect.loses, *case.effect.unmanaged),
         gets=case.effect.gets,
-        cut_off=(*case.effect.cut_off, *case.effect.strangers),
+        cut_off=(*case.effect.cut_off, *case.effect.unmanaged),
     )
 
 

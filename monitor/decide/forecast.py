@@ -27,13 +27,13 @@ from monitor.model.verdict import (
     Reaction,
     Readiness,
     Severity,
-    Stranger,
     Subject,
     SubjectKind,
+    UnmanagedScaleSet,
     Verdict,
 )
 
-Strangers = Mapping[tuple[str, str], Sequence[Stranger]]
+Strangers = Mapping[tuple[str, str], Sequence[UnmanagedScaleSet]]
 
 _PROMISED = {Mode.PROPOSE: DecisionKind.PROPOSE, Mode.AUTO: DecisionKind.SWITCH}
 
@@ -85,7 +85,7 @@ class Group:
         return f"{listed(self.pools)} switch together, as they share runner groups{lacks}"
 
 
-def groups(fleet: Fleet, strangers: Strangers | None = None) -> tuple[Group, ...]:
+def groups(fleet: Fleet, unmanaged: Strangers | None = None) -> tuple[Group, ...]:
     """Return the groups of two or more pools of which one has a standby."""
     found = []
     for pools in connected(fleet):
@@ -94,27 +94,27 @@ def groups(fleet: Fleet, strangers: Strangers | None = None) -> tuple[Group, ...
         lacks: list[str] = []
         if _watched(pools):
             asking = {name: replace(one, policy=replace(one.policy, mode=Mode.PROPOSE)) for name, one in pools.items()}
-            barred = obstacles(replace(fleet, pools=asking), strangers=strangers).values()
+            barred = obstacles(replace(fleet, pools=asking), unmanaged=unmanaged).values()
             lacks = [one.remedy or one.sentence for one in barred if len(pools[one.pool].members) > 1]
         found.append(Group(tuple(name for name in fleet.pools if name in pools), tuple(dict.fromkeys(lacks))))
     return tuple(found)
 
 
 def obstacles(
-    fleet: Fleet, states: Mapping[str, PoolState] | None = None, strangers: Strangers | None = None
+    fleet: Fleet, states: Mapping[str, PoolState] | None = None, unmanaged: Strangers | None = None
 ) -> Mapping[str, Obstacle]:
     """Return the first obstacle of each pool in mode propose or auto that has one.
 
     Args:
         fleet: the monitored fleet.
         states: where each pool is open; None to assume its preferred clusters.
-        strangers: as in ``Assessment``.
+        unmanaged: as in ``Assessment``.
     """
     states = _preferred(fleet) if states is None else states
     found: dict[str, Obstacle] = {}
     for pools in connected(fleet):
         if not _watched(pools):
-            found |= _decided(fleet, pools, _opened(pools, states), strangers or {})
+            found |= _decided(fleet, pools, _opened(pools, states), unmanaged or {})
     return {name: found[name] for name in fleet.pools if name in found}
 
 
@@ -132,7 +132,7 @@ def _opened(pools: Mapping[str, Pool], states: Mapping[str, PoolState]) -> dict[
 
 
 def _decided(
-    fleet: Fleet, pools: Mapping[str, Pool], opened: Mapping[str, tuple[str, ...]], strangers: Strangers
+    fleet: Fleet, pools: Mapping[str, Pool], opened: Mapping[str, tuple[str, ...]], unmanaged: Strangers
 ) -> dict[str, Obstacle]:
     """Return the obstacles of pools that share runner groups, deciding for each cluster as if it were down."""
     alike: dict[object, list[str]] = {}
@@ -144,7 +144,7 @@ def _decided(
     now = {name: PoolState(name, 0, opened[name]) for name in chosen if name in opened}
     found: dict[str, Obstacle] = {}
     for cluster in dict.fromkeys(cluster for state in now.values() for cluster in state.open):
-        for name, decision in decide(part, _without(part, now, strangers, cluster), Situation(now), 0.0).items():
+        for name, decision in decide(part, _without(part, now, unmanaged, cluster), Situation(now), 0.0).items():
             promised = _PROMISED.get(chosen[name].policy.mode, DecisionKind.NONE)
             if name not in found and decision.wanted and decision.kind < promised:
                 found[name] = _obstacle(part, decision)
@@ -176,7 +176,7 @@ def connected(fleet: Fleet) -> Iterator[dict[str, Pool]]:
         yield found
 
 
-def _without(fleet: Fleet, states: Mapping[str, PoolState], strangers: Strangers, cluster: str) -> Assessment:
+def _without(fleet: Fleet, states: Mapping[str, PoolState], unmanaged: Strangers, cluster: str) -> Assessment:
     """Return an assessment in which one cluster is down and everything else is healthy and ready."""
     opened = {one.gate for one in fleet.places if one.pool in states and one.cluster in states[one.pool].open}
     well = (OBSERVER, *(Subject(SubjectKind.GITHUB, name) for name in fleet.connections))
@@ -191,9 +191,9 @@ def _without(fleet: Fleet, states: Mapping[str, PoolState], strangers: Strangers
         readiness={
             member.name: Readiness(member.name, (Check("assumed", True, "assumed", None),)) for member in fleet.places
         },
-        strangers={
+        unmanaged={
             group: tuple(one._replace(well=one.cluster != cluster) for one in found)
-            for group, found in strangers.items()
+            for group, found in unmanaged.items()
         },
     )
 

@@ -121,7 +121,7 @@ def losses(fleet: Fleet, wanted: Move, assessment: Assessment) -> dict[str, str]
     why = f"would get no more jobs: it is behind {gates}, and no other gate can serve its pool"
     found = {name: f"{name}{' is healthy and' if name in effect.well else ''} {why}" for name in effect.cut_off}
     none = f"would get no more jobs: it is behind {gates}, and belongs to no pool"
-    return found | {name: f"scale set {name} {none}" for name in effect.strangers}
+    return found | {name: f"scale set {name} {none}" for name in effect.unmanaged}
 
 
 def unready(members: Iterable[str], assessment: Assessment) -> tuple[tuple[str, Check], ...]:

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from monitor.assess.checks import hindrance
 from monitor.model.fleet import Fleet, GateRef, GateStrategy, Member, Pool
 from monitor.model.switch import Access, GateImage, PoolState
-from monitor.model.verdict import Assessment, GateState, Health, Stranger, Verdict
+from monitor.model.verdict import Assessment, GateState, Health, UnmanagedScaleSet, Verdict
 
 ABLE = frozenset({Health.HEALTHY, Health.DEGRADED})
 """Acceptable health of a member that gets jobs; the readiness checks decide whether it can run them."""
@@ -240,14 +240,14 @@ class Effect:
         gets: they get jobs, and did not before.
         cut_off: those of ``loses`` whose pool has no other gate that serves it afterwards.
         well: those of ``cut_off`` that are not failing now.
-        strangers: scale sets of no pool that get no more jobs, each with its cluster.
+        unmanaged: scale sets of no pool that get no more jobs, each with its cluster.
     """
 
     loses: tuple[str, ...] = ()
     gets: tuple[str, ...] = ()
     cut_off: tuple[str, ...] = ()
     well: tuple[str, ...] = ()
-    strangers: tuple[str, ...] = ()
+    unmanaged: tuple[str, ...] = ()
 
     def without(self, pools: Iterable[str]) -> "Effect":
         """Return the effect on all other pools."""
@@ -256,7 +256,7 @@ class Effect:
         def others(names: tuple[str, ...]) -> tuple[str, ...]:
             return tuple(name for name in names if name.rpartition("@")[0] not in own)
 
-        return Effect(others(self.loses), others(self.gets), others(self.cut_off), others(self.well), self.strangers)
+        return Effect(others(self.loses), others(self.gets), others(self.cut_off), others(self.well), self.unmanaged)
 
 
 def effect_of(fleet: Fleet, wanted: Move, assessment: Assessment) -> Effect:
@@ -293,20 +293,20 @@ def effect(
         gets=tuple(name for name in arriving if gates.get(name) is not GateState.OPEN),
         cut_off=tuple(member.name for member in cut_off),
         well=tuple(one.name for one in cut_off if assessment.member(one.name).seen is not Health.FAILED),
-        strangers=_strangers(opened, shuts, assessment),
+        unmanaged=_unmanaged(opened, shuts, assessment),
     )
 
 
-def _strangers(opens: Iterable[GateRef], shuts: Iterable[GateRef], assessment: Assessment) -> tuple[str, ...]:
+def _unmanaged(opens: Iterable[GateRef], shuts: Iterable[GateRef], assessment: Assessment) -> tuple[str, ...]:
     """Return the scale sets of no pool that lose their jobs.
 
     One of the same name behind a gate that opens takes them.
     """
 
-    def behind(gates: Iterable[GateRef]) -> list[Stranger]:
+    def behind(gates: Iterable[GateRef]) -> list[UnmanagedScaleSet]:
         groups = [gate for gate in gates if gate.strategy is GateStrategy.RUNNER_GROUP_ACCESS]
         return [
-            one for gate in groups for one in assessment.strangers.get((gate.connection, gate.group.casefold()), ())
+            one for gate in groups for one in assessment.unmanaged.get((gate.connection, gate.group.casefold()), ())
         ]
 
     instead = {one.name.casefold() for one in behind(opens) if one.well}

@@ -70,8 +70,8 @@ def unready_behind(fleet: Fleet, assessment: Assessment, gate: GateRef, ignored:
             return f"{member.name} is not ready: {check.text}"
         if failure := {verdict.seen, verdict.health} & {Health.FAILED, Health.BLIND}:
             return f"{member.name} is {min(failure).word}"
-    strangers = assessment.strangers.get((gate.connection, gate.group.casefold()), ()) if gate.carries_access else ()
-    return next((f"the unmanaged scale set {one} is not ready" for one in strangers if not one.well), "")
+    unmanaged = assessment.unmanaged.get((gate.connection, gate.group.casefold()), ()) if gate.carries_access else ()
+    return next((f"the unmanaged scale set {one} is not ready" for one in unmanaged if not one.well), "")
 
 
 def requested_overflow(fleet: Fleet, pool: Pool, target: str, assessment: Assessment, situation: Situation) -> Move:

@@ -50,7 +50,7 @@ def restoring(fleet: Fleet, pool: Pool, assessment: Assessment, situation: Situa
     ]
     move = _move(fleet, pool, opening, closing, situation)
     effect = effect_of(fleet, move, assessment).without((pool.name,))
-    if effect.cut_off or effect.strangers:
+    if effect.cut_off or effect.unmanaged:
         move = _move(fleet, pool, opening, [], situation)
     return move if move.opens or move.shuts else None
 

@@ -249,7 +249,7 @@ def _of_pool(
         known = assessment.gates.get(member.name, GateState.UNKNOWN) is not GateState.UNKNOWN
         if fence is None or readiness is None or not fit(readiness) or not known:
             continue
-        if _refused_lately(pool, member.cluster, situation, now):
+        if _refused_recently(pool, member.cluster, situation, now):
             continue
         if fence.kind is SwitchKind.DRAIN and fence.until is not None and fence.until <= now:
             yield Rejoin(pool.name, member.cluster, fence, f"the drain has expired: {fence.reason}", automatic=False)
@@ -258,7 +258,7 @@ def _of_pool(
     back = way_back(pool, state)
     if pool.policy.serve is not Serve.ALL or back is None or not stable(*back, pool, assessment, now):
         return
-    if _refused_lately(pool, back[0].cluster, situation, now):
+    if _refused_recently(pool, back[0].cluster, situation, now):
         return
     recent = situation.automatic(pool.name, now)
     if recent and (
@@ -281,7 +281,7 @@ def _free_to_return(pool: Pool, state: PoolState, member: Member) -> bool:
     return pool.policy.mode is Mode.AUTO
 
 
-def _refused_lately(pool: Pool, cluster: str, situation: Situation, now: float) -> bool:
+def _refused_recently(pool: Pool, cluster: str, situation: Situation, now: float) -> bool:
     """Return whether a resume of the member was rolled back recently."""
     return any(
         intent.kind is SwitchKind.RESUME

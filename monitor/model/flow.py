@@ -269,7 +269,7 @@ class Flow:
 UNKNOWN_FLOW: Final = Flow(FlowState.UNKNOWN)
 
 
-LATELY: Final = 120.0
+RECENT: Final = 120.0
 """Usual period of a ``Range`` in seconds: longer than runners take to start and register."""
 
 
@@ -306,7 +306,7 @@ class Range:
         return max(self.now[1], self.before[1] if self.before else 0)
 
 
-def ranged(was: Range | None, value: int, at: float, period: float = LATELY) -> Range:
+def ranged(was: Range | None, value: int, at: float, period: float = RECENT) -> Range:
     """Return the range with one more reading; a new one if there was none."""
     return Range(at, (value, value)) if was is None else was.add(value, at, period)
 

@@ -72,10 +72,10 @@ class Reaction(StrEnum):
     @property
     def switches(self) -> bool:
         """Whether the finding requests a switch, with or without approval."""
-        return self is Reaction.PROPOSE or self.urges
+        return self is Reaction.PROPOSE or self.requests_failover
 
     @property
-    def urges(self) -> bool:
+    def requests_failover(self) -> bool:
         """Whether the finding requests a switch without approval."""
         return self in {Reaction.SWITCH_MEMBER, Reaction.SWITCH_CLUSTER}
 
@@ -251,7 +251,7 @@ class Readiness:
         return tuple(check for check in self.checks if not check.passed)
 
 
-class Stranger(NamedTuple):
+class UnmanagedScaleSet(NamedTuple):
     """A scale set that shares a runner group with a pool and belongs to none.
 
     Attributes:
@@ -289,7 +289,7 @@ class Assessment:
         runner_versions: versions of the members' runners, as far as they are known.
         gone: members behind a gate that moves scale sets, whose scale set is not at GitHub: no job reaches them.
         thresholds: by member name, those that follow from it where they differ from the configured ones.
-        strangers: scale sets of no pool by connection and case-folded name of their runner group.
+        unmanaged: scale sets of no pool by connection and case-folded name of their runner group.
         hosted: verdicts of the pools' last resorts by name: GitHub-hosted runners are as well as GitHub is.
         relief: what would shorten the queue, by member name; without members that need none.
     """
@@ -309,7 +309,7 @@ class Assessment:
     starts: Mapping[str, StartTimes] = field(default_factory=dict)
     thresholds: Mapping[str, Thresholds] = field(default_factory=dict)
     gone: frozenset[str] = frozenset()
-    strangers: Mapping[tuple[str, str], tuple[Stranger, ...]] = field(default_factory=dict)
+    unmanaged: Mapping[tuple[str, str], tuple[UnmanagedScaleSet, ...]] = field(default_factory=dict)
     runner_versions: RunnerVersions = field(default_factory=dict)
     hosted: Mapping[str, Verdict] = field(default_factory=dict)
     relief: Mapping[str, Relief] = field(default_factory=dict)

@@ -372,8 +372,8 @@ def _part(present: Present, pools: Mapping[str, Pool]) -> Fleet:
     """Return the fleet with only these pools, and the clusters that have scale sets in their runner groups."""
     fleet, members = present.fleet, [member for pool in pools.values() for member in pool.members]
     groups = {member.at_github[:2] for member in members}
-    strangers = (one.cluster for group in groups for one in present.assessment.strangers.get(group, ()))
-    needed = {*(member.cluster for member in members), *strangers}
+    unmanaged = (one.cluster for group in groups for one in present.assessment.unmanaged.get(group, ()))
+    needed = {*(member.cluster for member in members), *unmanaged}
     used = {pool.connection for pool in pools.values()}
     return replace(
         fleet,

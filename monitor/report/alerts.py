@@ -27,7 +27,7 @@ _TITLES = {rule.code: rule.title for rule in RULES}
 _OF_POOLS = {"StandbyNotReady": "No standby"}
 """Titles of faults that a whole pool may have as well as a member."""
 
-MENDED = frozenset(rule.code for rule in RULES if rule.mended)
+REPAIRABLE = frozenset(rule.code for rule in RULES if rule.repairable)
 """Findings that people can repair in place, before the switch that would otherwise follow."""
 
 
@@ -164,7 +164,7 @@ def alert_of_decision(decision: Decision) -> str:
 
 def awaits_switch(verdict: Verdict, finding: Finding) -> bool:
     """Return whether people can still repair a fault in place, before it is confirmed and a switch follows."""
-    return finding.code in MENDED and _unconfirmed(verdict, finding)
+    return finding.code in REPAIRABLE and _unconfirmed(verdict, finding)
 
 
 def severity_of(finding: Finding, status: Status) -> Severity:
@@ -178,7 +178,7 @@ def severity_of(finding: Finding, status: Status) -> Severity:
     verdict = status.assessment.verdicts.get(finding.subject)
     if finding.severity is not Severity.PAGE or verdict is None or not _unconfirmed(verdict, finding):
         return finding.severity
-    handled = finding.code in MENDED or _moves_by_itself(finding, status.decisions.values())
+    handled = finding.code in REPAIRABLE or _moves_by_itself(finding, status.decisions.values())
     return Severity.TICKET if handled else Severity.PAGE
 
 

@@ -297,9 +297,9 @@ def _timeless(value: Any) -> Any:
 def _with_older_causes(pods: tuple[ListenerPod, ...] | None) -> tuple[ListenerPod, ...] | None:
     """Return pods in a form that version 1 can read: unknown exit causes are stored next to an older equivalent."""
 
-    def older(death: ListenerExit) -> ListenerExit:
-        known = OLDER_CAUSE.get(death.cause)
-        return death if known is None else replace(death, cause=known, newer_cause=death.cause)
+    def older(exit_info: ListenerExit) -> ListenerExit:
+        known = OLDER_CAUSE.get(exit_info.cause)
+        return exit_info if known is None else replace(exit_info, cause=known, newer_cause=exit_info.cause)
 
     return pods and tuple(replace(pod, exits=tuple(map(older, pod.exits))) if pod.exits else pod for pod in pods)
 
@@ -307,8 +307,8 @@ def _with_older_causes(pods: tuple[ListenerPod, ...] | None) -> tuple[ListenerPo
 def _with_newer_causes(pods: tuple[ListenerPod, ...]) -> tuple[ListenerPod, ...]:
     """Undo ``_with_older_causes``."""
 
-    def newer(death: ListenerExit) -> ListenerExit:
-        return replace(death, cause=death.newer_cause, newer_cause=None) if death.newer_cause else death
+    def newer(exit_info: ListenerExit) -> ListenerExit:
+        return replace(exit_info, cause=exit_info.newer_cause, newer_cause=None) if exit_info.newer_cause else exit_info
 
     return tuple(replace(pod, exits=tuple(map(newer, pod.exits))) if pod.exits else pod for pod in pods)
 

@@ -9,7 +9,7 @@ from assess.values import (
     Daemon,
     cluster_obs,
     codes,
-    death,
+    exit_info,
     github_obs,
     listener,
     pod,
@@ -34,7 +34,7 @@ def looping(
     cluster: str, at: float, cause: ExitCause | None = ExitCause.CONFLICT, **changes: object
 ) -> ClusterObservation:
     """A cluster whose listener dies every few seconds; a poll sees one young pod and, with a cause, its last words."""
-    exits = (death(cause, at, f"{cluster}-{at}"),) if cause else ()
+    exits = (exit_info(cause, at, f"{cluster}-{at}"),) if cause else ()
     return cluster_obs(cluster, at, **{"listener_pods": (loop_pod(cluster, at, *exits),), **changes})
 
 

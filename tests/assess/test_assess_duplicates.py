@@ -14,8 +14,8 @@ from assess.values import (
     cluster_obs,
     codes,
     counts,
-    death,
     denied_obs,
+    exit_info,
     fleet,
     found,
     gate,
@@ -46,7 +46,7 @@ def double(at: float, *, losing: bool, **changes: Any) -> list[ClusterObservatio
     group = group_name("east")
     one = scale_set("west", runner_group=group, registered_group=group, scale_set_id=ids("east"), **changes)
     own = listener(one)
-    exits = (death(ExitCause.CONFLICT, at, f"w-{at}"),)
+    exits = (exit_info(ExitCause.CONFLICT, at, f"w-{at}"),)
     made = pod(own, f"w-{at}", at - 2.0, exits=exits) if losing else pod(own)
     return [cluster_obs("west", at, scale_sets=(one,), listeners=(own,), listener_pods=(made,))]
 
@@ -233,7 +233,7 @@ class TestDuplicates:
 
         def boards(at: float) -> list[ClusterObservation]:
             own = listener(one)
-            made = pod(own, f"w-{at}", at - 2.0, exits=(death(ExitCause.CONFLICT, at, f"w-{at}"),))
+            made = pod(own, f"w-{at}", at - 2.0, exits=(exit_info(ExitCause.CONFLICT, at, f"w-{at}"),))
             return [cluster_obs("west", at, scale_sets=(one,), listeners=(own,), listener_pods=(made,))]
 
         seen = polls(Daemon(), boards, 600.0)
@@ -325,7 +325,7 @@ class TestOrphans:
         one = scale_set("east")
         old = listener(one, name="linux-754b578d-listener", created_at=START - 9999.0)
         new = listener(one)
-        exits = (death(ExitCause.CONFLICT, at, f"n-{at}"),)
+        exits = (exit_info(ExitCause.CONFLICT, at, f"n-{at}"),)
         second = pod(new, f"n-{at}", at - 2.0, exits=exits) if conflict else pod(new)
         return cluster_obs("east", at, listeners=(old, new), listener_pods=(pod(old), second))
 

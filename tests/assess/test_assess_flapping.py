@@ -24,17 +24,17 @@ from monitor.model.verdict import Assessment, Health, Reaction
 PERIOD = 240.0
 
 
-def down(at: float, *, spell: float = 60.0) -> bool:
+def down(at: float, *, period: float = 60.0) -> bool:
     """The first minute of every four, from the fourth minute on."""
-    return at >= START + PERIOD and (at - START) % PERIOD < spell
+    return at >= START + PERIOD and (at - START) % PERIOD < period
 
 
-def story(until: float, *sick: str, spell: float = 60.0, daemon: Daemon | None = None) -> Assessment:
+def story(until: float, *sick: str, period: float = 60.0, daemon: Daemon | None = None) -> Assessment:
     """The controllers of these clusters die again and again, until so many seconds after the start."""
 
     def make(at: float) -> Snapshot:
         made = [
-            cluster_obs(name, at, controllers=(controller(ready=0 if down(at, spell=spell) else 1),)) for name in sick
+            cluster_obs(name, at, controllers=(controller(ready=0 if down(at, period=period) else 1),)) for name in sick
         ]
         return snapshot(at, *made)
 
@@ -88,6 +88,6 @@ def test_while_github_has_a_fault_no_member_fails(answer: Answer) -> None:
 
 
 def test_a_fault_that_lasts_is_no_flapping() -> None:
-    seen = story(3 * PERIOD + 120.0, "east", spell=PERIOD)
+    seen = story(3 * PERIOD + 120.0, "east", period=PERIOD)
     assert flaps(seen) == set()
     assert found(seen, "ControllerDown", "east")

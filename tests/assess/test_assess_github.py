@@ -11,7 +11,7 @@ from assess.values import (
     Daemon,
     cluster_obs,
     codes,
-    death,
+    exit_info,
     failing_github,
     failing_obs,
     fleet,
@@ -198,7 +198,7 @@ class TestListeners:
     def sick(cluster: str, at: float, cause: ExitCause) -> ClusterObservation:
         own = listener(scale_set(cluster))
         uid = f"{cluster}-{at}"
-        return cluster_obs(cluster, at, listener_pods=(pod(own, uid, at - 2.0, exits=(death(cause, at, uid),)),))
+        return cluster_obs(cluster, at, listener_pods=(pod(own, uid, at - 2.0, exits=(exit_info(cause, at, uid),)),))
 
     @pytest.mark.parametrize("cause", [ExitCause.NETWORK, ExitCause.SESSION_LOST, ExitCause.CONFLICT])
     def test_the_same_trouble_in_every_cluster_is_githubs(self, cause: ExitCause) -> None:
@@ -219,7 +219,7 @@ class TestListeners:
             board = []
             for cluster, ill in (("east", "gpu"), ("west", "arm")):
                 sick, uid = listener(scale_set(cluster, ill)), f"{cluster}-{at}"
-                looping = pod(sick, uid, at - 2.0, exits=(death(ExitCause.NETWORK, at, uid),))
+                looping = pod(sick, uid, at - 2.0, exits=(exit_info(ExitCause.NETWORK, at, uid),))
                 others = (pod(listener(scale_set(cluster, name))) for name in names if name != ill)
                 board.append(cluster_obs(cluster, at, *names, listener_pods=(looping, *others)))
             seen = daemon.walk(snapshot(at, *board))

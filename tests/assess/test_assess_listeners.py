@@ -25,7 +25,7 @@ from assess.values import (
     started,
     waiting,
 )
-from assess.values import death as death_of
+from assess.values import exit_info as exit_of
 
 from monitor.model.fleet import Cluster
 from monitor.model.flow import JobCounts
@@ -90,7 +90,7 @@ class TestListenerRestarts:
         assert "every 15 min, at regular intervals" in finding.sentence
 
     def test_evidence_quotes_the_last_log_line(self) -> None:
-        words = death_of(ExitCause.NETWORK, START - 300.0, "u2", "unexpected EOF")
+        words = exit_of(ExitCause.NETWORK, START - 300.0, "u2", "unexpected EOF")
         finding = found(self.restarting(3000.0, 2200.0, 1100.0, 290.0, exits=(words,)), "ListenerRestarts")
         assert any("unexpected EOF" in item.text for item in finding.evidence)
 
@@ -126,10 +126,10 @@ class TestListenerAstray:
         ],
     )
     def test_a_listener_that_is_out_of_date_for_long(self, changes: dict[str, Any], words: str) -> None:
-        astray = replace(OWN, **changes)
+        stale_listener = replace(OWN, **changes)
 
         def make(_: float) -> dict[str, Any]:
-            return {"listeners": (astray,), "listener_pods": (pod(astray),)}
+            return {"listeners": (stale_listener,), "listener_pods": (pod(stale_listener),)}
 
         assert "ListenerAstray" not in names(walk(make, 105.0)), "ARC may be about to make it anew"
         finding = found(walk(make, 300.0), "ListenerAstray")

@@ -13,7 +13,7 @@ from assess.values import (
     cluster_obs,
     controller,
     counts,
-    death,
+    exit_info,
     fleet,
     found,
     github_obs,
@@ -128,7 +128,7 @@ class TestScaleSets:
     def dying(cause: ExitCause, *clusters: str) -> Callable[[float], dict[str, Any]]:
         def make(at: float) -> dict[str, Any]:
             pods = [
-                pod(listener(scale_set(name)), f"{name}{at}", at - 2.0, exits=(death(cause, at, f"{name}{at}"),))
+                pod(listener(scale_set(name)), f"{name}{at}", at - 2.0, exits=(exit_info(cause, at, f"{name}{at}"),))
                 for name in clusters or ("east",)
             ]
             return {"listener_pods": tuple(pods)}
@@ -266,13 +266,13 @@ class TestListenerCrashLoop:
 
     def test_words_that_name_no_known_cause_are_quoted(self) -> None:
         line = "panic: {nothing} to see"
-        exits = tuple(death(ExitCause.OTHER, START - n * 5.0, f"u{n}", line) for n in range(1, 5))
+        exits = tuple(exit_info(ExitCause.OTHER, START - n * 5.0, f"u{n}", line) for n in range(1, 5))
         board = cluster_obs("east", START, listener_pods=(pod(OWN, "new", START - 1.0, exits=exits),))
         finding = found(Daemon().walk(snapshot(START, board)), "ListenerCrashLoop")
         assert f'its last log line was "{line}"' in finding.sentence
 
     def test_words_are_not_lost_when_a_later_exit_has_none(self) -> None:
-        ends = [replace(death(ExitCause.OTHER, START - n * 5.0, f"u{n}"), line="") for n in range(1, 5)]
+        ends = [replace(exit_info(ExitCause.OTHER, START - n * 5.0, f"u{n}"), line="") for n in range(1, 5)]
         exits = [*ends[:2], replace(ends[2], line="new words"), ends[3]]
         daemon = Daemon()
         for at in (START, START + POLL):
@@ -283,8 +283,8 @@ class TestListenerCrashLoop:
 
     def test_an_operators_restart_does_not_cover_the_cause(self) -> None:
         exits = (
-            death(ExitCause.NETWORK, START - 9.0, "a", "no such host"),
-            death(ExitCause.SHUTDOWN, START - 2.0, "b"),
+            exit_info(ExitCause.NETWORK, START - 9.0, "a", "no such host"),
+            exit_info(ExitCause.SHUTDOWN, START - 2.0, "b"),
         )
         starts = tuple(started(OWN, f"u{n}", START - n * 5.0) for n in range(1, 9))
         pods = (pod(OWN, "new", START - 1.0, exits=exits),)
@@ -308,7 +308,7 @@ class TestListenerCrashLoop:
     )
     def test_each_cause_has_its_own_advice(self, cause: ExitCause, told: str, hint: str) -> None:
         line = 'could not patch: Patch "https://10.96.0.1:443/apis/x": Forbidden'
-        exits = tuple(death(cause, START - n * 5.0, f"u{n}", line) for n in range(1, 5))
+        exits = tuple(exit_info(cause, START - n * 5.0, f"u{n}", line) for n in range(1, 5))
         board = cluster_obs("east", START, listener_pods=(pod(OWN, "new", START - 1.0, exits=exits),))
         finding = found(Daemon().walk(snapshot(START, board)), "ListenerCrashLoop")
         assert told in finding.sentence

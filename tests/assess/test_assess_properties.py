@@ -12,8 +12,8 @@ from assess.values import (
     cluster_obs,
     controller,
     counts,
-    death,
     denied_obs,
+    exit_info,
     failing_github,
     failing_obs,
     fleet,
@@ -70,7 +70,7 @@ def cluster_with(fault: str, cluster: str, at: float) -> ClusterObservation | No
     }
     if fault in causes:
         uid = f"{cluster}-{at}"
-        dying = pod(own, uid, at - 2.0, exits=(death(causes[fault], at, uid),))
+        dying = pod(own, uid, at - 2.0, exits=(exit_info(causes[fault], at, uid),))
         return cluster_obs(cluster, at, listener_pods=(dying,), listener_starts=(started(own, f"{uid}b", at - 6.0),))
     changes: dict[str, dict[str, Any]] = {
         "fine": {},

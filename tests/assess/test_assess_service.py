@@ -12,7 +12,7 @@ from assess.values import (
     cluster_obs,
     codes,
     counts,
-    death,
+    exit_info,
     failing_obs,
     fleet,
     found,
@@ -208,7 +208,7 @@ class TestRegionDark:
 class TestScaleSetGone:
     @staticmethod
     def dying(at: float) -> ClusterObservation:
-        last = death(ExitCause.NOT_FOUND, at - 1, "p0")
+        last = exit_info(ExitCause.NOT_FOUND, at - 1, "p0")
         young = pod(OWN, uid=f"u{at}", created_at=at - 2, exits=(last,))
         return cluster_obs("east", at, listener_pods=(young,))
 

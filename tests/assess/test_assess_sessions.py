@@ -12,7 +12,7 @@ from assess.values import (
     cluster_obs,
     codes,
     controller,
-    death,
+    exit_info,
     fleet,
     found,
     listener,
@@ -77,7 +77,7 @@ class TestRecognition:
         daemon = Daemon()
         for poll, restarts in enumerate((0, 1, 2, 4)):
             at = START + poll * POLL
-            last = (death(ExitCause.NETWORK, at - 5.0, "same"),) if restarts else ()
+            last = (exit_info(ExitCause.NETWORK, at - 5.0, "same"),) if restarts else ()
             one = pod(own, "same", START - 600.0, restart_count=restarts, running_since=at - 4.0, exits=last)
             seen = daemon.walk(snapshot(at, cluster_obs("east", at, listener_pods=(one,))))
         assert "restart count 4" in found(seen, "ListenerCrashLoop", "linux@east").evidence[0].text
@@ -108,7 +108,7 @@ class TestRecognition:
             state=ContainerState.WAITING,
             waiting_reason="CrashLoopBackOff",
             running_since=None,
-            exits=(death(ExitCause.CONFLICT, START - 100.0, "pod-1"),),
+            exits=(exit_info(ExitCause.CONFLICT, START - 100.0, "pod-1"),),
         )
         seen = Daemon().walk(snapshot(START, cluster_obs("east", START, listener_pods=(one,))))
         assert found(seen, "StaleSession", "linux@east")
@@ -119,7 +119,7 @@ class TestRecognition:
         own = listener(scale_set("east"))
         at = START + POLL
         for _ in range(30):
-            fresh = pod(own, "new", START + 5.0, exits=(death(ExitCause.SHUTDOWN, START + 1.0),))
+            fresh = pod(own, "new", START + 5.0, exits=(exit_info(ExitCause.SHUTDOWN, START + 1.0),))
             assert codes(daemon.walk(snapshot(at, cluster_obs("east", at, listener_pods=(fresh,))))) == set()
             at += POLL
 
@@ -130,7 +130,7 @@ class TestRecognition:
         assert codes(Daemon().walk(snapshot(START, board))) == set()
 
     def test_deaths_of_earlier_pods_that_a_watch_saw_count_as_starts(self) -> None:
-        exits = tuple(death(ExitCause.SESSION_LOST, START - number * 3.0, f"u{number}") for number in range(1, 3))
+        exits = tuple(exit_info(ExitCause.SESSION_LOST, START - number * 3.0, f"u{number}") for number in range(1, 3))
         seen = Daemon().walk(
             snapshot(START, cluster_obs("east", START, listener_pods=(loop_pod("east", START, *exits),)))
         )
@@ -140,7 +140,10 @@ class TestRecognition:
 class TestLonelyConflicts:
     def test_within_the_grace_we_hold_and_say_what_was_killed(self) -> None:
         def boards(at: float) -> list[ClusterObservation]:
-            exits = (death(ExitCause.OUT_OF_MEMORY, START - 20.0, "killed"), death(ExitCause.CONFLICT, at, f"p-{at}"))
+            exits = (
+                exit_info(ExitCause.OUT_OF_MEMORY, START - 20.0, "killed"),
+                exit_info(ExitCause.CONFLICT, at, f"p-{at}"),
+            )
             return [cluster_obs("east", at, listener_pods=(loop_pod("east", at, *exits),))]
 
         seen = polls(Daemon(), boards, 240.0)
@@ -152,7 +155,7 @@ class TestLonelyConflicts:
 
     def test_an_exit_that_begins_the_wait_anew_does_not_keep_users_waiting(self) -> None:
         def boards(at: float) -> dict[str, Any]:
-            exits = (death(ExitCause.OUT_OF_MEMORY, START + 200.0), death(ExitCause.CONFLICT, at, f"p-{at}"))
+            exits = (exit_info(ExitCause.OUT_OF_MEMORY, START + 200.0), exit_info(ExitCause.CONFLICT, at, f"p-{at}"))
             return {"listener_pods": (loop_pod("east", at, *exits),)}
 
         def github(at: float) -> dict[str, Any]:
@@ -230,7 +233,7 @@ class TestLonelyConflicts:
         self, ran: float, restarts: tuple[ExitCause, ...], expected: set[str]
     ) -> None:
         daemon, own = Daemon(), listener(scale_set("east"))
-        refused = death(ExitCause.CONFLICT, START, "refused")
+        refused = exit_info(ExitCause.CONFLICT, START, "refused")
         at, born = START, START + 1.0
 
         def look(name: str, *exits: ListenerExit) -> set[str]:
@@ -244,7 +247,7 @@ class TestLonelyConflicts:
         for number, cause in enumerate(restarts or (None,)):
             at += POLL
             born = at - 2.0
-            seen = look(f"next-{number}", refused, *([death(cause, born, f"next-{number}")] if cause else []))
+            seen = look(f"next-{number}", refused, *([exit_info(cause, born, f"next-{number}")] if cause else []))
         assert seen == expected
 
     @pytest.mark.parametrize("has_session", [True, False])

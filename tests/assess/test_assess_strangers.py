@@ -18,7 +18,7 @@ from assess.values import (
 )
 
 from monitor.model.github import GitHubObservation
-from monitor.model.verdict import Stranger
+from monitor.model.verdict import UnmanagedScaleSet
 
 EAST = (CONNECTION, group_name("east"))
 
@@ -30,15 +30,15 @@ def with_runner(at: float, *runner_sets: str) -> GitHubObservation:
 
 
 def test_a_cluster_shows_those_without_a_runner_too() -> None:
-    found = Daemon().walk(snapshot(START, cluster_obs("east", START, "linux", "tools"))).strangers
-    assert found == {EAST: (Stranger("tools", "east", well=True),)}
+    found = Daemon().walk(snapshot(START, cluster_obs("east", START, "linux", "tools"))).unmanaged
+    assert found == {EAST: (UnmanagedScaleSet("tools", "east", well=True),)}
 
 
 def test_one_in_another_cluster_counts_for_the_group_that_it_is_in() -> None:
     guest = scale_set("west", "tools", runner_group=group_name("east"), registered_group=group_name("east"))
     board = cluster_obs("west", START)
     board = replace(board, scale_sets=(*(board.scale_sets or ()), guest))
-    assert Daemon().walk(snapshot(START, board)).strangers == {EAST: (Stranger("tools", "west", well=True),)}
+    assert Daemon().walk(snapshot(START, board)).unmanaged == {EAST: (UnmanagedScaleSet("tools", "west", well=True),)}
 
 
 def test_one_whose_runners_do_not_start_or_whose_cluster_is_silent_is_not_well() -> None:
@@ -47,20 +47,20 @@ def test_one_whose_runners_do_not_start_or_whose_cluster_is_silent_is_not_well()
     daemon = Daemon()
     daemon.walk(snapshot(START, replace(board, runner_sets=(stuck,))))
     for at in (START + 15, START + 90):
-        found = daemon.walk(snapshot(at, failing_obs("east", at))).strangers
-    assert found == {EAST: (Stranger("tools", "east", well=False),)}
-    found = daemon.walk(snapshot(at, failing_obs("east", at), github=with_runner(at, "tools-x7k2p"))).strangers
-    assert found == {EAST: (Stranger("tools", "east", well=True),)}
+        found = daemon.walk(snapshot(at, failing_obs("east", at))).unmanaged
+    assert found == {EAST: (UnmanagedScaleSet("tools", "east", well=False),)}
+    found = daemon.walk(snapshot(at, failing_obs("east", at), github=with_runner(at, "tools-x7k2p"))).unmanaged
+    assert found == {EAST: (UnmanagedScaleSet("tools", "east", well=True),)}
 
 
 def test_a_runner_at_github_shows_one_of_a_cluster_that_is_not_watched_for_an_hour() -> None:
     daemon = Daemon()
     daemon.walk(snapshot(START, github=with_runner(START, "linux-x7k2p", "docs-site-b4c5d")))
     later = daemon.walk(snapshot(START + 15))
-    assert later.strangers == {EAST: (Stranger("docs-site", "", well=True),)}
-    assert daemon.walk(snapshot(START + 3700)).strangers == {}
+    assert later.unmanaged == {EAST: (UnmanagedScaleSet("docs-site", "", well=True),)}
+    assert daemon.walk(snapshot(START + 3700)).unmanaged == {}
 
 
 def test_since_arc_0_15_a_runner_set_is_named_like_its_scale_set() -> None:
-    found = Daemon().walk(snapshot(START, github=with_runner(START, "linux", "tools-gpu"))).strangers
-    assert found == {EAST: (Stranger("tools-gpu", "", well=True),)}
+    found = Daemon().walk(snapshot(START, github=with_runner(START, "linux", "tools-gpu"))).unmanaged
+    assert found == {EAST: (UnmanagedScaleSet("tools-gpu", "", well=True),)}

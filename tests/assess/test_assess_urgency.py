@@ -22,7 +22,7 @@ from assess.values import (
 )
 
 from monitor.model.fleet import Cluster, Overflow, Policy
-from monitor.model.flow import LATELY, ranged
+from monitor.model.flow import RECENT, ranged
 from monitor.model.github import ServiceStatus, StatusObservation
 from monitor.model.signal import Answer, Path, Signal
 from monitor.model.verdict import Health, Reaction, Severity
@@ -132,14 +132,14 @@ def test_users_wait_in_several_clusters(pools, left) -> None:
 
 def test_a_range_knows_its_lowest_value_after_one_period_and_forgets_after_two() -> None:
     one = None
-    for at, value in ((0.0, 3), (LATELY / 2, 7), (LATELY - 1, 5)):
+    for at, value in ((0.0, 3), (RECENT / 2, 7), (RECENT - 1, 5)):
         one = ranged(one, value, at)
     assert (one.low, one.high) == (None, 7)
-    one = ranged(one, 6, LATELY)
+    one = ranged(one, 6, RECENT)
     assert (one.low, one.high) == (3, 7)
-    one = ranged(one, 6, 2 * LATELY)
+    one = ranged(one, 6, 2 * RECENT)
     assert (one.low, one.high) == (6, 6)
-    assert ranged(one, 1, 5 * LATELY).low is None
+    assert ranged(one, 1, 5 * RECENT).low is None
 
 
 @pytest.mark.parametrize(

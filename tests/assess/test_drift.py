@@ -10,7 +10,7 @@ from assess.values import (
     Daemon,
     cluster_obs,
     controller,
-    death,
+    exit_info,
     failing_obs,
     github_obs,
     group,
@@ -98,7 +98,7 @@ def test_a_missing_group_and_a_gate_that_can_not_be_opened() -> None:
 
 
 def test_a_listener_that_github_refuses() -> None:
-    dead = death(ExitCause.CREDENTIALS, START - 5.0, line="401 Bad credentials")
+    dead = exit_info(ExitCause.CREDENTIALS, START - 5.0, line="401 Bad credentials")
     pods = (replace(POD, created_at=START - 20.0, running_since=START - 10.0, exits=(dead,)),)
     assert "401 Bad credentials" in failed(checks(listener_pods=pods))["credential"]
 

@@ -38,7 +38,7 @@ WITHOUT = {
 }
 """Scenarios that need no rule, and what answers them."""
 
-MENDED = ("A4", "A6", "A8", "B1", "B2", "B3", "C2", "C11", "D5", "D7", "E2")
+REPAIRABLE = ("A4", "A6", "A8", "B1", "B2", "B3", "C2", "C11", "D5", "D7", "E2")
 """Those that are mended in place first: the alert has the exact commands, and the switch comes after its time."""
 
 _CHANGES = re.compile(r"kubectl .*\b(delete|patch|annotate|rollout restart)\b")
@@ -59,7 +59,7 @@ def test_every_scenario_has_rules_or_a_reason_for_none() -> None:
     assert covered.isdisjoint(WITHOUT)
 
 
-@pytest.mark.parametrize("scenario", MENDED)
+@pytest.mark.parametrize("scenario", REPAIRABLE)
 def test_what_is_mended_in_place_comes_with_the_command_that_mends_it(scenario: str) -> None:
     hints = [hint for rule in rules_of(scenario) for hint in rule.hints]
     assert any(_CHANGES.search(hint) for hint in hints), hints
@@ -75,11 +75,11 @@ def test_a_rule_says_what_it_needs_what_speaks_against_it_what_to_do_and_whence_
 
 
 def test_rules_that_alert_before_a_switch_match_the_catalogue() -> None:
-    told_first = {rule.code for rule in RULES if rule.mended}
+    told_first = {rule.code for rule in RULES if rule.repairable}
     assert told_first == {
         "SessionStuck", "ListenerPodMissing", "ListenerSilent", "ScaleSetGone", "ScaleSetOutdated", "Unexplained",
     }  # fmt: skip
-    assert all(set(rule.catalogue) & set(MENDED) and rule.reaction.switches for rule in RULES if rule.mended)
+    assert all(set(rule.catalogue) & set(REPAIRABLE) and rule.reaction.switches for rule in RULES if rule.repairable)
 
 
 def test_a_rule_that_may_move_jobs_has_commands_that_look_or_mend() -> None:

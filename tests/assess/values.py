@@ -157,7 +157,7 @@ def pod(of: Listener, uid: str = "", created_at: float = START - 3600.0, **chang
     return replace(made, **changes)
 
 
-def death(cause: ExitCause, at: float, uid: str = "gone", line: str = "", **changes: Any) -> ListenerExit:
+def exit_info(cause: ExitCause, at: float, uid: str = "gone", line: str = "", **changes: Any) -> ListenerExit:
     return replace(ListenerExit(uid, at, cause, line or f"it says {cause.value}", 1), **changes)
 
 

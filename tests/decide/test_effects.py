@@ -10,7 +10,7 @@ from monitor.decide.manual import losses
 from monitor.decide.moves import effect, effect_of, plan_move
 from monitor.model.fleet import GateRef, GateStrategy, Mode, Policy, Serve
 from monitor.model.switch import PoolState
-from monitor.model.verdict import BlockCode, DecisionKind, GateState, Health, Reaction, Stranger, SubjectKind
+from monitor.model.verdict import BlockCode, DecisionKind, GateState, Health, Reaction, SubjectKind, UnmanagedScaleSet
 
 BUILDS = f"builds@{AP}"
 
@@ -166,19 +166,25 @@ def test_active_active_keeps_a_gate_that_another_pool_lives_on() -> None:
 @pytest.mark.parametrize(
     ("there", "named"),
     [
-        ({"arc-eu": (Stranger("tools", AP, well=True),)}, ("tools in ap-south",)),
-        ({"arc-eu": (Stranger("tools", "", well=True),)}, ("tools in a cluster that is not watched",)),
-        ({"arc-eu": (Stranger("tools", EU, well=False),)}, ()),
-        ({"arc-us": (Stranger("tools", AP, well=True),)}, ()),
-        ({"arc-eu": (Stranger("tools", AP, well=True),), "arc-us": (Stranger("Tools", US, well=True),)}, ()),
+        ({"arc-eu": (UnmanagedScaleSet("tools", AP, well=True),)}, ("tools in ap-south",)),
+        ({"arc-eu": (UnmanagedScaleSet("tools", "", well=True),)}, ("tools in a cluster that is not watched",)),
+        ({"arc-eu": (UnmanagedScaleSet("tools", EU, well=False),)}, ()),
+        ({"arc-us": (UnmanagedScaleSet("tools", AP, well=True),)}, ()),
+        (
+            {
+                "arc-eu": (UnmanagedScaleSet("tools", AP, well=True),),
+                "arc-us": (UnmanagedScaleSet("Tools", US, well=True),),
+            },
+            (),
+        ),
     ],
 )
 def test_scale_sets_of_no_pool_are_proposed_by_name(
-    there: dict[str, tuple[Stranger, ...]], named: tuple[str, ...]
+    there: dict[str, tuple[UnmanagedScaleSet, ...]], named: tuple[str, ...]
 ) -> None:
     scene = Scene().fail()
     found = {("acme", group): ones for group, ones in there.items()}
-    assessment = replace(scene.assessment, strangers=found)
+    assessment = replace(scene.assessment, unmanaged=found)
     decision = decide(scene.fleet, assessment, scene.with_states(), NOW)["linux"]
     assert decision.kind is (DecisionKind.PROPOSE if named else DecisionKind.SWITCH)
     assert decision.cut_off == named

@@ -6,7 +6,7 @@ from decide.scene import AP, EU, NOW, US, Scene, decided, fleet, pool
 from monitor.decide.forecast import obstacles
 from monitor.model.fleet import Mode, Policy, Pool, Serve
 from monitor.model.switch import PoolState
-from monitor.model.verdict import DecisionKind, GateState, Stranger
+from monitor.model.verdict import DecisionKind, GateState, UnmanagedScaleSet
 
 GROUP = ("acme", "arc-eu")
 PROMISED = {Mode.PROPOSE: DecisionKind.PROPOSE, Mode.AUTO: DecisionKind.SWITCH}
@@ -76,7 +76,7 @@ def test_it_is_what_is_decided_once_the_cluster_fails(name: str) -> None:
 
 
 def test_a_scale_set_of_no_pool_counts_where_it_would_lose_its_jobs() -> None:
-    beside, gone = Stranger("builds", US, well=True), Stranger("builds", EU, well=True)
+    beside, gone = UnmanagedScaleSet("builds", US, well=True), UnmanagedScaleSet("builds", EU, well=True)
     assert obstacles(fleet(), None, {GROUP: (gone,)}) == {}
     assert "builds in us-east" in obstacles(fleet(), None, {GROUP: (beside,)})["linux"].sentence
 

@@ -30,11 +30,11 @@ class ListenerPod:
 
     Attributes:
         lines: everything that the present process has written.
-        deaths: the last line of each process that has ended.
+        exits: the last line of each process that has ended.
     """
 
     lines: list[str] = field(default_factory=list)
-    deaths: list[str] = field(default_factory=list)
+    exits: list[str] = field(default_factory=list)
 
     def says(self, text: str) -> None:
         """Wait until the present process has written something."""
@@ -42,7 +42,7 @@ class ListenerPod:
 
     def dies(self, times: int) -> None:
         """Wait until so many processes have ended."""
-        until(lambda: len(self.deaths) >= times, f"the listener has died {times} times", TIMEOUT)
+        until(lambda: len(self.exits) >= times, f"the listener has died {times} times", TIMEOUT)
 
 
 def configuration(arc: Arc, url: str, token: str, scale_set_id: int, runner_set: str) -> dict[str, object]:
@@ -117,7 +117,7 @@ def listener_pod(arc: Arc, listener: str, environ: dict[str, str]) -> Iterator[L
             if told_to_stop.is_set():
                 return
             arc.listener_failed(listener, "", exit_code=code)
-            pod.deaths.append(last)
+            pod.exits.append(last)
             told_to_stop.wait(PAUSE)
             arc.delete_pod(listener)
             arc.create_pod(listener)

@@ -73,13 +73,13 @@ def test_the_daemon_names_a_conflict_from_what_the_processes_print(stage: Scene,
                 enough = polls(status, f"cluster/{AWAY}") + CONFIRM_READINGS + 2
                 daemon.until(lambda doc: polls(doc, f"cluster/{AWAY}") >= enough, "time enough for a wrong switch")
                 status = daemon.now()
-                assert "RunnerScaleSetSessionConflictException" in pod.deaths[-1]
+                assert "RunnerScaleSetSessionConflictException" in pod.exits[-1]
             assert finding is not None
             assert (finding.reaction, finding.kind) == ("alert", "member")
             assert HOME in finding.sentence
             assert AWAY in finding.sentence
             assert polls(status, f"cluster/{AWAY}") > before
-            assert first.deaths == []
+            assert first.exits == []
             assert [one for one in stage.landed if one.method == "PUT"] == []
             assert status.switches == []
         finally:

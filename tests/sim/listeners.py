@@ -27,7 +27,7 @@ def pods(world: World, cluster: str) -> list[Any]:
     return list(world.clusters[cluster].list("pods", "arc-systems"))
 
 
-def last_words(world: World, clock: SimClock, cluster: str, name: str) -> str:
+def exit_evidence(world: World, clock: SimClock, cluster: str, name: str) -> str:
     """Watch a listener until one of its pods has said its last words."""
     for _ in range(400):
         run(world, clock, 0.2, step=0.2)

@@ -4,7 +4,7 @@ import re
 
 import pytest
 from sim.asking import run, started
-from sim.listeners import CONFLICT_EXCEPTION, NAME, last_words, listener, pods
+from sim.listeners import CONFLICT_EXCEPTION, NAME, exit_evidence, listener, pods
 
 from monitor.model.kubernetes import LISTENER_SELECTOR
 from monitor.sim.build import build_world
@@ -97,7 +97,7 @@ def test_a_listener_that_hangs_looks_well_and_says_nothing() -> None:
 def test_a_scale_set_that_github_has_lost() -> None:
     world, clock = started()
     world.faults.start("scale_set_deleted", cluster="eu", scale_set=NAME)
-    assert NOT_FOUND.search(last_words(world, clock, "eu", listener(world, "eu").name))
+    assert NOT_FOUND.search(exit_evidence(world, clock, "eu", listener(world, "eu").name))
     run(world, clock, 60)
     assert listener(world, "eu").session is None
     world.faults.clear("scale_set_deleted")
@@ -123,7 +123,7 @@ def test_other_deaths_have_other_words(fault: str, args: dict[str, str], words: 
     world, clock = started(arc_version=version)
     world.faults.start(fault, **args)
     for _ in range(2):
-        said = last_words(world, clock, "eu", listener(world, "eu").name)
+        said = exit_evidence(world, clock, "eu", listener(world, "eu").name)
         assert words.search(said), said
         run(world, clock, 0.6, step=0.1)
     assert SHUTDOWN.search(world.arcs["eu"].texts.shutdown())
@@ -298,7 +298,7 @@ def test_a_flapping_listener_comes_back_each_time() -> None:
 def test_a_cluster_that_does_not_get_out() -> None:
     world, clock = started()
     world.faults.start("egress_lost", cluster="eu")
-    said = last_words(world, clock, "eu", listener(world, "eu").name)
+    said = exit_evidence(world, clock, "eu", listener(world, "eu").name)
     assert NETWORK.search(said)
     run(world, clock, 300)
     assert listener(world, "eu").session is None

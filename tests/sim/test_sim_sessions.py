@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from sim.asking import run, started
-from sim.listeners import CONFLICT_EXCEPTION, NAME, last_words, listener, pods
+from sim.listeners import CONFLICT_EXCEPTION, NAME, exit_evidence, listener, pods
 
 from monitor.model.kubernetes import listener_names
 from monitor.sim.listener import Listener
@@ -105,7 +105,7 @@ def test_a_dead_pod_shows_for_a_moment_only() -> None:
 def test_the_words_of_a_conflict(version: str, modern: bool) -> None:
     world, clock = started(layout="shared-group", arc_version=version)
     _, loser = shared(world)
-    words = last_words(world, clock, loser.arc.cluster.name, loser.name)
+    words = exit_evidence(world, clock, loser.arc.cluster.name, loser.name)
     assert CONFLICT_EXCEPTION.search(words)
     assert CONFLICT_409.search(words)
     named = CONFLICT_PHRASE.search(words)
@@ -170,7 +170,7 @@ def test_a_listener_that_ran_out_of_memory_fights_its_own_session_until_it_expir
     ended = pod["status"]["containerStatuses"][0]["state"]["terminated"]
     assert (ended["exitCode"], ended["reason"]) == (137, "OOMKilled")
     run(world, clock, 1)
-    words = last_words(world, clock, "eu", listener(world, "eu").name)
+    words = exit_evidence(world, clock, "eu", listener(world, "eu").name)
     assert CONFLICT_EXCEPTION.search(words)
     run(world, clock, world.github.stale_session)
     assert listener(world, "eu").session is not None

@@ -24,7 +24,7 @@ BACKLOG = 30.0
 LONG_WAIT = 300.0
 """A queue time that has to be reported."""
 
-LATELY = 600.0
+RECENT = 600.0
 """A fault may be blamed for this long after its end, and a page is needed if users suffer this close to it."""
 
 LATER = 4 / 3

@@ -30,7 +30,7 @@ from monitor.demo.scenario.pages import Page
 from monitor.model.verdict import Subject, SubjectKind
 from monitor.sim.waits import Waits
 from soak import bounds
-from soak.bounds import GRACE, LATELY
+from soak.bounds import GRACE, RECENT
 from soak.causes import explains
 from soak.claims import Blame, Claims, Move
 from soak.timelines import HARMLESS, Timeline, Trouble
@@ -126,7 +126,7 @@ class Judge:
     def over(self, now: float) -> bool:
         """Whether nothing is left to be seen: the time is up, or every pool has failed over, and nothing came after.
 
-        While a page is in doubt, it is not: users may still come to harm for ``LATELY``.
+        While a page is in doubt, it is not: users may still come to harm for ``RECENT``.
         """
         if self._doubted:
             return False
@@ -487,9 +487,9 @@ class Judge:
     def _judge_pages(self, claims: Claims, now: float, *, saved: bool) -> None:
         if saved or self.truth.harmed(now) or self._for(now, "hidden") >= bounds.LONG_WAIT:
             self._harmed_at = now
-        unneeded = [page for page in (*self._doubted, *claims.pages) if self._harmed_at < page.at - LATELY]
-        self._doubted = [page for page in unneeded if now - page.at < LATELY]
-        for page in (page for page in unneeded if now - page.at >= LATELY):
+        unneeded = [page for page in (*self._doubted, *claims.pages) if self._harmed_at < page.at - RECENT]
+        self._doubted = [page for page in unneeded if now - page.at < RECENT]
+        for page in (page for page in unneeded if now - page.at >= RECENT):
             faults = ", ".join(sorted({one.fault for one in self.timeline.troubles if one.at <= page.at - self.began}))
             self._note("needless", f"{page.code}: {faults or 'nothing'}", page.at - self.began, page.text)
 
@@ -502,7 +502,7 @@ class Judge:
             for one in self.timeline.troubles
             if one.fault not in HARMLESS
             and place in places(one.arguments, self.timeline.fleet)
-            and one.at <= elapsed <= (elapsed if one.until is None else one.until + LATELY)
+            and one.at <= elapsed <= (elapsed if one.until is None else one.until + RECENT)
         ]
 
     def _judge_blame(self, claims: Claims, now: float) -> None:

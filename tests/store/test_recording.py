@@ -118,7 +118,7 @@ def test_version_1_can_read_every_cause_of_death(cause: ExitCause) -> None:
     assert FrameReader().read(frame).snapshot.clusters[name].listener_pods == pods
     _, _, changed, _, _ = msgspec.msgpack.decode(zlib.decompress(frame))
     assert {
-        death["cause"] for pod in changed[f"cluster/{name}"]["listener_pods"] for death in pod["exits"]
+        exit_info["cause"] for pod in changed[f"cluster/{name}"]["listener_pods"] for exit_info in pod["exits"]
     } <= VERSION_1
 
 

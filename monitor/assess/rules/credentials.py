@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from monitor.assess.listener_memory import dying_of, last_words, restarts
+from monitor.assess.listener_memory import exit_caused_by, exit_evidence, restarts
 from monitor.assess.outages import common_faults
 from monitor.assess.rule import RESTART_LISTENER, Rule, filled
 from monitor.assess.view import MemberView, View
@@ -141,16 +141,16 @@ def _hints_for(member: MemberView, refusal: Refusal) -> tuple[str, ...]:
 def _credentials_rejected(view: View) -> Iterator[Finding]:
     """Report that GitHub refuses a listener's login, for a reason that its log shows."""
     for member in view.members:
-        death = dying_of(member, *LOGIN_REFUSED)
+        exit_info = exit_caused_by(member, *LOGIN_REFUSED)
         listener = member.listener
-        if death is None or listener is None:
+        if exit_info is None or listener is None:
             continue
-        refusal = REFUSALS.get(death.cause, OUTDATED)
+        refusal = REFUSALS.get(exit_info.cause, OUTDATED)
         reason = refusal.why.format_map(member.names)
         yield CREDENTIALS_REJECTED.finding(
             member.name,
             f"GitHub refuses the login of {member.name}'s listener: {reason}.",
-            (last_words(member, death), restarts(member, listener)),
+            (exit_evidence(member, exit_info), restarts(member, listener)),
             health=Health.FAILED,
             names=member.names,
             hints=(*_hints_for(member, refusal), *(RESTART_LISTENER if refusal.renewed else ())),
@@ -198,8 +198,8 @@ def _credentials_rejected_everywhere(view: View) -> Iterator[Finding]:
     """Report that GitHub refuses the login of a pool's listeners in all clusters at once."""
     for pool in sorted(view.pools):
         for common in common_faults(view, pool, CREDENTIALS_REJECTED.family):
-            deaths = [member.listener.death for member in common.members if member.listener is not None]
-            causes = {death.cause for death in deaths if death is not None}
+            exits = [member.listener.best_exit for member in common.members if member.listener is not None]
+            causes = {exit_info.cause for exit_info in exits if exit_info is not None}
             refusal = REFUSALS.get(next(iter(causes), ExitCause.CREDENTIALS), OUTDATED)
             first = common.members[0]
             why, hints = refusal.shared.format_map(first.names), _hints_for(first, refusal)

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Mapping
 
-from monitor.assess.conflict import hard_kill, lonely
+from monitor.assess.conflict import hard_kill, unexplained_conflict_since
 from monitor.assess.rule import Rule
 from monitor.assess.view import GitHubView, MemberView, View
 from monitor.model.github import ServiceStatus
@@ -57,17 +57,17 @@ def _github_unwell(view: View) -> Iterator[Finding]:
 
 def _unlisted(view: View, github: GitHubView) -> Iterator[Finding]:
     """Yield a finding if GitHub has failed to list queued jobs for ``queue_age``; only the clusters show waits then."""
-    spell, seen = view.memory.unlisted.get(github.name), github.observation
-    if seen is None or spell is None or spell.last < seen.at or spell.lasted < view.thresholds.queue_age:
+    period, seen = view.memory.unlisted.get(github.name), github.observation
+    if seen is None or period is None or period.last < seen.at or period.lasted < view.thresholds.queue_age:
         return
-    sentence = f"GitHub has failed to list queued jobs for {span(spell.lasted)}, so long waits may go unnoticed."
+    sentence = f"GitHub has failed to list queued jobs for {span(period.lasted)}, so long waits may go unnoticed."
     yield GITHUB_UNWELL.finding(
         github.name,
         sentence,
-        tuple(Evidence(spell.last, Path.GITHUB, gap.reason) for gap in seen.gaps if gap.part == "queue"),
+        tuple(Evidence(period.last, Path.GITHUB, gap.reason) for gap in seen.gaps if gap.part == "queue"),
         health=Health.HEALTHY,
         names={"connection": github.name},
-        since=spell.since,
+        since=period.since,
         reaction=Reaction.ALERT,
         severity=Severity.INFO,
     )
@@ -125,7 +125,7 @@ def _listeners(view: View, connection: str) -> tuple[Evidence, ...]:
 
 def _together(view: View, found: Mapping[str, list[MemberView]]) -> bool:
     """Return whether the clusters' conflicts began within the correlation window; if not, they have separate causes."""
-    began = [min(lonely(view, member) or 0.0 for member in members) for members in found.values()]
+    began = [min(unexplained_conflict_since(view, member) or 0.0 for member in members) for members in found.values()]
     return max(began) - min(began) <= view.thresholds.correlation_window
 
 
@@ -133,13 +133,13 @@ def _trouble(view: View, member: MemberView) -> str:
     listener = member.listener
     if listener is None:
         return ""
-    since = lonely(view, member)
+    since = unexplained_conflict_since(view, member)
     if since is not None:
         killed = hard_kill(member)
         left = killed is not None and 0.0 <= since - killed.at <= view.thresholds.session_grace
         return "" if left else _NO_SESSION
-    death = listener.death
-    return _COMMON.get(death.cause, "") if death is not None and listener.looping else ""
+    exit_info = listener.best_exit
+    return _COMMON.get(exit_info.cause, "") if exit_info is not None and listener.looping else ""
 
 
 GITHUB_UNWELL = Rule(

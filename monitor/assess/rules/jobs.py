@@ -63,12 +63,12 @@ JOBS_BOUND_IN_VAIN = Rule(
 def _jobs_not_scaled(view: View) -> Iterator[Finding]:
     """Report that a listener has assigned jobs that do not run, and requests no runners for them."""
     for member in view.members:
-        spell, reported, own = member.memory.unserved, member.gauges, member.scale_set
-        if spell is None or reported is None or own is None:
+        period, reported, own = member.memory.unserved, member.gauges, member.scale_set
+        if period is None or reported is None or own is None:
             continue
         # In a busy scale set there is always a newly assigned job. A job that starts proves that runners are requested.
-        since = max(spell.since, member.last_job_at or spell.since)
-        if spell.last - since < member.thresholds.pending_after:
+        since = max(period.since, member.last_job_at or period.since)
+        if period.last - since < member.thresholds.pending_after:
             continue
         full = own.max_runners is not None and (reported.running or 0) >= own.max_runners > 0
         if full or (reported.assigned or 0) <= (reported.running or 0):
@@ -77,7 +77,7 @@ def _jobs_not_scaled(view: View) -> Iterator[Finding]:
         why = "maxRunners is 0" if own.max_runners == 0 else "it asks for no more runners"
         sentence = (
             f"The listener of {member.name} has {jobs} assigned and {reported.running} running for "
-            f"{span(spell.last - since)}, and {why}: the others wait where no runner will take them."
+            f"{span(period.last - since)}, and {why}: the others wait where no runner will take them."
         )
         yield JOBS_NOT_SCALED.finding(
             member.name,
@@ -162,7 +162,7 @@ def _jobs_fail(view: View) -> Iterator[Finding]:
     Where all fail within seconds, the member is free again at once and attracts most jobs.
     """
     for member in view.members:
-        if not tally_of(member).marks and not member.saw.lost:
+        if not tally_of(member).marks and not member.group_memory.lost:
             continue
         counted = ((window, ended(member, view.now, window)) for window in WINDOWS)
         window, jobs = next(((window, jobs) for window, jobs in counted if jobs and _failing(jobs)), (0.0, None))
@@ -209,7 +209,7 @@ def _failures(jobs: JobCounts, window: float) -> str:
 
 
 def _counted_fact(member: MemberView, text: str) -> Evidence:
-    return member.github_fact(text) if member.saw.jobs.read else member.cluster_fact(text)
+    return member.github_fact(text) if member.group_memory.jobs.read else member.cluster_fact(text)
 
 
 def _more_than_usual(view: View, member: MemberView) -> Finding | None:
@@ -375,6 +375,6 @@ UNEXPLAINED = Rule(
     runbook="unexplained",
     alert="ArcMonitorFinding",
     traits=Trait.SYMPTOM | Trait.MAYBE_GITHUB,
-    mended=True,
+    repairable=True,
     second_look=True,
 )

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from statistics import median
 
 from monitor.assess.conflict import duplicates, loses, same_id, unwatched_double
-from monitor.assess.listener_memory import last_words, restarts
+from monitor.assess.listener_memory import exit_evidence, restarts
 from monitor.assess.rule import RESTART_LISTENER, Rule
 from monitor.assess.view import ListenerView, MemberView, View, steady_after
 from monitor.model.kubernetes import LOGIN_REFUSED, ExitCause, ListenerExit
@@ -115,8 +115,8 @@ def _listener_crash_loop(view: View) -> Iterator[Finding]:
         listener = member.listener
         if listener is None or not listener.looping or listener.conflicted or member.orphans:
             continue
-        death = listener.death
-        cause = death.cause if death else ExitCause.OTHER
+        exit_info = listener.best_exit
+        cause = exit_info.cause if exit_info else ExitCause.OTHER
         if cause in _NAMED or duplicates(view, member) or same_id(view, member):
             continue
         if loses(member) and unwatched_double(view, member):
@@ -125,37 +125,37 @@ def _listener_crash_loop(view: View) -> Iterator[Finding]:
 
 
 def _loop_finding(member: MemberView, listener: ListenerView, cause: ExitCause) -> Finding:
-    death = listener.death
+    exit_info = listener.best_exit
     window = span(member.thresholds.churn_window)
     times = count(listener.starts, "time")
-    sentence = f"The listener of {member.name} started {times} within {window}: {_why(member, cause, death)}."
+    sentence = f"The listener of {member.name} started {times} within {window}: {_why(member, cause, exit_info)}."
     return LISTENER_CRASH_LOOP.finding(
         member.name,
         sentence,
-        (restarts(member, listener), *((last_words(member, death),) if death else ())),
+        (restarts(member, listener), *((exit_evidence(member, exit_info),) if exit_info else ())),
         health=Health.DEGRADED,
-        names=member.names | {"api_address": _api_address(death)},
+        names=member.names | {"api_address": _api_address(exit_info)},
         # Listeners of other clusters often use the same credentials, and so share the rate limit.
         reaction=Reaction.HOLD if cause is ExitCause.RATE_LIMIT else None,
         hints=_CAUSES[cause][1] if cause in _CAUSES else (*_LOOK, *_GITOPS),
     )
 
 
-def _why(member: MemberView, cause: ExitCause, death: ListenerExit | None) -> str:
+def _why(member: MemberView, cause: ExitCause, exit_info: ListenerExit | None) -> str:
     """Return why it restarts: the known cause, else its last log line."""
     if cause in _CAUSES:
         return _CAUSES[cause][0].format(cluster=member.member.cluster)
-    if death is not None and death.line:
-        return f'its last log line was "{death.line}"'
+    if exit_info is not None and exit_info.line:
+        return f'its last log line was "{exit_info.line}"'
     pod = member.listener.pod if member.listener else None
     if pod is None or pod.last_log_at is None:
         return "the cause is unknown, its log could not be read yet"
     return "the cause is unknown, the log of the present one does not show it"
 
 
-def _api_address(death: ListenerExit | None) -> str:
+def _api_address(exit_info: ListenerExit | None) -> str:
     """Return the address of the cluster's API that a listener could not patch its EphemeralRunnerSet at."""
-    found = _PATCHED.search(death.line) if death else None
+    found = _PATCHED.search(exit_info.line) if exit_info else None
     return found[1] if found else "the address of the cluster's API"
 
 
@@ -272,7 +272,7 @@ def _rhythm_finding(member: MemberView, listener: ListenerView, found: Rhythm) -
         why = f"about every {every}, at regular intervals: something with that period ends it"
     else:
         why = f"{every} apart on average"
-    known = [death for death in listener.memory.exits if death.line]
+    known = [exit_info for exit_info in listener.memory.exits if exit_info.line]
     times = count(len(found.gaps), "time")
     return LISTENER_RESTARTS.finding(
         member.name,
@@ -280,7 +280,7 @@ def _rhythm_finding(member: MemberView, listener: ListenerView, found: Rhythm) -
         "is away.",
         (
             member.cluster_fact(f"listener {listener.listener.name} ran for {_lives(found.gaps)} before it restarted"),
-            *(last_words(member, death) for death in known),
+            *(exit_evidence(member, exit_info) for exit_info in known),
         ),
         health=Health.DEGRADED,
         names=member.names,

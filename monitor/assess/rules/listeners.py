@@ -100,23 +100,23 @@ def _node_lost(listener: ListenerView | None) -> bool:
 
 
 def _no_listener(member: MemberView) -> tuple[float, str] | None:
-    scale_set, spell = member.scale_set, member.memory.unlistened
-    if scale_set is None or spell is None or scale_set.phase == "Outdated":
+    scale_set, period = member.scale_set, member.memory.unlistened
+    if scale_set is None or period is None or scale_set.phase == "Outdated":
         return None
     if scale_set.scale_set_id is None:
-        return spell.since, f"scale set {scale_set.name} is not registered at GitHub, so it has no AutoscalingListener"
-    return spell.since, f"scale set {scale_set.name} has no AutoscalingListener"
+        return period.since, f"scale set {scale_set.name} is not registered at GitHub, so it has no AutoscalingListener"
+    return period.since, f"scale set {scale_set.name} has no AutoscalingListener"
 
 
 def _no_pod(member: MemberView, listener: ListenerView) -> tuple[float, str] | None:
-    spell = listener.memory.absent
-    if spell is None or listener.pods is None or listener.looping or listener.conflicted:
+    period = listener.memory.absent
+    if period is None or listener.pods is None or listener.looping or listener.conflicted:
         return None
     pod = listener.pod
     if pod is None and member.scale_set is not None and member.scale_set.phase == "Outdated":
         return None
     if pod is None:
-        return spell.since, f"AutoscalingListener {listener.listener.name} has no pod"
+        return period.since, f"AutoscalingListener {listener.listener.name} has no pod"
     if _stuck_starting(pod):
         return None
     if pod.deleting:
@@ -124,7 +124,7 @@ def _no_pod(member: MemberView, listener: ListenerView) -> tuple[float, str] | N
     else:
         node = f"node {pod.node}, which" if pod.node else "a node that"
         state = f"on {node} does not answer" if pod.node_lost else f"{pod.phase} {pod.reason}".strip()
-    return spell.since, f"pod {pod.name} in cluster {member.member.cluster} is {state}"
+    return period.since, f"pod {pod.name} in cluster {member.member.cluster} is {state}"
 
 
 LISTENER_POD_MISSING = Rule(
@@ -142,7 +142,7 @@ LISTENER_POD_MISSING = Rule(
     sources=("ARC#4331", "ARC#4432", "ARC#4200", "ARC#4469"),
     runbook="listener-pod-missing",
     alert="ArcMonitorMemberFailed",
-    mended=True,
+    repairable=True,
 )
 
 
@@ -233,15 +233,15 @@ LISTENER_SILENT = Rule(
     sources=("ARC#3005", "ARC#3100", "ARC#3204"),
     runbook="listener-silent",
     alert="ArcMonitorMemberFailed",
-    mended=True,
+    repairable=True,
 )
 
 
-def _listener_astray(view: View) -> Iterator[Finding]:
+def _listener_outdated(view: View) -> Iterator[Finding]:
     """Report that a listener has another scale set id, URL or EphemeralRunnerSet than its scale set."""
     for member in view.members:
-        spell, listener = member.memory.astray, member.listener
-        if spell is None or listener is None or spell.lasted < view.thresholds.listener_absent:
+        period, listener = member.memory.stale_listener, member.listener
+        if period is None or listener is None or period.lasted < view.thresholds.listener_absent:
             continue
         listeners = (listener.listener,)
         text = stray(Matched(scale_sets=member.scale_sets, listeners=listeners, runner_sets=member.runner_sets))
@@ -249,12 +249,12 @@ def _listener_astray(view: View) -> Iterator[Finding]:
             continue
         yield LISTENER_ASTRAY.finding(
             member.name,
-            f"The listener of {member.name} has been out of date for {span(spell.lasted)}: {text}. ARC has not "
+            f"The listener of {member.name} has been out of date for {span(period.lasted)}: {text}. ARC has not "
             "recreated it.",
             (member.cluster_fact(f"AutoscalingListener {listener.listener.name}: {text}"),),
             health=Health.DEGRADED,
             names=member.names,
-            since=spell.since,
+            since=period.since,
         )
 
 
@@ -268,7 +268,7 @@ LISTENER_ASTRAY = Rule(
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
-    find=_listener_astray,
+    find=_listener_outdated,
     hints=(
         "kubectl --context {context} -n {listener_namespace} get autoscalinglistener {listener} -o yaml",
         "kubectl --context {context} -n {namespace} get ephemeralrunnersets",

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from monitor.assess.memory_update import jolted
+from monitor.assess.memory_update import timing_unreliable
 from monitor.assess.rule import Rule
 from monitor.assess.view import View
 from monitor.model.signal import Answer, Path
@@ -22,7 +22,7 @@ def _observer_blind(view: View) -> Iterator[Finding]:
 
 def _time(view: View) -> tuple[Evidence, ...]:
     observer = view.snapshot.observer
-    if jolted(observer, view.fleet.timing):
+    if timing_unreliable(observer, view.fleet.timing):
         text = (
             f"the wall clock jumped by {span(abs(observer.clock_jump))}"
             if observer.clock_jump

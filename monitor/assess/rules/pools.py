@@ -299,34 +299,34 @@ STANDBY_UNTESTED = Rule(
 )
 
 
-SPELLS = 3
+PERIODS = 3
 """Short failures within the window from which on they are reported."""
 
 
 def _flapping(view: View) -> Iterator[Finding]:
     """Report that a member fails again and again and recovers before a switch, so users are affected each time."""
     for member in view.members:
-        spells = _spells(view, member)
-        if len(spells) < SPELLS or _common_cause(view, member):
+        periods = _periods(view, member)
+        if len(periods) < PERIODS or _common_cause(view, member):
             continue
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
-        ago = span(max(0.0, view.now - spells[-1]))
+        ago = span(max(0.0, view.now - periods[-1]))
         text = (
-            f"it began to fail {count(len(spells), 'time')} within {span(view.now - spells[0])}, the last time {ago} "
+            f"it began to fail {count(len(periods), 'time')} within {span(view.now - periods[0])}, the last time {ago} "
             "ago"
         )
         yield FLAPPING.finding(
             member.name,
             f"{member.name} flaps: {text}, and recovered each time before the fault was confirmed, so no jobs are "
             "moved.",
-            (member.cluster_fact(text, spells[-1]),),
+            (member.cluster_fact(text, periods[-1]),),
             health=Health.HEALTHY,
             names=member.names | ({"target": others[0]} if others else {}),
-            since=spells[0],
+            since=periods[0],
         )
 
 
-def _spells(view: View, member: MemberView) -> tuple[float, ...]:
+def _periods(view: View, member: MemberView) -> tuple[float, ...]:
     track = view.memory.tracks.get(member.subject)
     if track is None or not track.relapses:
         return ()
@@ -340,7 +340,7 @@ def _common_cause(view: View, member: MemberView) -> bool:
     if member.github is not None and view.findings.get(member.github.subject):
         return True
     others = (other for other in view.pools.get(member.pool.name, ()) if other.name != member.name)
-    return any(len(_spells(view, other)) >= SPELLS for other in others)
+    return any(len(_periods(view, other)) >= PERIODS for other in others)
 
 
 FLAPPING = Rule(

@@ -260,7 +260,7 @@ def _place(member: MemberView) -> tuple[str, str, str]:
 
 def _always_idle(member: MemberView) -> int:
     """Return how many runners of the member's group were idle for an hour or longer."""
-    idle = member.saw.idle
+    idle = member.group_memory.idle
     return 0 if idle is None or member.spread else idle.low or 0
 
 

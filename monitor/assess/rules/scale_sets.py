@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from monitor.assess.checks import registered
-from monitor.assess.listener_memory import dying_of, last_words, restarts
+from monitor.assess.listener_memory import exit_caused_by, exit_evidence, restarts
 from monitor.assess.matching import in_group, place, same_name
-from monitor.assess.memory import Spell
+from monitor.assess.memory import Period
 from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_LISTENER, Rule
 from monitor.assess.rules.sessions import DELETE_ORPHAN, left_behind
 from monitor.assess.runner_facts import busy_runners, unknown_to_github
@@ -234,16 +234,16 @@ JOB_LIMIT = 6 * 3600.0
 def _scale_set_rollout(view: View) -> Iterator[Finding]:
     """Report that after a change, ARC creates no listener until the runners of the former spec have ended."""
     for member in view.members:
-        spell, own = member.memory.rollout, member.scale_set
-        if spell is None or own is None or not member.runner_sets:
+        period, own = member.memory.rollout, member.scale_set
+        if period is None or own is None or not member.runner_sets:
             continue
-        idle = _idle_runners(member, own, member.at - spell.since)
+        idle = _idle_runners(member, own, member.at - period.since)
         number = sum(one.running + one.pending for one in member.runner_sets)
         left = count(number, "runner")
         sentence = (
-            f"A rollout of {member.name} has lasted for {span(member.at - spell.since)}: ARC creates no listener "
+            f"A rollout of {member.name} has lasted for {span(member.at - period.since)}: ARC creates no listener "
             f"until {left} of the former spec {('has' if number == 1 else 'have')} ended. "
-            f"{_outlook(member, spell, idle)}"
+            f"{_outlook(member, period, idle)}"
         )
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
         yield SCALE_SET_ROLLOUT.finding(
@@ -252,7 +252,7 @@ def _scale_set_rollout(view: View) -> Iterator[Finding]:
             (member.cluster_fact(f"{own.name} has no AutoscalingListener, and {left} left"),),
             health=Health.DEGRADED,
             names=member.names | ({"target": others[0]} if others else {}),
-            since=spell.since,
+            since=period.since,
             severity=Severity.TICKET if idle else Severity.INFO,
             hints=(*_IDLE, *_JOBS) if idle else _JOBS,
         )
@@ -270,11 +270,11 @@ def _idle_runners(member: MemberView, own: ScaleSet, lasted: float) -> int:
     return 0 if all_busy else max(own.min_runners, hanging)
 
 
-def _outlook(member: MemberView, spell: Spell, idle: int) -> str:
+def _outlook(member: MemberView, period: Period, idle: int) -> str:
     """Return how long new jobs may have to wait for the rollout."""
     if idle:
         return f"{count(idle, 'runner')} without a job will not end, so it lasts until they are removed"
-    more = spell.since + JOB_LIMIT - member.at
+    more = period.since + JOB_LIMIT - member.at
     if more <= 0:
         return "It lasts until the last job there has ended"
     return f"It lasts for at most {span(more)} more, unless a workflow sets a longer timeout-minutes"
@@ -321,10 +321,10 @@ def _scale_set_gone(view: View) -> Iterator[Finding]:
 
 def _dying(member: MemberView) -> tuple[Evidence, ...]:
     """Return evidence that the listener exits because GitHub does not know its scale set; () if it does not."""
-    death, listener = dying_of(member, ExitCause.NOT_FOUND), member.listener
-    if death is None or listener is None or member.scale_set is None:
+    exit_info, listener = exit_caused_by(member, ExitCause.NOT_FOUND), member.listener
+    if exit_info is None or listener is None or member.scale_set is None:
         return ()
-    return (last_words(member, death), restarts(member, listener))
+    return (exit_evidence(member, exit_info), restarts(member, listener))
 
 
 def _no_steady_listener(member: MemberView) -> bool:
@@ -359,7 +359,7 @@ SCALE_SET_GONE = Rule(
     sources=("ARC#3205", "ARC#3935", "ARC#4370", "cloudbase/garm#493"),
     runbook="scale-set-gone",
     alert="ArcMonitorMemberFailed",
-    mended=True,
+    repairable=True,
 )
 
 

@@ -8,7 +8,6 @@ from monitor.assess.conflict import (
     duplicates,
     holder_loses,
     left_open,
-    lonely,
     loses,
     losing_session,
     names_for,
@@ -16,10 +15,11 @@ from monitor.assess.conflict import (
     served_without_session,
     several,
     standing,
+    unexplained_conflict_since,
     unwatched_double,
     watched,
 )
-from monitor.assess.listener_memory import last_words, restarts
+from monitor.assess.listener_memory import exit_evidence, restarts
 from monitor.assess.matching import Holder, group_of, identity, in_order
 from monitor.assess.outages import common_faults
 from monitor.assess.rule import COMPARE_CLUSTERS, KEEP_SCALE_SET, RESTART_LISTENER, Rule, filled
@@ -70,7 +70,7 @@ def _loser(view: View, member: MemberView, mine: Holder, others: tuple[Holder, .
     facts: tuple[Evidence, ...] = (_inventory(member, others),)
     if listener is not None:
         facts += (restarts(member, listener),)
-        facts += (last_words(member, listener.death),) if listener.death else ()
+        facts += (exit_evidence(member, listener.best_exit),) if listener.best_exit else ()
     sentence = (
         f"{_twice(member, others)}: its listener loses the one session to the other. The configuration is wrong, not "
         "a cluster."
@@ -89,7 +89,11 @@ def _unwatched(view: View, member: MemberView) -> Iterator[Finding]:
         f"group {_group(member)}: its listener loses the one session to the other. The configuration is wrong, not a "
         "cluster."
     )
-    facts = (double, restarts(member, listener), *((last_words(member, listener.death),) if listener.death else ()))
+    facts = (
+        double,
+        restarts(member, listener),
+        *((exit_evidence(member, listener.best_exit),) if listener.best_exit else ()),
+    )
     yield DUPLICATE_SCALE_SET.finding(
         member.name, sentence, facts, health=Health.DEGRADED, names=member.names, hints=_FIND_THE_OTHER
     )
@@ -300,7 +304,7 @@ def _orphan_listener(view: View) -> Iterator[Finding]:
         for one in (listener, *orphans):
             if one.looping or one.conflicted:
                 facts.append(restarts(member, one))
-                facts.extend([last_words(member, one.death)] if one.death else [])
+                facts.extend([exit_evidence(member, one.best_exit)] if one.best_exit else [])
         orphan = orphans[0].listener
         yield ORPHAN_LISTENER.finding(
             member.name,
@@ -376,7 +380,7 @@ ORPHAN_LISTENER = Rule(
 def _stale_session(view: View) -> Iterator[Finding]:
     """Report a session conflict within the grace period; an earlier session may not have expired yet."""
     for member in view.members:
-        since = lonely(view, member)
+        since = unexplained_conflict_since(view, member)
         listener = member.listener
         if since is None or listener is None or member.at - since >= view.thresholds.session_grace:
             continue
@@ -403,10 +407,10 @@ def _stale_session(view: View) -> Iterator[Finding]:
 def _refusals(member: MemberView, listener: ListenerView) -> Iterator[Evidence]:
     """Yield evidence that a listener is refused its session, and of who may hold it."""
     if conflict := listener.memory.newest_exit(ExitCause.CONFLICT):
-        yield last_words(member, conflict)
+        yield exit_evidence(member, conflict)
     yield restarts(member, listener)
     if ended := left_open(member):
-        yield last_words(member, ended)
+        yield exit_evidence(member, ended)
     if served := served_without_session(member):
         yield served
 
@@ -448,7 +452,7 @@ STALE_SESSION = Rule(
 def _session_stuck(view: View) -> Iterator[Finding]:
     """Report that a session conflict outlasts the grace period, without a known second installation."""
     for member in view.members:
-        since = lonely(view, member)
+        since = unexplained_conflict_since(view, member)
         listener = member.listener
         if since is None or listener is None or member.at - since < view.thresholds.session_grace:
             continue
@@ -500,7 +504,7 @@ SESSION_STUCK = Rule(
     alert="ArcMonitorSessionConflict",
     traits=Trait.MAYBE_GITHUB,
     family="conflict",
-    mended=True,
+    repairable=True,
 )
 
 

@@ -91,7 +91,7 @@ SCALE_SET_OUTDATED = Rule(
     sources=("ARC#4595", "ARC#4601", "ARC#4660", "ARC PR#4404"),
     runbook="scale-set-outdated",
     alert="ArcMonitorMemberFailed",
-    mended=True,
+    repairable=True,
 )
 
 

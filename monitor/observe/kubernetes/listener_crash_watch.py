@@ -64,7 +64,7 @@ class WatchedListener:
     Attributes:
         until: when the watch ends, by the clock.
         born: creation times of its pods, by UID.
-        deaths: exits by pod UID.
+        exits: exits by pod UID.
         newest: last known state of its pod; None after the pod was deleted.
         serving: whether one of its pods got its session.
         followed: UID of the pod whose log ``follower`` reads or has read.
@@ -72,7 +72,7 @@ class WatchedListener:
 
     until: float
     born: dict[str, float] = field(default_factory=dict)
-    deaths: dict[str, ListenerExit] = field(default_factory=dict)
+    exits: dict[str, ListenerExit] = field(default_factory=dict)
     newest: ListenerPod | None = None
     serving: bool = False
     followed: str = ""
@@ -81,14 +81,14 @@ class WatchedListener:
     @property
     def explained(self) -> bool:
         """Return whether any exit has a known cause."""
-        return any(each.cause is not ExitCause.OTHER for each in self.deaths.values())
+        return any(each.cause is not ExitCause.OTHER for each in self.exits.values())
 
-    def die(self, death: ListenerExit) -> None:
+    def add_exit(self, exit_info: ListenerExit) -> None:
         """Record an exit, or add what another reading says about it."""
-        known = self.deaths.get(death.pod_uid)
-        self.deaths[death.pod_uid] = death if known is None else merged(known, death)
-        for uid in sorted(self.deaths, key=lambda uid: self.deaths[uid].at)[:-_KEPT]:
-            del self.deaths[uid]
+        known = self.exits.get(exit_info.pod_uid)
+        self.exits[exit_info.pod_uid] = exit_info if known is None else merged(known, exit_info)
+        for uid in sorted(self.exits, key=lambda uid: self.exits[uid].at)[:-_KEPT]:
+            del self.exits[uid]
 
 
 def merged(known: ListenerExit, later: ListenerExit) -> ListenerExit:
@@ -106,19 +106,19 @@ class CrashReport:
     """Results of watching one listener so far.
 
     Attributes:
-        deaths: exits of its pods, oldest first.
+        exits: exits of its pods, oldest first.
         newest: last known state of its pod.
         serving: whether one of its pods got its session.
     """
 
-    deaths: tuple[ListenerExit, ...]
+    exits: tuple[ListenerExit, ...]
     newest: ListenerPod | None
     serving: bool
 
     @property
     def explained(self) -> bool:
         """Return whether any exit has a known cause."""
-        return any(each.cause is not ExitCause.OTHER for each in self.deaths)
+        return any(each.cause is not ExitCause.OTHER for each in self.exits)
 
 
 class FocusedProbe:
@@ -177,8 +177,8 @@ class FocusedProbe:
         now = self._clock.now()
         caught: dict[Key, CrashReport] = {}
         for key, mark in tuple(self._marks.items()):
-            deaths = tuple(sorted(mark.deaths.values(), key=lambda death: death.at))
-            caught[key] = CrashReport(deaths, mark.newest, mark.serving)
+            exits = tuple(sorted(mark.exits.values(), key=lambda exit_info: exit_info.at))
+            caught[key] = CrashReport(exits, mark.newest, mark.serving)
             if mark.explained or now >= mark.until:
                 self._drop(key)
                 if mark.explained:
@@ -256,8 +256,8 @@ class FocusedProbe:
         mark.born[pod.uid] = pod.created_at
         for uid in sorted(mark.born, key=lambda uid: mark.born[uid])[:-_KEPT]:
             del mark.born[uid]
-        for death in pod.exits:
-            mark.die(death)
+        for exit_info in pod.exits:
+            mark.add_exit(exit_info)
         if gone:
             mark.newest = None if mark.newest is None or mark.newest.uid == pod.uid else mark.newest
             return
@@ -291,7 +291,7 @@ class FocusedProbe:
         if reading.cause is None:
             return
         at = self._clock.now() if reading.said_at is None else reading.said_at
-        mark.die(ListenerExit(_owner(mark.born, uid, reading.said_at), at, reading.cause, reading.line))
+        mark.add_exit(ListenerExit(_owner(mark.born, uid, reading.said_at), at, reading.cause, reading.line))
 
 
 def _owner(born: Mapping[str, float], uid: str, said_at: float | None) -> str:

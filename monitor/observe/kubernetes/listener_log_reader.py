@@ -176,11 +176,11 @@ class ListenerWatch:
     def _merge(self, key: Key, found: _Found | None, caught: CrashReport) -> None:
         if found is None or (found.pod is None and caught.newest is None):
             # The listener has no pod at the moment: the exits are reported with the next one.
-            self._held[key] = tuple(_joined(self._held.get(key, ()), caught.deaths))
+            self._held[key] = tuple(_joined(self._held.get(key, ()), caught.exits))
             return
         if caught.newest is not None and (found.pod is None or found.pod.created_at <= caught.newest.created_at):
             found.pod = caught.newest
-        found.exits = _joined(found.exits, caught.deaths)
+        found.exits = _joined(found.exits, caught.exits)
 
     def _plan(self, found: Mapping[Key, _Found], suspects: Mapping[str, str], now: float) -> list[tuple[Key, Interest]]:
         wanted: list[tuple[Interest, float, Key]] = []
@@ -311,13 +311,13 @@ def _died_in_place(pod: ListenerPod) -> bool:
 def _joined(known: Sequence[ListenerExit], more: Iterable[ListenerExit]) -> list[ListenerExit]:
     """Merge exits from pod states and logs."""
     joined = list(known)
-    for death in more:
+    for exit_info in more:
         for index, each in enumerate(joined):
-            if each.pod_uid == death.pod_uid:
-                joined[index] = merged(death, each)
+            if each.pod_uid == exit_info.pod_uid:
+                joined[index] = merged(exit_info, each)
                 break
         else:
-            joined.append(death)
+            joined.append(exit_info)
     return joined
 
 

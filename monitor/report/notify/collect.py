@@ -14,8 +14,8 @@ from monitor.report.alerts import (
     BASE_URL,
     EXPLAINS_OTHERS,
     LASTS,
-    MENDED,
     NEEDS_HUMAN,
+    REPAIRABLE,
     STANDBY_NOT_READY,
     SWITCH_BLOCKED,
     SWITCH_INCOMPLETE,
@@ -263,7 +263,7 @@ def _policies(fleet: Fleet, name: str) -> list[Policy]:
 
 def _passes(verdict: Verdict, finding: Finding, *, early: bool, target: bool) -> bool:
     """Return whether the next reading may clear it, as with faults that only delay the first jobs after a switch."""
-    if early or finding.code in MENDED:
+    if early or finding.code in REPAIRABLE:
         return target
     # The verdicts of GitHub and of the daemon itself fail with their first reading.
     at_once = finding.subject.kind in {SubjectKind.GITHUB, SubjectKind.OBSERVER}

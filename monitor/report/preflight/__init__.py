@@ -80,8 +80,8 @@ def _failover(present: Present) -> Iterator[Row]:
     fleet, assessment = present.fleet, present.assessment
     read = all(assessment.gates[member.name] is not GateState.UNKNOWN for member in fleet.members)
     states = {name: observed(pool, assessment.gates) for name, pool in fleet.pools.items()} if read else None
-    found = obstacles(fleet, states, assessment.strangers)
-    together = {name: str(group) for group in groups(fleet, assessment.strangers) for name in group.pools}
+    found = obstacles(fleet, states, assessment.unmanaged)
+    together = {name: str(group) for group in groups(fleet, assessment.unmanaged) for name in group.pools}
     now = takeovers(replace(present, situation=Situation(states))) if states else {}
     for name, pool in fleet.pools.items():
         area = Area(f"pool {name}")

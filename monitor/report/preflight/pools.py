@@ -197,7 +197,7 @@ def _session(area: Area, member: MemberView, one: ScaleSet, now: float) -> Row:
     if len(listeners) > 1:
         hint = f"arc-monitor explain {member.pool.name} shows which one is left over"
         return area.failed("listener", f"{found.text}; only one can have the session", hint)
-    exits = [death.at for each in listeners for pod in each.pods or () for death in pod.exits]
+    exits = [exit_info.at for each in listeners for pod in each.pods or () for exit_info in pod.exits]
     text = f"{found.text}; {_removal(one, max(exits, default=None), now)}"
     return area.failed("listener", text, f"arc-monitor explain {member.name}")
 

@@ -300,7 +300,7 @@ def _any_target(patch: pytest.MonkeyPatch) -> None:
 
 
 def _clock_ignored(patch: pytest.MonkeyPatch) -> None:
-    patch.setattr(memory_update, "jolted", lambda *_: False)
+    patch.setattr(memory_update, "timing_unreliable", lambda *_: False)
 
 
 def _unknown_is_ready(patch: pytest.MonkeyPatch) -> None:

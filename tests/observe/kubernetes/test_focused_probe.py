@@ -155,8 +155,8 @@ async def test_the_exit_code_of_the_state_and_the_cause_of_the_log_are_one_death
         world.log.say(said(world.clock.at, CONFLICT))
 
     world.at_nap(1, die)
-    (death,) = only(await world.poll()).exits
-    assert (death.cause, death.exit_code) == (ExitCause.CONFLICT, 1)
+    (exit_info,) = only(await world.poll()).exits
+    assert (exit_info.cause, exit_info.exit_code) == (ExitCause.CONFLICT, 1)
 
 
 async def test_words_older_than_the_new_pod_are_the_old_pods(world: World) -> None:
@@ -211,8 +211,8 @@ async def test_a_listener_that_exits_soon_after_it_got_its_session_is_heard_too(
     world.watch.say(event("DELETED", world.dead("a")))
     await asyncio.sleep(0)
     world.show(world.pod("b", 1.0))
-    (death,) = only(await world.poll()).exits
-    assert death.line.startswith("failed to get message")
+    (exit_info,) = only(await world.poll()).exits
+    assert exit_info.line.startswith("failed to get message")
 
 
 @pytest.mark.parametrize("log_first", [True, False])
@@ -220,9 +220,9 @@ def test_words_of_an_unknown_kind_are_kept_in_any_order(*, log_first: bool) -> N
     said_so = ListenerExit("a", 99.0, ExitCause.OTHER, "words that no pattern knows")
     ended = ListenerExit("a", 100.0, ExitCause.OTHER, exit_code=1)
     watched = WatchedListener(until=200.0)
-    for death in (said_so, ended) if log_first else (ended, said_so):
-        watched.die(death)
-    assert watched.deaths == {"a": replace(ended, line=said_so.line)}
+    for exit_info in (said_so, ended) if log_first else (ended, said_so):
+        watched.add_exit(exit_info)
+    assert watched.exits == {"a": replace(ended, line=said_so.line)}
 
 
 # Beside the polls.

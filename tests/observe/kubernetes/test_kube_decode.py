@@ -111,9 +111,14 @@ def test_a_running_pod_is_read() -> None:
 def test_a_stopped_pod_has_its_exit_status() -> None:
     message = "2026/01/05 07:37:55 Application returned an error: x RunnerScaleSetSessionConflictException"
     value = one(decode.PODS, objects.pod(state=objects.terminated(message=message), phase="Failed"))
-    (death,) = value.exits
+    (exit_info,) = value.exits
     assert value.state is ContainerState.TERMINATED
-    assert (death.pod_uid, death.at, death.cause, death.exit_code) == ("uid-1", CREATED_AT, ExitCause.CONFLICT, 1)
+    assert (exit_info.pod_uid, exit_info.at, exit_info.cause, exit_info.exit_code) == (
+        "uid-1",
+        CREATED_AT,
+        ExitCause.CONFLICT,
+        1,
+    )
 
 
 def test_a_restart_in_place_is_an_exit_too() -> None:

@@ -132,12 +132,12 @@ async def test_last_log_lines_are_read_between_polls(plane: ControlPlane, arc: A
         await asyncio.to_thread(arc.crash_cycle, listener, CONFLICT)
         for _ in range(20):
             seen = await probe.poll(frozenset({listener}))
-            deaths = [each for pod in seen.listener_pods or () for each in pod.exits if each.pod_uid == uid]
-            if deaths and deaths[0].cause is not ExitCause.OTHER and deaths[0].exit_code is not None:
+            exits = [each for pod in seen.listener_pods or () for each in pod.exits if each.pod_uid == uid]
+            if exits and exits[0].cause is not ExitCause.OTHER and exits[0].exit_code is not None:
                 break
     finally:
         await probe.close()
-    assert [(each.cause, each.exit_code) for each in deaths] == [(ExitCause.CONFLICT, 1)]
+    assert [(each.cause, each.exit_code) for each in exits] == [(ExitCause.CONFLICT, 1)]
     assert seen.gaps == ()
 
 

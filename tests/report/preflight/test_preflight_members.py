@@ -151,8 +151,8 @@ def test_controllers_of_two_versions() -> None:
 )
 def test_how_long_github_keeps_a_set_whose_listener_died(age: float, dead_for: float, words: str) -> None:
     own = scale_set("west", created_at=NOW - age * DAY)
-    death = ListenerExit("gone", NOW - dead_for * DAY, ExitCause.OTHER)
-    dead = replace(pod(listener(own)), state=ContainerState.TERMINATED, exits=(death,))
+    exit_info = ListenerExit("gone", NOW - dead_for * DAY, ExitCause.OTHER)
+    dead = replace(pod(listener(own)), state=ContainerState.TERMINATED, exits=(exit_info,))
     rows = bad(Found(observed={"west": only_sets(own, listener_pods=(dead,))}).rows())
     row = next(row for row in rows if row.check == "listener")
     assert words in row.text
