@@ -146,7 +146,7 @@ class JobLookup:
         if budget is not None and budget.remaining < RESERVE * budget.limit:
             wait = max(wait, budget.reset_at - now)
         if wait > 0:
-            message = f"lookups have used their share of GitHub's rate limit; try again in {wait + 1:.0f} s"
+            message = f"lookups have used their share of GitHub's rate limit; try again in {wait + 1:.0f}s"
             raise Refused(UnknownCause.RATE_LIMITED, message)
 
     async def _client(self, access: GitHubAccess, settings: Settings) -> GitHubClient:

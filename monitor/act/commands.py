@@ -106,12 +106,12 @@ def drained(fleet: Fleet, request: Request, intents: Sequence[Intent], assessmen
     waited = now - max(shut.values())
     late = _late(fleet, shut, assessment)
     if len(known) == len(counts) and not sum(known):
-        text = f"{counted} jobs were counted behind the shut gates; none is running {waited:.0f} s later"
+        text = f"{counted} jobs were counted behind the shut gates; none is running {waited:.0f}s later"
         code = "incomplete" if late else request.code
         return replace(request, code=code, answer=f"{request.answer}\n{text}{late}", arguments=arguments)
     left = f"{sum(known)} jobs" if len(known) == len(counts) else "an unknown number of jobs"
     if waited > DRAIN_WITHIN:
-        text = f"after {waited / 3600:.0f} h {left} are still running behind the shut gates"
+        text = f"after {waited / 3600:.0f}h {left} are still running behind the shut gates"
         return replace(request, code="incomplete", answer=f"{request.answer}\n{text}{late}", arguments=arguments)
     where = ", ".join(str(gate) for gate, count in counts.items() if count != 0)
     text = f"the gates are as desired; {left} are still running in {where}"
@@ -127,7 +127,7 @@ def _busy(fleet: Fleet, gate: GateRef, assessment: Assessment) -> int | None:
 def _late(fleet: Fleet, shut: Mapping[GateRef, float], assessment: Assessment) -> str:
     """Return a sentence on jobs that started long after their gate was shut; empty if there are none."""
     found = [
-        f"{member.name} {at - since:.0f} s after"
+        f"{member.name} {at - since:.0f}s after"
         for gate, since in shut.items()
         for member in fleet.sharing(gate)
         if (at := assessment.last_job_at.get(member.name)) is not None and at > since + SETTLED
@@ -253,7 +253,7 @@ class Commands:
         late = now - at if scheduled else min(now - (at or request.at), now - (looked_before or 0.0))
         # The operator may have left since, so no gate moves unexpectedly.
         if late > LAPSES_AFTER and request.verb not in _NO_LAPSE:
-            raise Refused("lapsed", f"due {late / 60:.0f} min ago, while no daemon was running; ask again")
+            raise Refused("lapsed", f"due {late / 60:.0f}m ago, while no daemon was running; ask again")
         if premise := request.arguments.get(PREMISE):
             await self._check_premise(request, premise, latest)
         if self._planner.knows(request.verb):

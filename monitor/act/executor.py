@@ -391,7 +391,7 @@ class Executor:
             return ""
         now = self._clock.now()
         if now < assessment.quiet_until:
-            return f"quiet start: {assessment.quiet_until - now:.0f} s more of monitoring before the first change"
+            return f"quiet start: {assessment.quiet_until - now:.0f}s more of monitoring before the first change"
         if owes_a_gate(intent):
             return ""
         for pool in intent.pools:
@@ -424,7 +424,7 @@ class Executor:
             if self._canaries is not None:
                 await self._canaries.run(intent)
             return intent
-        text = f"no job was seen to start in {within:.0f} s"
+        text = f"no job was seen to start in {within:.0f}s"
         return await self._record(plan.recorded(intent, step, text, (), now, proven=False))
 
     async def _record(self, intent: Intent) -> Intent:

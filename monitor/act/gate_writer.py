@@ -73,7 +73,7 @@ class Guard:
         # Checked last, as time passes during the other checks.
         needed = self._fleet.timing.request_timeout + LEASE_MARGIN
         if self._lease.remaining() < needed:
-            raise Transient(f"request not sent: the leader lease expires in less than {needed:.0f} s")
+            raise Transient(f"request not sent: the leader lease expires in less than {needed:.0f}s")
 
 
 log = structlog.get_logger(__name__)

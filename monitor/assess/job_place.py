@@ -28,7 +28,7 @@ _HOSTED = re.compile(r"(ubuntu|windows|macos)-(latest|slim|\d)")
 
 _RESULTS = {"success": "it succeeded", "failure": "it failed", "timed_out": "it ran into its time limit"}
 _STRANDING = frozenset({StrandingState.YES, StrandingState.PROBABLY})
-_STAYS = "It stays queued until GitHub cancels it after 24 h."
+_STAYS = "It stays queued until GitHub cancels it after 24h."
 
 
 def explain(reading: JobReading, clusters: ClusterReading, limits: Thresholds, now: float) -> JobPlace:
@@ -303,7 +303,7 @@ def _with_runner(reading: JobReading, job: Job, clusters: ClusterReading, limits
             Stage.LOST,
             f"its runner{f' in cluster {cluster}' if cluster else ''} is gone ({end})",
             facts,
-            "GitHub fails it about 10 min after it has lost the runner.",
+            "GitHub fails it about 10m after it has lost the runner.",
             ("Then re-run it:", again),
             stuck=True,
             state=JobState.LOST,
@@ -322,7 +322,7 @@ def _with_runner(reading: JobReading, job: Job, clusters: ClusterReading, limits
         doubt = f"but its runner may be lost: cluster {cluster or clusters.silent[0]} can't be read"
     else:
         return replace(running, following="It ends by itself.")
-    step = ("If GitHub fails it in the next 10 min, re-run it:", again)
+    step = ("If GitHub fails it in the next 10m, re-run it:", again)
     return replace(running, sentence=f"{running.sentence}, {doubt}", step=step, stuck=True, certain=False)
 
 
@@ -348,7 +348,7 @@ def _ended(job: Job, facts: tuple[str, ...], end: str, again: str, repository: s
     step: tuple[str, ...] = ()
     if not job.runner:
         expired = job.completed_at is not None and job.completed_at - job.created_at >= 23 * 3600
-        sentence += " without having had a runner" + "; GitHub cancels jobs that find no runner in 24 h" * expired
+        sentence += " without having had a runner" + "; GitHub cancels jobs that find no runner in 24h" * expired
         step = ("Run it again:", again) if job.conclusion != "skipped" else ()
     elif end and job.conclusion == "failure":
         sentence, step = f"{sentence}, as its runner ended: {end}", ("Run it again:", again)

@@ -38,7 +38,7 @@ REINSTALL = (
         "until running jobs have ended:"
     ),
     "kubectl --context {context} -n {namespace} delete autoscalingrunnerset {scale_set}",
-    "Wait 45 s, then install it again with helm.",
+    "Wait 45s, then install it again with helm.",
 )
 CONTROLLER_LOG = "kubectl --context {context} -n {controller_namespace} logs deployment/{controller} --tail=100"
 RESTART_CONTROLLER = (

@@ -197,7 +197,7 @@ class _Case:
         holder = self.holder
         if not holder.lost or self.job.group.casefold() != holder.group.casefold():
             return _NO
-        reason = f"it ran on a runner of {holder.name}, which is lost; GitHub fails the job after 10 min"
+        reason = f"it ran on a runner of {holder.name}, which is lost; GitHub fails the job after 10m"
         return Stranding(StrandingState.LOST, reason)
 
     def ended(self) -> Stranding:

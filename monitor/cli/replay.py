@@ -57,12 +57,12 @@ def what_if(settings: "Settings", faults: Sequence[str], subject: str, output: O
         raise Permanent("--if needs a recording, and the configuration has recording: off")
     past = list(frames(settings.recording.path, since=time.time() - PAST))
     if not past:
-        raise Permanent(f"nothing was recorded in the last {PAST / 60:.0f} min; is the daemon running?")
+        raise Permanent(f"nothing was recorded in the last {PAST / 60:.0f}m; is the daemon running?")
     horizon = horizon_of(fleet)
     simulated = steps(imagine(past, fleet, imagined, horizon), past[-1].at, pools)
     old = time.time() - past[-1].at
     if old > STALE_AFTER:
-        typer.echo(f"arc-monitor: the newest recording is {old:.0f} s old; is the daemon running?", err=True)
+        typer.echo(f"arc-monitor: the newest recording is {old:.0f}s old; is the daemon running?", err=True)
     if past[-1].snapshot.status is None and any(fault.kind == "status-page" for fault in imagined):
         typer.echo("arc-monitor: the status page was not read, so an incident on it would change nothing", err=True)
     if output is Output.TABLE:

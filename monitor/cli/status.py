@@ -111,7 +111,7 @@ def _watch(config: Path | None, remote: "Remote", output: Output, *, long: bool,
             try:
                 document, trouble = newest(config, remote), ""
             except MonitorError as error:
-                trouble = f"this is {age(document):.0f} s old: {error}"
+                trouble = f"this is {age(document):.0f}s old: {error}"
 
 
 def explain(
@@ -408,7 +408,7 @@ def _staleness(document: "StatusDocument") -> str:
     from monitor.cli.status_source import age
 
     seconds = age(document)
-    return f"the data are {seconds:.0f} s old; is the daemon running?" if seconds > STALE_AFTER else ""
+    return f"the data are {seconds:.0f}s old; is the daemon running?" if seconds > STALE_AFTER else ""
 
 
 async def _history(config: Path | None, pool: str, limit: int) -> "tuple[HistoryEntry, ...]":

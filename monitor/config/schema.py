@@ -501,7 +501,7 @@ class PoolSection(PolicySection):
     canary_workflow: WorkflowName | None = Field(
         default=None,
         description="A workflow of one of the canary repositories, as REPOSITORY/FILE@REF. It is dispatched in a"
-        " drill, and if no job start was seen for 30 s after a switch has opened a member, with the inputs"
+        " drill, and if no job start was seen for 30s after a switch has opened a member, with the inputs"
         " 'runner_group' and 'runs_on'; needs the permission 'Actions: write'.",
         examples=["runner-canary/try-runner.yaml@main"],
     )
@@ -890,7 +890,7 @@ class ThresholdsSection(Section):
     )
     listener_silent: PositiveDuration = Field(
         default=_THRESHOLDS.listener_silent,
-        description="A running listener without log lines for this long hangs; it polls GitHub every 50 s.",
+        description="A running listener without log lines for this long hangs; it polls GitHub every 50s.",
     )
     session_grace: PositiveDuration = Field(
         default=_THRESHOLDS.session_grace, description="Time for a session to expire after its listener was killed."

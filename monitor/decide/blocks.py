@@ -126,9 +126,7 @@ def quiet_start(case: Case) -> Block | None:
     until = case.assessment.quiet_until
     if case.now >= until:
         return None
-    return Block(
-        BlockCode.QUIET_START, f"quiet start: {until - case.now:.0f} s more of monitoring before acting", until
-    )
+    return Block(BlockCode.QUIET_START, f"quiet start: {until - case.now:.0f}s more of monitoring before acting", until)
 
 
 def observer_blind(case: Case) -> Block | None:
@@ -162,7 +160,7 @@ def _github_recovering(case: Case, verdict: Verdict) -> Block | None:
         return None
     clears_at = verdict.seen_since + case.pool.policy.confirm_after
     well = max(0.0, case.now - verdict.seen_since)
-    return Block(BlockCode.GITHUB_UNWELL, f"GitHub has been well again for {well:.0f} s only", clears_at)
+    return Block(BlockCode.GITHUB_UNWELL, f"GitHub has been well again for {well:.0f}s only", clears_at)
 
 
 def correlated(case: Case) -> Block | None:
@@ -182,13 +180,13 @@ def not_confirmed(case: Case) -> Block | None:
     if verdict.health is not Health.FAILED:
         lasted = max(0.0, case.now - verdict.seen_since)
         readings = f"{min(verdict.readings, verdict.confirm_readings)} of {verdict.confirm_readings} readings"
-        text = f"it has lasted {lasted:.0f} of {verdict.confirm_after:.0f} s, {readings}"
+        text = f"it has lasted {lasted:.0f} of {verdict.confirm_after:.0f}s, {readings}"
         return Block(BlockCode.NOT_CONFIRMED, text, verdict.seen_since + verdict.confirm_after)
     triggering = next((finding for finding in case.findings if finding.reaction.requests_failover), None)
     if triggering is None or _lasted(case, triggering) or _asking(case):
         return None
     since = triggering.since or case.now
-    text = f"{triggering.code} is new: it lasted {max(0.0, case.now - since):.0f} of {verdict.confirm_after:.0f} s"
+    text = f"{triggering.code} is new: it lasted {max(0.0, case.now - since):.0f} of {verdict.confirm_after:.0f}s"
     return Block(BlockCode.NOT_CONFIRMED, text, since + verdict.confirm_after)
 
 
@@ -524,7 +522,7 @@ def _why_no_target(case: Case) -> str:
         failing = readiness.failing if readiness else ()
         why = failing[0].text if failing else f"it is {case.assessment.member(member.name).seen.word}"
         if (at := _recovered_at(case, member)) is not None:
-            why = f"ready, but it failed lately and has to be well for {at - case.now:.0f} s more"
+            why = f"ready, but it failed lately and has to be well for {at - case.now:.0f}s more"
         reasons.append(f"{member.cluster}: {why}")
     return "no target is ready (" + "; ".join(reasons) + ")"
 

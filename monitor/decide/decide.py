@@ -187,7 +187,7 @@ def _with_failback(case: Case, target: Member) -> Decision:
     kind = _kind(case, found)
     goal = f"move {case.pool.name} back from {case.member.cluster} to {target.cluster}"
     proposal = proposal_id(case.pool.name, case.member.cluster, target.cluster, SwitchKind.FAILBACK)
-    why = f"it has been healthy for {case.pool.policy.failback_after:.0f} s"
+    why = f"it has been healthy for {case.pool.policy.failback_after:.0f}s"
     if case.member == case.pool.last_resort:
         goal = f"move {case.pool.name} from {case.pool.hosted} back to {target.cluster}"
         why = "it can run the jobs again"

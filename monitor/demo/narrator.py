@@ -78,7 +78,7 @@ class Narrator:
             if found:
                 return found
             await asyncio.sleep(LOOK_EVERY)
-        raise NotSeen(f"not seen within {within:.0f} s: {what}\n{_present(status)}")
+        raise NotSeen(f"not seen within {within:.0f}s: {what}\n{_present(status)}")
 
     async def now(self) -> StatusDocument:
         """Return the daemon's current status."""

@@ -14,17 +14,17 @@ def decoded(content: bytes, errors: str = "strict") -> str:
 
 
 def span(seconds: float) -> str:
-    """Return a duration in its largest units: ``45 s``, ``6 min``, ``2 h 5 min``, ``3 d``."""
+    """Return a duration in its largest units: ``45s``, ``6m``, ``2h 5m``, ``3d``."""
     whole = max(0, round(seconds))
     if whole < 120:
-        return f"{whole} s"
+        return f"{whole}s"
     minutes = whole // 60
     if minutes < 120:
-        return f"{minutes} min"
+        return f"{minutes}m"
     hours, minutes = divmod(minutes, 60)
     if hours < 48:
-        return f"{hours} h {minutes} min" if minutes else f"{hours} h"
-    return f"{hours // 24} d"
+        return f"{hours}h {minutes}m" if minutes else f"{hours}h"
+    return f"{hours // 24}d"
 
 
 def count(number: int, noun: str, plural: str = "") -> str:
@@ -81,14 +81,16 @@ def day(at: float) -> str:
 
 
 def duration(seconds: float) -> str:
-    """Return a duration in at most two units."""
+    """Return a duration in at most two units, with seconds only below ten minutes: ``3m 20s``, ``27m``."""
     whole = max(0, round(seconds))
     if whole < MINUTE:
-        return f"{whole} s"
+        return f"{whole}s"
+    if whole < 10 * MINUTE:
+        return _two(whole, MINUTE, "m", 1, "s")
     if whole < HOUR:
-        return _two(whole, MINUTE, "min", 1, "s")
+        return f"{whole // MINUTE}m"
     if whole < 2 * DAY:
-        return _two(whole, HOUR, "h", MINUTE, "min")
+        return _two(whole, HOUR, "h", MINUTE, "m")
     return _two(whole, DAY, "d", HOUR, "h")
 
 
@@ -130,7 +132,7 @@ _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 def _two(whole: int, unit: int, name: str, smaller: int, small_name: str) -> str:
     rest = whole % unit // smaller
-    return f"{whole // unit} {name} {rest} {small_name}" if rest else f"{whole // unit} {name}"
+    return f"{whole // unit}{name} {rest}{small_name}" if rest else f"{whole // unit}{name}"
 
 
 def reach(loses: Collection[str], gets: Collection[str], cut_off: Collection[str]) -> tuple[str, ...]:
@@ -142,8 +144,8 @@ def reach(loses: Collection[str], gets: Collection[str], cut_off: Collection[str
         cut_off: those of ``loses`` whose pool has no other open gate.
     """
     parts = (
-        ("no more new jobs", [name for name in loses if name not in cut_off]),
-        ("no more new jobs, and no other open gate", cut_off),
-        ("new jobs", gets),
+        ("Stops receiving jobs", [name for name in loses if name not in cut_off]),
+        ("Stops receiving jobs, with no other cluster open", cut_off),
+        ("Starts receiving jobs", gets),
     )
     return tuple(f"{what}: {', '.join(members)}" for what, members in parts if members)

@@ -63,7 +63,7 @@ def read_promptly(read: Callable[[str], T], path: str) -> T:
     Raises:
         TimeoutError: not finished within ``READ_TIMEOUT``; it is an ``OSError`` like the errors of ``read``.
     """
-    late = TimeoutError(errno.ETIMEDOUT, f"the disk did not respond within {READ_TIMEOUT:g} s")
+    late = TimeoutError(errno.ETIMEDOUT, f"the disk did not respond within {READ_TIMEOUT:g}s")
     if path in _hanging:
         if not _hanging[path].done():
             raise late

@@ -267,7 +267,7 @@ class HttpClient:
         if isinstance(error, httpx.ConnectTimeout):
             return Unreachable(f"{what}: connection timed out")
         if isinstance(error, httpx.TimeoutException | TimeoutError):
-            return Unreachable(f"{what}: no response within {limit:g} s")
+            return Unreachable(f"{what}: no response within {limit:g}s")
         return Unreachable(f"{what}: connection refused")
 
 

@@ -76,7 +76,7 @@ class StatusPageProbe:
             return self._unknown(at, f"GET {_SUMMARY}: {error}")
         kept = number(response.headers.get("age"))
         if kept is not None and kept >= STALE_AFTER:
-            return self._unknown(at, f"GET {_SUMMARY}: the response was cached {kept:.0f} s ago", UnknownCause.STALE)
+            return self._unknown(at, f"GET {_SUMMARY}: the response was cached {kept:.0f}s ago", UnknownCause.STALE)
         watched, flaws = self._find(summary)
         components = _states(watched, flaws)
         detail = "; ".join([*flaws, *(f"{name}: {state}" for name, state in components.items())])

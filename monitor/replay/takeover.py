@@ -429,7 +429,7 @@ def _answer(
 
 
 def _minutes(seconds: float) -> str:
-    return f"{math.ceil(seconds / 60)} min"
+    return f"{math.ceil(seconds / 60)}m"
 
 
 def _without_failover(present: Present, part: Fleet, pool: Pool, failure: Imagined, cycle: ReplayedCycle) -> Takeover:

@@ -416,7 +416,7 @@ def _beneath(pool: PoolDoc, document: StatusDocument) -> list[Text]:
                 Text(plain(f" {member.cluster}: {fence.kind} by {fence.by} ends {ago(fence.until, document.at)}"))
             )
     if pool.cooldown_until is not None:
-        used = f"{pool.switches_today} of {pool.switches_allowed} automatic switches in 24 h"
+        used = f"{pool.switches_today} of {pool.switches_allowed} automatic switches in 24h"
         lines.append(Text(f" Cool-down until {clock(pool.cooldown_until)} ({used})"))
     return lines
 

@@ -361,7 +361,7 @@ class _Pages:
     def _stale(self, published: Published) -> str:
         """Return why the newest results are too old to be served; empty if they are fresh."""
         age, limit = self._age(published), fresh_for(published)
-        return f"the newest cycle ended {age:.0f} s ago; it should be under {limit:.0f} s\n" if age > limit else ""
+        return f"the newest cycle ended {age:.0f}s ago; it should be under {limit:.0f}s\n" if age > limit else ""
 
 
 _REFERENCES = "#/components/schemas/{name}"

@@ -79,7 +79,7 @@ async def test_an_operators_switch_lapses(tmp_path: Path) -> None:
     intent, state, sent = await started_again(stage)
     assert (intent.outcome, sent, serving(stage)) == (Outcome.ABANDONED, 0, {SOURCE, TARGET})
     assert (state.open, state.fences, state.intent) == ((EU,), (), "")
-    assert "interrupted 24 h ago" in intent.note
+    assert "interrupted 24h ago" in intent.note
     assert "start a new switch" in intent.note
 
 

@@ -98,7 +98,7 @@ async def ended(stage: Stage, github: Runs) -> Request:
     return request
 
 
-LOST = Unreachable("no answer within 10 s")
+LOST = Unreachable("no answer within 10s")
 FATES: dict[str, dict[str, tuple[BaseException, bool]]] = {
     "all is well": {},
     "a cancel that landed is not answered": {"cancel": (LOST, True)},

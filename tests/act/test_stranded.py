@@ -60,10 +60,10 @@ async def test_a_cycle_goes_on_while_the_search_lasts_and_a_later_one_answers(as
 
 
 async def test_a_failed_search_is_reported_and_repeated_on_request(ask: Any) -> None:
-    search = Search(Unreachable("no answer within 10 s"))
+    search = Search(Unreachable("no answer within 10s"))
     search.let.set()
     cycle = ask(search, 30.0)
     for times in (1, 2):
-        with pytest.raises(Unreachable, match="within 10 s"):
+        with pytest.raises(Unreachable, match="within 10s"):
             await cycle()
         assert search.asked == times

@@ -37,7 +37,7 @@ def until(condition: Callable[[], object], what: str, told: Callable[[], str] = 
         except OSError:
             pass  # it has not begun to listen, or is being started again
         time.sleep(0.1)
-    pytest.fail(f"not within {TIMEOUT:.0f} s: {what}\n{told()}")
+    pytest.fail(f"not within {TIMEOUT:.0f}s: {what}\n{told()}")
 
 
 def get(url: str) -> Any:

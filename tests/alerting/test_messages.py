@@ -129,7 +129,7 @@ class Transcript:
 
     def add(self, receiver: str, text: str) -> None:
         minutes, seconds = divmod(round(self.now - self.began), 60)
-        moment = f"## After {minutes} min {seconds} s"
+        moment = f"## After {minutes}m {seconds}s"
         if moment not in self.lines:
             self.lines += [moment, ""]
         self.lines += [f"{receiver}:", "", *(f"    {line}".rstrip() for line in text.split("\n")), ""]

@@ -96,7 +96,7 @@ def test_a_status_page_that_is_watched_and_not_read_is_named() -> None:
     lost = StatusObservation(START, Signal(Path.STATUS, Answer.UNKNOWN, START, "timed out", UnknownCause.LOCAL))
     assert unknown(None) == []
     assert unknown(StatusObservation(START, Signal(Path.STATUS, Answer.OK, START))) == []
-    assert unknown(old) == ["status page: last read 6 min ago"]
+    assert unknown(old) == ["status page: last read 6m ago"]
     assert unknown(lost) == ["status page: timed out"]
 
 
@@ -107,7 +107,7 @@ def test_a_stale_observation_says_nothing() -> None:
     seen = daemon.walk(snapshot(at, cluster_obs("east", START)))
     verdict = seen.member("linux@east")
     assert (verdict.health, verdict.seen) == (Health.HEALTHY, Health.BLIND)
-    assert "cluster east: last polled 46 s ago" in verdict.unknown
+    assert "cluster east: last polled 46s ago" in verdict.unknown
     assert seen.cluster("east").seen is Health.BLIND
     assert seen.readiness["linux@east"].ready is False
 

@@ -486,7 +486,7 @@ class TestObserver:
         if slow:
             finding = found(seen, "StoreSlow")
             assert (finding.reaction, finding.health) == (Reaction.ALERT, Health.DEGRADED)
-            assert f"{seconds:.1f} s" in finding.sentence
+            assert f"{seconds:.1f}s" in finding.sentence
 
 
 def test_the_strictest_policy_of_a_cluster_decides_when_it_has_failed() -> None:

@@ -101,7 +101,7 @@ def counting(east, west, source="metrics", *, calmer=0):
 def test_jobs_that_fail_at_once_lead_to_a_proposal_if_others_succeed(source):
     finding = of_east(counting((0, 1), (1, 0), source), "JobsFail")
     assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.PROPOSE)
-    assert "after 8 s each" in finding.sentence
+    assert "after 8s each" in finding.sentence
     assert len(finding.paths) == (2 if source == "metrics" else 1)
 
 

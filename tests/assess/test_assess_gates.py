@@ -287,7 +287,7 @@ class TestFenced:
     @pytest.mark.parametrize(
         ("created", "told"),
         [
-            pytest.param({}, False, id="unknown: jobs stay bound for up to 24 h"),
+            pytest.param({}, False, id="unknown: jobs stay bound for up to 24h"),
             pytest.param({"east": START - 4100.0}, False, id="assigned before the fence"),
             pytest.param({"east": START - 60.0}, True, id="created after the fence"),
             pytest.param({"west": START - 60.0}, False, id="created after the fence, and started elsewhere"),

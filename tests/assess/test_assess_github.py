@@ -239,7 +239,7 @@ class TestBudget:
     def test_no_calls_left_is_said_with_the_time_of_the_reset(self) -> None:
         github = github_obs(START, budget=RateBudget(5000, 0, START + 600.0))
         finding = found(Daemon().walk(snapshot(START, github=github)), "GitHubBudget")
-        assert "0 of 5000 requests left, more in 10 min" in finding.sentence
+        assert "0 of 5000 requests left, more in 10m" in finding.sentence
         assert finding.health is Health.BLIND
 
     def test_a_part_that_was_rate_limited(self) -> None:

@@ -66,7 +66,7 @@ class TestListenerRestarts:
 
     def test_a_new_daemon_reports_restarts_every_quarter_of_an_hour(self) -> None:
         finding = found(self.restarting(3000.0, 2200.0, 1100.0, 300.0), "ListenerRestarts")
-        assert finding.sentence.startswith("The listener of linux@east restarted 3 times within 45 min")
+        assert finding.sentence.startswith("The listener of linux@east restarted 3 times within 45m")
         assert (finding.health, finding.reaction, finding.severity) == (
             Health.DEGRADED,
             Reaction.ALERT,
@@ -83,11 +83,11 @@ class TestListenerRestarts:
             seen = daemon.walk(snapshot(at + 60.0, board))
         assert seen is not None
         finding = found(seen, "ListenerRestarts")
-        assert "every 50 min, as often as its session's token is renewed" in finding.sentence
+        assert "every 50m, as often as its session's token is renewed" in finding.sentence
 
     def test_restarts_at_another_regular_interval_are_reported_as_regular(self) -> None:
         finding = found(self.restarting(3000.0, 2100.0, 1200.0, 300.0), "ListenerRestarts")
-        assert "every 15 min, at regular intervals" in finding.sentence
+        assert "every 15m, at regular intervals" in finding.sentence
 
     def test_evidence_quotes_the_last_log_line(self) -> None:
         words = exit_of(ExitCause.NETWORK, START - 300.0, "u2", "unexpected EOF")
@@ -234,9 +234,7 @@ class TestJobsNotScaled:
 
         assert "JobsNotScaled" not in names(walk(make, 105.0))
         finding = found(walk(make, 150.0), "JobsNotScaled")
-        assert "1500 jobs assigned and 0 running for 2 min, and maxRunners is 0" in finding.sentence.replace(
-            "120 s", "2 min"
-        )
+        assert "1500 jobs assigned and 0 running for 2m, and maxRunners is 0" in finding.sentence.replace("120s", "2m")
         assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
         finding = found(walk(make, 900.0, queued=True), "JobsNotScaled")
         assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.SWITCH_MEMBER)

@@ -74,9 +74,9 @@ class TestScaleSetRollout:
     def test_without_waiting_jobs_a_rollout_starts_no_switch_and_shows_its_end(self) -> None:
         finding = found(walk(lambda _: self.rollout(), 3000.0), "ScaleSetRollout", "linux@east")
         assert (finding.health, finding.reaction, finding.severity) == (Health.DEGRADED, Reaction.ALERT, Severity.INFO)
-        assert "rollout of linux@east has lasted for 50 min" in finding.sentence
+        assert "rollout of linux@east has lasted for 50m" in finding.sentence
         assert "3 runners of the former spec have ended" in finding.sentence
-        assert "at most 5 h 10 min more" in finding.sentence
+        assert "at most 5h 10m more" in finding.sentence
 
     def test_users_who_wait_longer_than_they_should_are_moved(self) -> None:
         seen = walk(lambda _: self.rollout(), 600.0, github=lambda at: {"queue": waiting(at, 2, 300.0)})

@@ -60,7 +60,7 @@ def test_the_end_is_reported_four_weeks_before(days: int, *, warned: bool) -> No
 
 def test_it_names_cluster_image_version_day_and_what_to_do() -> None:
     finding = found(judge(PINNED, LATEST, ends(START + 10 * DAY)), "RunnerVersionEnding")
-    for word in ("linux@east", PINNED, "version 2.400.0", "2027-01-25", "in 10 d"):
+    for word in ("linux@east", PINNED, "version 2.400.0", "2027-01-25", "in 10d"):
         assert word in finding.sentence
     assert finding.severity is Severity.TICKET
     assert finding.hints[0] == "gh api /orgs/acme/actions/runners/deprecations/2.400.0"
@@ -179,7 +179,7 @@ class TestStandbyUntested:
         assert "StandbyUntested" not in {code for code, _ in codes(self.walk(36, **of))}
 
     def test_a_test_proves_nothing_for_ever(self) -> None:
-        assert "for 31 d" in found(self.walk(36, drilled=START - 31 * DAY), "StandbyUntested").sentence
+        assert "for 31d" in found(self.walk(36, drilled=START - 31 * DAY), "StandbyUntested").sentence
 
 
 def test_runners_that_github_lists_tell_the_version_of_latest_for_the_idle_standby_too() -> None:

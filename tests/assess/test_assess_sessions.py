@@ -271,9 +271,9 @@ class TestLonelyConflicts:
     @pytest.mark.parametrize(
         ("starts", "code", "lasted"),
         [
-            pytest.param(range(0, 60, 4), "StaleSession", "56 s", id="for a minute"),
-            pytest.param(range(0, 1500, 4), "SessionStuck", "24 min", id="for longer than a session lives"),
-            pytest.param((0, 4, 8, 1200, 1204), "StaleSession", "8 s", id="a loop of long ago was another one"),
+            pytest.param(range(0, 60, 4), "StaleSession", "56s", id="for a minute"),
+            pytest.param(range(0, 1500, 4), "SessionStuck", "24m", id="for longer than a session lives"),
+            pytest.param((0, 4, 8, 1200, 1204), "StaleSession", "8s", id="a loop of long ago was another one"),
         ],
     )
     def test_a_first_look_knows_from_events_how_long_it_has_lasted(

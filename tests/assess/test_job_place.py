@@ -101,7 +101,7 @@ CASES = {
     ),
     "a timer": (
         {"job": held("waiting"), "approvals": (Approval("prod", until=NOW + 600),)},
-        ("approval", False, "waits for the environment's timer, for 10 min more", ""),
+        ("approval", False, "waits for the environment's timer, for 10m more", ""),
     ),
     "another service": (
         {"job": held("waiting"), "approvals": (Approval("prod"),)},
@@ -396,7 +396,7 @@ CASES = {
     ),
     "nothing more": (
         {"job": ended("success"), "clusters": trace(exists=False)},
-        ("ended", False, "it succeeded 20 s ago", ""),
+        ("ended", False, "it succeeded 20s ago", ""),
     ),
     "its failure": (
         {"job": ended("failure")},
@@ -408,7 +408,7 @@ CASES = {
     ),
     "a runner that never came": (
         {"job": ended("cancelled", runner="", created_at=NOW - 86_420)},
-        ("ended", False, "GitHub cancels jobs that find no runner in 24 h", "gh run rerun --job 9"),
+        ("ended", False, "GitHub cancels jobs that find no runner in 24h", "gh run rerun --job 9"),
     ),
 }
 
@@ -435,7 +435,7 @@ def test_a_refusal_beside_a_scale_set_that_fits_is_listed_after_it():
 
 def test_usual_waits_and_what_is_unknown_are_told():
     found = place(similar=(similar(100), similar(200)), unknown=("this",), clusters={"unread": {"west": "403"}})
-    assert found.facts == ("it has waited for 60 s; 2 similar jobs waited for 20 s (median)",)
+    assert found.facts == ("it has waited for 60s; 2 similar jobs waited for 20s (median)",)
     assert found.unknown == ("this", "cluster west: 403")
 
 

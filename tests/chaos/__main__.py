@@ -79,7 +79,7 @@ def show(console: Console, figures: Figures) -> None:
         ("work by hand undone by an old switch", figures.overruled),
     ):
         table.add_row(what, str(count), "0")
-    longest = f"{max(figures.converged, default=0.0):.0f} s"
+    longest = f"{max(figures.converged, default=0.0):.0f}s"
     for what, value in (
         ("longest time to converge after healing", longest),
         ("healings that converged", str(len(figures.converged))),

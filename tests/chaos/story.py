@@ -141,7 +141,7 @@ class Story:
                 break
         else:
             self.figures.unconverged += 1
-            self.figures.told.append(f"{self.seed}: not as desired {TIMEOUT:.0f} s after healing")
+            self.figures.told.append(f"{self.seed}: not as desired {TIMEOUT:.0f}s after healing")
 
     async def _resume(self) -> None:
         house = self.house

@@ -355,7 +355,7 @@ def test_what_was_seen_last_is_shown_with_its_age_when_the_daemon_is_gone(alone:
     for command in (("status",), ("explain", "linux")):
         said = run(*command)
         assert (said.code, "linux" in said.out) == (Exit.NO_ANSWER, True)
-        assert re.fullmatch(r"arc-monitor: the data are \d+ s old; is the daemon running\?", said.line)
+        assert re.fullmatch(r"arc-monitor: the data are \d+s old; is the daemon running\?", said.line)
 
 
 @pytest.mark.parametrize(("passed", "code"), [(True, Exit.OK), (None, Exit.OK), (False, Exit.DRIFTED)])

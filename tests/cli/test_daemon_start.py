@@ -156,7 +156,7 @@ def test_a_switch_that_was_asked_for_long_ago_is_not_begun(served: Served, tmp_p
         site.start()
         answer = poll(lambda: asyncio.run(answered()), site.told)
         assert (answer.state, answer.code) == ("refused", "lapsed")
-        assert "due 17 min ago, while no daemon was running; ask again" in answer.answer
+        assert "due 17m ago, while no daemon was running; ask again" in answer.answer
         assert site.stop() == 0
     assert served.serving() == {HOME}
 

@@ -197,7 +197,7 @@ async def test_a_clock_that_is_off_is_named_once():
     await here.look()
     (problem,) = here.wrong
     assert problem.title == "This machine's clock is off"
-    assert "10 min ahead of cluster eu and 10 min ahead of cluster us" in problem.sentence
+    assert "10m ahead of cluster eu and 10m ahead of cluster us" in problem.sentence
     await here.look(EU)
     assert [problem.title for problem in here.wrong] == ["The clocks here and in cluster eu differ"]
     here.world.arcs[EU].cluster.doors.skew = 0.0

@@ -32,7 +32,7 @@ def with_a_store(tmp_path, monkeypatch):
             await Archive(store).add(at, at + 1, {"linux": Sample(300, (5,), 5, usage=(Usage("eu", 7200, 0),))})
             what = "member linux@eu-west failed"
             await store.record(
-                HistoryEntry(at, "linux", what, f"was healthy {age} s ago, " * 8, "s-1795808265-fa29", "kim")
+                HistoryEntry(at, "linux", what, f"was healthy {age}s ago, " * 8, "s-1795808265-fa29", "kim")
             )
         await store.close()
 

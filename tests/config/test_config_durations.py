@@ -27,9 +27,7 @@ def test_a_duration_is_seconds(text: str, seconds: float) -> None:
     assert parse_duration(text) == seconds
 
 
-@pytest.mark.parametrize(
-    "text", ["", "s", "15 s", "15sec", "-1s", "1h30", "12:30", "1e3", "inf", "nan", "٣s", "15s\nx"]
-)
+@pytest.mark.parametrize("text", ["", "s", "15s", "15sec", "-1s", "1h30", "12:30", "1e3", "inf", "nan", "٣s", "15s\nx"])
 def test_an_invalid_duration_is_answered_with_examples(text: str) -> None:
     with pytest.raises(ValueError, match="expected a duration such as 250ms, 15s, 2m"):
         parse_duration(text)
@@ -38,7 +36,7 @@ def test_an_invalid_duration_is_answered_with_examples(text: str) -> None:
 @pytest.mark.parametrize(
     ("text", "meant"),
     [
-        ("5 min", "; write 5m"),
+        ("5m", "; write 5m"),
         ("5 minutes 30 sec", "; write 5m30s"),
         ("PT1H30M", "; write 1h30m"),
         ("1,5h", "; write 1.5h"),

@@ -54,7 +54,7 @@ async def test_without_further_sources_githubs_lists_tell_how_jobs_run(tmp_path:
     rig.world.faults.start("runners_pending", cluster=HOME)
     rig.world.faults.start("runners_pending", cluster=AWAY)
     found = jobs(await rig.run(1200.0))
-    assert found.sentence.endswith("none has started for 20 min."), found
+    assert found.sentence.endswith("none has started for 20m."), found
 
 
 async def test_a_recording_has_the_counts_from_any_of_its_segments_on(tmp_path: Path) -> None:

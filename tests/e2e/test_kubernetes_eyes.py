@@ -24,7 +24,7 @@ async def test_a_listener_that_restarts_every_quarter_of_an_hour_alerts_but_star
     status = await rig.run(950.0)
     found = rig.found("ListenerRestarts")(status)
     assert found is not None
-    assert "every 15 min, at regular intervals" in found.sentence
+    assert "every 15m, at regular intervals" in found.sentence
     assert rig.switches() == ()
 
 

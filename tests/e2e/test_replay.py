@@ -75,7 +75,7 @@ def test_the_same_policy_decides_the_same_again(flown: Flight) -> None:
     rig, _ = flown
     walked = list(replay_frames(frames(rig.settings.recording.path), rig.settings.fleet))
     for each in walked:
-        assert gist(each.decided["linux"]) == gist(each.recorded["linux"]), f"{each.frame.at - START:.0f} s"
+        assert gist(each.decided["linux"]) == gist(each.recorded["linux"]), f"{each.frame.at - START:.0f}s"
     assert DecisionKind.SWITCH in {each.decided["linux"].kind for each in walked}
     assert not any(change.differs for change in changes(walked))
     opened = [one.decided.relief for one in changes(walked) if one.decided.relief and not one.decided.relief.blocks]

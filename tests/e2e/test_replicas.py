@@ -176,7 +176,7 @@ async def test_a_hanging_management_cluster_does_not_affect_observations(tmp_pat
 
     async def hang(_method: str, _path: str) -> None:
         replicas.clock.advance(10.0)
-        raise Transient("no answer within 10 s")
+        raise Transient("no answer within 10s")
 
     alone.management.waits = hang
     findings: set[str] = set()

@@ -114,7 +114,7 @@ async def test_a_scenario_without_enough_time_is_reported_as_such(
     path, paper = tmp_path / "short.yaml", StringIO()
     path.write_text(SHORT.replace("settle: 1m", "settle: 0s").replace("CODE", "RegionDark").replace("LASTS", "1m"))
     assert not await scenario_player.play(read(path), Console(file=paper, width=300), speed=30, port=0)
-    assert "not seen within 0 s" in paper.getvalue()
+    assert "not seen within 0s" in paper.getvalue()
     assert ("Try a lower --speed" in paper.getvalue()) is late
 
 

@@ -68,7 +68,7 @@ class Story:
 STORIES = {
     "auto": Story(
         TakeoverOutcome.AUTOMATIC,
-        "If eu-west fails now: jobs move to us-east within 2 min, and the failover follows within 5 min.",
+        "If eu-west fails now: jobs move to us-east within 2m, and the failover follows within 5m.",
     ),
     "propose": Story(
         TakeoverOutcome.APPROVAL, "move to us-east once an operator approves", defaults={"mode": "propose"}

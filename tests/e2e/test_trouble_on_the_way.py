@@ -154,7 +154,7 @@ async def test_a_switch_that_the_store_took_is_not_called_refused(tmp_path: Path
     async def unanswered(intent: Intent, states: Sequence[PoolState]) -> None:
         rig.store.begin = begin  # type: ignore[method-assign]
         await begin(intent, states)
-        raise Transient("no answer within 10 s")
+        raise Transient("no answer within 10s")
 
     rig.store.begin = unanswered  # type: ignore[method-assign]
     assert (await ask(rig, Verb.FAILOVER, "linux", to=AWAY)).code == "ok"

@@ -199,7 +199,7 @@ class Daemon:
             if status is not None and (found := condition(status)):
                 return found
             time.sleep(0.2)
-        raise AssertionError(f"after {seconds:.0f} s still not: {what}\n{self.told()}")
+        raise AssertionError(f"after {seconds:.0f}s still not: {what}\n{self.told()}")
 
     def told(self) -> str:
         """What it said last, and the end of its log."""

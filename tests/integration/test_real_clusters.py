@@ -56,7 +56,7 @@ def test_everything_is_read_with_read_only_rights_and_adopted(stage: Scene, daem
             (SCALE_SET, stage.scale_set_id(name), stage.regions[name].group)
         ]
         assert [(one.version, one.ready) for one in seen.controllers or ()] == [("0.14.2", 1)]
-        assert seen.listener_starts in {0, 1}, "None were it not read; it is forgotten after a churn window of 6 s"
+        assert seen.listener_starts in {0, 1}, "None were it not read; it is forgotten after a churn window of 6s"
     daemon.until(lambda doc: running_runners(doc, HOME) > 0, "runners that the real cluster shows")
     daemon.until(lambda doc: runs_jobs(doc, HOME), "busy runners and jobs that start at GitHub")
     with stage.regions[HOME].without_right("events"):

@@ -139,7 +139,7 @@ def build(module: Path, programs: Mapping[str, Path], flags: str) -> None:
         go(module, "build", *BUILD, "-ldflags", flags, "-o", f"{half}/", *programs, total=total)
         for package, target in programs.items():
             (Path(half) / re.sub(r"/v\d+$", "", package).rpartition("/")[2]).replace(target)
-    say(f"{names}: in {where} ({time.monotonic() - started:.0f} s)")
+    say(f"{names}: in {where} ({time.monotonic() - started:.0f}s)")
 
 
 def install_packaged(package: str, programs: Mapping[str, Path]) -> bool:

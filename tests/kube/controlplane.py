@@ -122,7 +122,7 @@ def until(condition: Callable[[], T | None], what: str, seconds: float = TIMEOUT
         if found := condition():
             return found
         if time.monotonic() > deadline:
-            raise TimeoutError(f"after {seconds:.0f} s still not: {what}")
+            raise TimeoutError(f"after {seconds:.0f}s still not: {what}")
         time.sleep(0.05)
 
 

@@ -30,7 +30,7 @@ class StillClock:
         return 0.0
 
     async def sleep(self, seconds: float) -> None:
-        raise AssertionError(f"nobody waits for {seconds} s")
+        raise AssertionError(f"nobody waits for {seconds}s")
 
 
 class Page:

@@ -183,7 +183,7 @@ def _own_pace(it: Beginning) -> None:
     idle = bool(mine) and {*mine[-1].target} >= {*it.intent.source} and mine[-1].outcome is Outcome.INCOMPLETE
     vain = bool(mine) and mine[-1].outcome is Outcome.ROLLED_BACK and not {*mine[-1].target} & {*it.intent.target}
     if mine and not idle and not vain and it.now - mine[-1].created_at < it.policy.cooldown:
-        raise Broken("S14", f"{it.now - mine[-1].created_at:.0f} s after {mine[-1].id}")
+        raise Broken("S14", f"{it.now - mine[-1].created_at:.0f}s after {mine[-1].id}")
     if len(mine) >= it.policy.max_switches_per_day:
         raise Broken("S14", f"the automatic switch number {len(mine) + 1} of a day")
 
@@ -228,7 +228,7 @@ def _evidence(it: Beginning) -> None:
             if trouble.kind in SICKENING and trouble.cluster == cluster and trouble.since <= reached:
                 reached = max(reached, _over(it, trouble))
         if reached < it.now:
-            raise Broken("S11", f"{cluster} was left though nothing ailed it for {it.policy.confirm_after:.0f} s")
+            raise Broken("S11", f"{cluster} was left though nothing ailed it for {it.policy.confirm_after:.0f}s")
 
 
 def _over(it: Beginning, trouble: Trouble) -> float:

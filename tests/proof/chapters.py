@@ -168,7 +168,7 @@ class Failovers(Story):
             house.store.doomed = None
             return
         if undisturbed:
-            assert begun, f"L1: {source} has {kind}, {target} is ready, and {bound:.0f} s later nothing has begun"
+            assert begun, f"L1: {source} has {kind}, {target} is ready, and {bound:.0f}s later nothing has begun"
         await house.run_until(self.is_over, TIMEOUT)
         house.store.doomed = None
         if undisturbed:

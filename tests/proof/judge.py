@@ -141,7 +141,7 @@ class Judge:
     def _leads_with_margin(self, name: str) -> None:
         left = self.ledger.until - self.now
         if self.ledger.holder != name or left < self.fleet.timing.request_timeout:
-            raise Broken("S7", f"{name} sent with {left:.0f} s of {self.ledger.holder or 'nobody'}'s lease left")
+            raise Broken("S7", f"{name} sent with {left:.0f}s of {self.ledger.holder or 'nobody'}'s lease left")
 
     async def _of_switch(
         self, name: str, intent: Intent, clusters: Iterable[str], states: Mapping[str, PoolState], store: Store
@@ -168,7 +168,7 @@ class Judge:
         sender = self.senders[name]
         quiet = max(sender.since, sender.led_since or sender.since) + self.fleet.timing.quiet_start
         if self.now < quiet:
-            raise Broken("S9", f"{name} wrote by itself {quiet - self.now:.0f} s before its quiet start was over")
+            raise Broken("S9", f"{name} wrote by itself {quiet - self.now:.0f}s before its quiet start was over")
         if owes:
             return
         for pool in pools:

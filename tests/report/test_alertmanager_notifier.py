@@ -193,7 +193,7 @@ def test_blocks_send_no_alert_while_the_fault_is_not_confirmed_or_no_user_waits(
     """Two pools that share a gate are confirmed one after the other; until then the one holds the other up."""
     status = samples.blocked()
     decision = status.decisions["linux-x64"]
-    early = Block(code, "lasted 0 of 120 s")
+    early = Block(code, "lasted 0 of 120s")
     decisions = {**status.decisions, "linux-x64": replace(decision, blocks=(early, *decision.blocks))}
     assert names(replace(status, decisions=decisions)) == {"ArcMonitorMemberFailed"}
 

@@ -37,7 +37,7 @@ def drifting(**checks: bool | None) -> Status:
 @pytest.mark.parametrize(
     ("subject", "words"),
     [
-        ("linux-x64", ["open in east-1", "blocked by not-confirmed", "clears in 1 min 10 s", "3 of 4 readings"]),
+        ("linux-x64", ["open in east-1", "blocked by not-confirmed", "clears in 1m 10s", "3 of 4 readings"]),
         (
             "linux-x64@east-1",
             [
@@ -66,9 +66,9 @@ def test_everything_can_be_explained(subject: str, words: list[str]) -> None:
     [
         (
             samples.well(),
-            "jobs: serves; 2 waiting, the oldest for 14 s; 6 running; 40 succeeded and 2 failed",
+            "jobs: serves; 2 waiting, the oldest for 14s; 6 running; 40 succeeded and 2 failed",
         ),
-        (samples.suspect(), "jobs: does not serve; 14 waiting, the oldest for 5 min; 2 running"),
+        (samples.suspect(), "jobs: does not serve; 14 waiting, the oldest for 5m; 2 running"),
     ],
 )
 def test_a_member_says_whether_its_jobs_run(status, line) -> None:
@@ -89,7 +89,7 @@ def test_a_proposal_says_what_it_does_how_to_answer_it_how_to_undo_it_and_when_i
         "$ arc-monitor approve p-01",
         "$ arc-monitor deny p-01",
         "undo: arc-monitor undo ID",
-        "in 29 min",
+        "in 29m",
     ):
         assert words in said
 
@@ -164,7 +164,7 @@ def test_a_pool_that_can_go_nowhere_is_not_said_to_be_shut() -> None:
     decision = replace(status.decisions["linux-x64"], target=())
     said = told(replace(status, decisions={**status.decisions, "linux-x64": decision}), "linux-x64")
     assert "effect:" not in said
-    assert "Can't switch away from east-1: west-1: no listener pod for 12 min." in said
+    assert "Can't switch away from east-1: west-1: no listener pod for 12m." in said
 
 
 class TestDrift:
@@ -172,11 +172,11 @@ class TestDrift:
         said = told(drifting(controller=True, annotation=False, listener=None), "east-1")
         lines = said.partition("Drift in cluster east-1: 1 passed, 1 failed, 1 not known\n")[2].splitlines()[:3]
         assert [line.split()[:2] for line in lines] == [["NO", "annotation"], ["?", "listener"], ["ok", "controller"]]
-        assert all(line.endswith("(6 s ago)") for line in lines)
+        assert all(line.endswith("(6s ago)") for line in lines)
 
     def test_many_that_are_not_known_are_one_line(self) -> None:
         said = told(drifting(controller=None, annotation=None, listener=None, credential=None), "east-1")
-        assert "? not known: controller, annotation, listener, credential (6 s ago)" in " ".join(said.split())
+        assert "? not known: controller, annotation, listener, credential (6s ago)" in " ".join(said.split())
 
     def test_a_pool_shows_only_failed_drift_checks(self) -> None:
         assert "Drift" not in told(drifting(controller=True), "linux-x64")
@@ -232,5 +232,5 @@ class TestPage:
 
     def test_a_number_stays_with_its_unit(self) -> None:
         for width in range(40, 80):
-            said = page([Line("it has lasted for 12 min and will be held for another 45 s or so, " * 3)], width).plain
+            said = page([Line("it has lasted for 12m and will be held for another 45s or so, " * 3)], width).plain
             assert not any(line.split()[-1].isdigit() for line in said.splitlines())

@@ -147,7 +147,7 @@ MEMBERS = tuple(Subject(SubjectKind.MEMBER, f"linux-x64@{cluster}") for cluster 
 GITHUB = Subject(SubjectKind.GITHUB, "acme")
 
 
-LASTED = "No fault is left; that has lasted for 43 s of 5 min."
+LASTED = "No fault is left; that has lasted for 43s of 5m."
 
 
 @pytest.mark.parametrize(

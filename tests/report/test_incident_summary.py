@@ -27,25 +27,25 @@ BEGAN = "at 2026-09-21 14:12:50Z"
             RECORDED,
             (
                 "From 14:12:02Z on, east-1 ran no new jobs of linux-x64. "
-                f"arc-monitor began to move linux-x64 from east-1 to west-1 {BEGAN}. It completed after 30 s. "
-                "**New jobs waited more than 14 min 30 s**: the first one started in west-1 at 14:13:00Z, "
+                f"arc-monitor began to move linux-x64 from east-1 to west-1 {BEGAN}. It completed after 30s. "
+                "**New jobs waited more than 14m**: the first one started in west-1 at 14:13:00Z, "
                 "and 1 job stayed behind."
             ),
         ),
-        (LEFT, None, f"arc-monitor began to move linux-x64 from east-1 to west-1 {BEGAN}. It completed after 30 s."),
+        (LEFT, None, f"arc-monitor began to move linux-x64 from east-1 to west-1 {BEGAN}. It completed after 30s."),
         (
             switch(SwitchKind.FAILOVER, Outcome.INCOMPLETE, **BOTH, created_at=T - 30.0),
             replace(RECORDED, starts=STARTS[:2]),
             (
                 "From 14:12:02Z on, east-1 ran no new jobs of linux-x64. "
                 f"arc-monitor began to move linux-x64 from east-1 to west-1 {BEGAN}. "
-                "It ended after 30 s without proof that jobs run there."
+                "It ended after 30s without proof that jobs run there."
             ),
         ),
         (
             switch(SwitchKind.DRAIN, **OUT, **BY_KIM),
             RECORDED,
-            f"kim began to shut east-1 to linux-x64 {BEGAN}. It completed after 30 s.",
+            f"kim began to shut east-1 to linux-x64 {BEGAN}. It completed after 30s.",
         ),
         (
             switch(

@@ -35,25 +35,25 @@ COUNTED = {
     [
         (
             {"waiting": 3, "oldest": 125.0, **COUNTED},
-            "Jobs start within 40 s (usual 20 s), at least 3 wait (oldest 2 min), 4 of 90 failed in 15 min.",
+            "Jobs start within 40s (usual 20s), at least 3 wait (oldest 2m), 4 of 90 failed in 15m.",
         ),
         (
             {"waiting": 0, **COUNTED, "window": 200.0},
-            "Jobs start within 40 s (usual 20 s), none waits, 4 of 90 failed in 3 min.",
+            "Jobs start within 40s (usual 20s), none waits, 4 of 90 failed in 3m.",
         ),
         (
             {"waiting": 1, "oldest": 1300.0, "started_at": T - 1500.0},
-            "At least 1 job waits (oldest 21 min), none has started for 25 min.",
+            "At least 1 job waits (oldest 21m), none has started for 25m.",
         ),
-        ({"waiting": 0, "listed": tally(LISTED, LISTED)}, "Jobs start within 10 s (usual 10 s), none waits."),
+        ({"waiting": 0, "listed": tally(LISTED, LISTED)}, "Jobs start within 10s (usual 10s), none waits."),
         ({"waiting": 0, "listed": tally(LISTED, LISTED), "shared": True}, "No job waits."),
         (
             {"waiting": 15, "oldest": 840.0, **COUNTED, "ended": None, "from_listener": True},
-            "Runners start within 40 s (usual 20 s), at least 15 jobs wait (oldest 14 min).",
+            "Runners start within 40s (usual 20s), at least 15 jobs wait (oldest 14m).",
         ),
         (
             {"waiting": 0, **COUNTED, "ended": None, "from_listener": True, "listed": tally(LISTED, LISTED)},
-            "Jobs start within 10 s (usual 10 s), none waits.",
+            "Jobs start within 10s (usual 10s), none waits.",
         ),
         ({"waiting": 0}, "No job waits."),
         ({}, "Not known how many jobs wait."),
@@ -80,8 +80,8 @@ def test_what_is_known_of_a_pools_jobs_is_one_sentence(flow: dict[str, object], 
 @pytest.mark.parametrize(
     ("quarter", "sentence"),
     [
-        (int(T // QUARTER), "Runners start within 50 s (usual 30 s), no job waits."),
-        (7, "Runners usually start within 30 s, no job waits."),
+        (int(T // QUARTER), "Runners start within 50s (usual 30s), no job waits."),
+        (7, "Runners usually start within 30s, no job waits."),
     ],
     ids=["today", "long ago"],
 )
@@ -103,7 +103,7 @@ def test_jobs_that_a_switch_left_behind_count_once_although_both_members_may_lis
     made = pool_flow_doc(replace(WELL.assessment, flows=flows), WELL.fleet.pools["linux-x64"], state)
     assert made is not None
     assert made.sentence.startswith(
-        "Jobs usually start within 20 s, at least 13 wait (oldest 5 min), none has started for 5 min, "
+        "Jobs usually start within 20s, at least 13 wait (oldest 5m), none has started for 5m, "
     )
 
 

@@ -68,7 +68,7 @@ def test_a_damaged_packing_is_no_document(damage: Callable[[bytes], bytes]) -> N
     [
         (samples.well, "linux-x64", "Nothing to do", None),
         (samples.suspect, "linux-x64", "Switches from east-1 to west-1 if this lasts", 70.0),
-        (samples.blocked, "linux-x64", "Can't switch from east-1 to west-1: west-1: no listener pod for 12 min.", None),
+        (samples.blocked, "linux-x64", "Can't switch from east-1 to west-1: west-1: no listener pod for 12m.", None),
         (samples.proposed, "gpu-a100", "approve p-01", 1740.0),
         (samples.switching, "linux-x64", "now: shut acme/east-1", None),
         (samples.github_down, "linux-x64", "No switch begins", None),
@@ -134,7 +134,7 @@ def test_before_anything_is_desired_an_open_gate_makes_a_member_active() -> None
 
 
 READY = Check("listener", passed=True, text="runs", at=samples.NOW)
-YOUNG = Check("steady", passed=None, text="the listener has run for 3 s, 60 s are required", at=samples.NOW)
+YOUNG = Check("steady", passed=None, text="the listener has run for 3s, 60s are required", at=samples.NOW)
 GONE = Check("listener", passed=False, text="0 listeners instead of one", at=samples.NOW)
 
 
@@ -164,12 +164,12 @@ def test_a_late_poll_is_reported_by_name_and_not_as_a_fault() -> None:
     status = samples.well()
     subject = Subject(SubjectKind.GITHUB, "acme")
     late = replace(
-        status.assessment.verdicts[subject], seen=Health.BLIND, unknown=("github acme: ARC-Mirror polled 7 s ago",)
+        status.assessment.verdicts[subject], seen=Health.BLIND, unknown=("github acme: ARC-Mirror polled 7s ago",)
     )
     assessment = replace(status.assessment, verdicts={**status.assessment.verdicts, subject: late})
     headline = document(replace(status, assessment=assessment)).headline
     assert headline.title == "GitHub (acme): no fresh readings"
-    assert headline.sentence.startswith("GitHub acme: ARC-Mirror polled 7 s ago.")
+    assert headline.sentence.startswith("GitHub acme: ARC-Mirror polled 7s ago.")
 
 
 def read_back(step: str, after: float) -> Status:

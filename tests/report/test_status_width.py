@@ -18,9 +18,9 @@ def test_no_cell_is_lost_or_broken(width, situation):
     console.print(status_table(document(situation())))
     lines = console.file.getvalue().splitlines()
     assert max(map(len, lines)) <= width
-    told = [line for line in lines if "2, 14 s" in line]
+    told = [line for line in lines if "2, 14s" in line]
     assert len(told) == 3
-    assert sum("12 s ago" in line or "90 min ago" in line for line in lines) >= 6
+    assert sum("12s ago" in line or "90m ago" in line for line in lines) >= 6
 
 
 def test_seven_pools_fit_one_screen_and_what_needs_attention_leads():
@@ -33,7 +33,7 @@ def test_seven_pools_fit_one_screen_and_what_needs_attention_leads():
     assert len(lines) <= 24
     assert max(map(len, lines)) <= 80
     first = next(number for number, line in enumerate(lines) if line.startswith("Pool ")) + 2
-    assert lines[first + 1].startswith("  At least 14 jobs wait (oldest 5 min)")
+    assert lines[first + 1].startswith("  At least 14 jobs wait (oldest 5m)")
     rows = [line.split()[:2] for line in lines[first:] if line.startswith((failed.name, "pool-"))]
     assert rows == [[failed.name, "failed"], *([pool.name, "healthy"] for pool in pools)]
 

@@ -129,12 +129,12 @@ def test_foreign_text_stays_text_in_markdown() -> None:
 
 @pytest.mark.parametrize(
     ("seconds", "words"),
-    [(0.2, "0 s"), (59, "59 s"), (60, "1 min"), (150, "2 min 30 s"), (5400, "1 h 30 min"), (200_000, "2 d 7 h")],
+    [(0.2, "0s"), (59, "59s"), (60, "1m"), (150, "2m 30s"), (5400, "1h 30m"), (200_000, "2d 7h")],
 )
 def test_spans_have_at_most_two_units(seconds: float, words: str) -> None:
     assert duration(seconds) == words
 
 
 def test_instants_are_before_after_or_unknown() -> None:
-    assert (ago(10.0, 70.0), ago(70.0, 10.0), ago(None, 10.0)) == ("1 min ago", "in 1 min", "unknown")
+    assert (ago(10.0, 70.0), ago(70.0, 10.0), ago(None, 10.0)) == ("1m ago", "in 1m", "unknown")
     assert plain("a\x1bb\nc") == "a\N{REPLACEMENT CHARACTER}b c"

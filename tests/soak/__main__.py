@@ -76,7 +76,7 @@ def one(console: Console, seed: int, number: int) -> int:
             if before.get(pool) != now:
                 before[pool] = now
                 held = f" [{', '.join(blocks)}]" if blocks else ""
-                told = f"{status.at - began[0]:5.0f} s  {pool}: {decision.kind.word} {decision.code}{held}"
+                told = f"{status.at - began[0]:5.0f}s  {pool}: {decision.kind.word} {decision.code}{held}"
                 console.print(f"{told}\n         {decision.sentence}", markup=False, soft_wrap=True)
 
     quiet()
@@ -92,7 +92,7 @@ def show(console: Console, figures: Figures) -> None:
     """Print the report: what must not have happened, what is worth knowing, and how often each fault was there."""
     hours = figures.seconds / 3600
     console.print(f"seed {SEED}: {figures.timelines:,} timelines, {hours:,.0f} hours of simulated time, "
-                  f"{figures.cpu / max(1, figures.timelines):.2f} s of CPU each\n")  # fmt: skip
+                  f"{figures.cpu / max(1, figures.timelines):.2f}s of CPU each\n")  # fmt: skip
     table = Table("what the outside judge counted", "count", "must be", box=MARKDOWN)
     table.add_row("wrong switches", str(len(figures.of("wrong"))), "0")
     table.add_row("missed switches", str(len(figures.of("missed"))), "0")

@@ -360,7 +360,7 @@ class Judge:
         faults = ", ".join(sorted({one.fault for one in self._lately(now, cluster)})) or "load"
         said, what = claims.decisions.get(pool, "nothing"), "no standby open" if step == "open" else "not closed"
         waited = self._for(now, step, pool, cluster)
-        text = f"users have waited for {pool}@{cluster} for {waited:.0f} s, {what}, and the daemon says {said}"
+        text = f"users have waited for {pool}@{cluster} for {waited:.0f}s, {what}, and the daemon says {said}"
         self._note("missed", f"{faults}, {what}: {said}", now - self.began, text)
 
     def _watched(self, now: float, *key: str) -> float:
@@ -448,7 +448,7 @@ class Judge:
         what = "a job waits" if waited > bound else "jobs fail"
         if self._first(what, pool):
             faults = ", ".join(sorted({one.fault for one in self.timeline.troubles if one.at <= now - self.began}))
-            text = f"a job of {pool} has waited for {waited:.0f} s, {failed} have failed, and no finding says so"
+            text = f"a job of {pool} has waited for {waited:.0f}s, {failed} have failed, and no finding says so"
             self._note("silent", f"{what}: {faults or 'nothing'}", now - self.began, text)
 
     def _failed(self, pool: str, cluster: str, now: float) -> int:
@@ -553,6 +553,6 @@ class Judge:
     def told(self) -> Iterator[str]:
         """Every mistake, and every switch, for people."""
         for one in self.mistakes:
-            yield f"{one.kind} at {one.at:.0f} s: {one.text}"
+            yield f"{one.kind} at {one.at:.0f}s: {one.text}"
         for move in self.switches:
-            yield f"at {move.at - self.began:.0f} s: {move.text}, {move.outcome or 'running'}"
+            yield f"at {move.at - self.began:.0f}s: {move.text}, {move.outcome or 'running'}"

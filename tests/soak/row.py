@@ -68,7 +68,7 @@ class Figures:
     def failures(self) -> list[tuple[int, str]]:
         """Everything that must not have happened, each with the number of its timeline."""
         bad = [(number, one) for kind in FAILURES for number, one in self.of(kind)]
-        told = [(number, f"{one.kind} at {one.at:.0f} s: {one.text}") for number, one in bad]
+        told = [(number, f"{one.kind} at {one.at:.0f}s: {one.text}") for number, one in bad]
         return told + [(number, f"broke off: {reason}") for number, reason in self.broken.items()]
 
 

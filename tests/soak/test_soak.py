@@ -29,7 +29,7 @@ def test_slow_surroundings_delay_the_standby_by_seconds(fleet: Fleet, tmp_path: 
         for names in ((), ("store", "name servers"))
     )
     opened = [next(move.finished_at for move in judge.switches if move.opens) - judge.began for judge in (usual, slow)]
-    assert opened[1] <= opened[0] + 90.0, "some answers of 2 s each"
+    assert opened[1] <= opened[0] + 90.0, "some answers of 2s each"
     assert (len(slow.failovers), slow.mistakes) == (1, [])
 
 

@@ -236,7 +236,7 @@ async def test_an_api_server_that_hangs_is_waited_for_once_a_cycle(api: Manageme
         nonlocal waits
         waits += 1
         clock.advance(10.0)
-        raise Unreachable("no answer within 10 s")
+        raise Unreachable("no answer within 10s")
 
     door.waits = hang
     store = management_store(api, clock, door, reuse=1.0)

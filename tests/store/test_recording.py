@@ -91,7 +91,7 @@ def test_a_fleet_at_rest_costs_next_to_nothing() -> None:
     whole = writer.key_frame(first)
     snapshot = first.snapshot
     seen_again = {
-        name: replace(cluster, at=T + 15.0, signal=replace(cluster.signal, at=T + 15.0, took=0.7, detail="0.7 s"))
+        name: replace(cluster, at=T + 15.0, signal=replace(cluster.signal, at=T + 15.0, took=0.7, detail="0.7s"))
         for name, cluster in snapshot.clusters.items()
     }
     again = writer.frame(replace(first, at=T + 15.0, snapshot=replace(snapshot, at=T + 15.0, clusters=seen_again)))

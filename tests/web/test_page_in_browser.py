@@ -184,7 +184,7 @@ def test_keyboard_reaches_a_members_evidence_which_stays_open(browser: Browser, 
             if page.evaluate("selector => document.activeElement.matches(selector)", wanted):
                 break
         page.keyboard.press("Enter")
-    evidence = page.locator("[id='member/linux-x64@west-1']").get_by_text("6 listener starts in 5 min")
+    evidence = page.locator("[id='member/linux-x64@west-1']").get_by_text("6 listener starts in 5m")
     expect(evidence).to_be_visible()
     later = samples.conflict(time.time() + 1.0)
     site.show(later)
@@ -269,10 +269,10 @@ def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser
     now, pools = time.time(), ("linux-x64", "gpu-a100")
     entries = [
         HistoryEntry(now - 5.0, "", "rescue begun", "kim re-runs acme/web#1", by="kim"),
-        *(HistoryEntry(now - 20.0, name, "decided alert", f"{name}: no runner for 63 s") for name in pools),
+        *(HistoryEntry(now - 20.0, name, "decided alert", f"{name}: no runner for 63s") for name in pools),
         *(
             HistoryEntry(
-                now - 21.0, name, f"member {name}@east-1 failed", f"was healthy: Xy: {name}: no runner for 61 s"
+                now - 21.0, name, f"member {name}@east-1 failed", f"was healthy: Xy: {name}: no runner for 61s"
             )
             for name in pools
         ),
@@ -282,7 +282,7 @@ def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser
     page = visit(browser, site, "activity")
     events = page.get_by_role("list", name="Events").get_by_role("listitem")
     expect(events).to_have_count(2)
-    expect(events.nth(1)).to_contain_text("linux-x64, gpu-a100east-1: unhealthy linux-x64: no runner for 61 s")
+    expect(events.nth(1)).to_contain_text("linux-x64, gpu-a100east-1: unhealthy linux-x64: no runner for 61s")
     page.get_by_text("Full log (6)").click()
     expect(page.get_by_role("list", name="Full log").get_by_role("listitem")).to_have_count(6)
 

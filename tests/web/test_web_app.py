@@ -91,7 +91,7 @@ async def test_the_status_is_the_document() -> None:
     ("status", "late", "title", "words"),
     [
         (samples.well(), 0.0, "All is well", "<strong>gpu-a100</strong>: jobs run; active in north-1."),
-        (samples.well(), 60.0, "No updates for 60 s", "Last status: All is well."),
+        (samples.well(), 60.0, "No updates for 60s", "Last status: All is well."),
         (samples.half_dead(), 0.0, "new jobs wait", "<code>arc-monitor approve p-2ea862f8</code>"),
         (
             samples.hostile("<script>x</script>"),
@@ -166,7 +166,7 @@ async def test_what_is_no_longer_fresh_is_not_passed_off_as_the_present(path: st
     answer = await get(samples.well(), path, Clock(samples.NOW + late))
     assert answer.status == status
     if status == 503:
-        assert b"60 s ago" in answer.body
+        assert b"60s ago" in answer.body
         assert answer.body.count(b"\n") == 1
 
 

@@ -298,7 +298,7 @@ LISTENER_RESTARTS = Rule(
     catalogue=("B4",),
     title="A listener restarts now and then, too seldom for a crash loop",
     looks_for="three restarts or more of one AutoscalingListener's pod, each after a longer life than in a crash "
-    "loop, and the last not long ago; about 50 min apart points to sessions that GitHub drops at the token's "
+    "loop, and the last not long ago; about 50m apart points to sessions that GitHub drops at the token's "
     "renewal",
     evidence_against="a life twice as long as the longest so far, or an AutoscalingListener that was recreated",
     reaction=Reaction.ALERT,

@@ -119,8 +119,8 @@ def _store_slow(view: View) -> Iterator[Finding]:
     seconds = view.snapshot.observer.store_seconds
     if seconds < SLOW_WRITE:
         return
-    sentence = f"The daemon's store needs {seconds:.1f} s for a write, which delays every switch."
-    evidence = (Evidence(view.now, Path.OBSERVER, f"several of the last writes took {seconds:.1f} s or more"),)
+    sentence = f"The daemon's store needs {seconds:.1f}s for a write, which delays every switch."
+    evidence = (Evidence(view.now, Path.OBSERVER, f"several of the last writes took {seconds:.1f}s or more"),)
     yield STORE_SLOW.finding(OBSERVER.name, sentence, evidence, health=Health.DEGRADED, names={})
 
 

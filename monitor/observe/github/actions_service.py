@@ -352,7 +352,7 @@ class ActionsService:
         wait = self._closed_until - self._clock.now()
         if wait > 0:
             raise Transient(
-                f"{self._connection}: {what} not read, the Actions service is rate limiting for {wait:.0f} s",
+                f"{self._connection}: {what} not read, the Actions service is rate limiting for {wait:.0f}s",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )

@@ -501,7 +501,7 @@ class GitHubClient:
         if wait > 0:
             who = f"; {budget.used_by}" if budget is not None and budget.remaining <= 0 else ""
             raise Transient(
-                f"{self.name}: request not sent, GitHub is rate limiting for {wait:.0f} s more{who}",
+                f"{self.name}: request not sent, GitHub is rate limiting for {wait:.0f}s more{who}",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )
@@ -511,7 +511,7 @@ class GitHubClient:
         if wait > 0 and budget.remaining < self.reserve:
             raise Reserved(
                 f"{self.name}: request not sent, the last {budget.remaining} requests are reserved for switches for"
-                f" {wait:.0f} s more; {budget.used_by}",
+                f" {wait:.0f}s more; {budget.used_by}",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )

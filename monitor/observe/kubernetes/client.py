@@ -134,7 +134,7 @@ class KubeClient:
         done, _ = await asyncio.wait({self._renewal}, timeout=self._timeout / 2)
         for task in done:
             return task.result()
-        raise Unauthorised(f"credentials were not ready within {self._timeout / 2:g} s (a slow exec plugin or disk?)")
+        raise Unauthorised(f"credentials were not ready within {self._timeout / 2:g}s (a slow exec plugin or disk?)")
 
     def _forget(self, task: "asyncio.Task[Channel]") -> None:
         self._renewal = None

@@ -285,7 +285,7 @@ class Channel:
         except TimeoutError:
             if phase.resolving:
                 raise self._ours("its name could not be resolved in time") from None
-            waited = "in time" if within is None else f"within {within:g} s"
+            waited = "in time" if within is None else f"within {within:g}s"
             raise Unreachable(f"{self.endpoint.url}: no response {waited}") from None
         except aiohttp.ClientConnectorCertificateError as error:
             raise self._ours(await self._mistrusted(error)) from error

@@ -74,7 +74,7 @@ async def log_in(settings: Mapping[str, Any], where: str, within: float) -> Cred
         try:
             token = await asyncio.shield(_renewals[first])
         except TimeoutError:
-            raise Unauthorised(f"{where}: the identity provider did not answer within {within:g} s") from None
+            raise Unauthorised(f"{where}: the identity provider did not answer within {within:g}s") from None
         except aiohttp.ClientError as error:
             raise Unauthorised(f"{where}: the identity provider gave no token: {clean(str(error), 160)}") from None
         # The text of these errors may quote a token.
@@ -179,7 +179,7 @@ def _log_in(context: Context, credential: Credential) -> Endpoint:
             validity, kind = _validity(context.user)
             return replace(endpoint, validity=validity, credential=f"{kind} in {where}" if kind else "")
     except TimeoutError:
-        raise Unauthorised(f"{where}: no token within {PLUGIN_TIMEOUT:g} s") from None
+        raise Unauthorised(f"{where}: no token within {PLUGIN_TIMEOUT:g}s") from None
     except ssl.SSLError as error:
         raise Unauthorised(f"{where}: a certificate or key can't be used ({error.reason})") from None
     except ConfigException as error:

@@ -117,7 +117,7 @@ async def _printed(plugin: Mapping[str, Any], cluster: Mapping[str, Any], name: 
             printed, complaint = await gather_all(_read(stream, name) for stream in (process.stdout, process.stderr))
             await process.wait()
     except TimeoutError:
-        raise Unauthorised(f"{name} did not end within {within:g} s") from None
+        raise Unauthorised(f"{name} did not end within {within:g}s") from None
     finally:
         await _end(process)
     if process.returncode:

@@ -134,7 +134,7 @@ def decided(pool: PoolDoc, now: float, printed: Collection[str] = ()) -> Iterato
     yield Line(
         f"{pool.switches_today} of {pool.switches_allowed}",
         indent=2,
-        lead="automatic switches in 24 h: ",
+        lead="automatic switches in 24h: ",
         style=QUIET,
     )
     yield from _drill(pool.drill, now)

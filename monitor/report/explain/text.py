@@ -386,7 +386,7 @@ def _observer(document: StatusDocument) -> Iterator[Line]:
     observer, now = document.observer, document.at
     yield title("arc-monitor itself", observer.verdict, now)
     role = "leads" if document.leader else "follows"
-    late = f"newest cycle {observer.cycle_late:.3f} s late"
+    late = f"newest cycle {observer.cycle_late:.3f}s late"
     yield Line(f"{role}, started {ago(observer.started_at, now)}; {late}", indent=2)
     if observer.quiet_until is not None:
         yield Line(f"quiet until {clock(observer.quiet_until)}: no switch begins before", indent=2, style="yellow")

@@ -120,7 +120,7 @@ def _cluster_clock(area: Area, skew: float | None) -> Row:
             f"this machine's clock is {duration(abs(skew))} {way} the API server's",
             "timedatectl; chronyc tracking",
         )
-    return area.passed("clock", f"{abs(skew):.0f} s apart")
+    return area.passed("clock", f"{abs(skew):.0f}s apart")
 
 
 def _controller(area: Area, access: ClusterAccess, view: ClusterView) -> Row:
@@ -309,7 +309,7 @@ def _clock(area: Area, seen: GitHubObservation | None) -> Row:
         way = "ahead of" if seen.skew > 0 else "behind"
         hint = "timedatectl; chronyc tracking"
         return area.warned("clock", f"this machine's clock is {duration(abs(seen.skew))} {way} GitHub's", hint)
-    return area.passed("clock", f"{abs(seen.skew):.0f} s apart")
+    return area.passed("clock", f"{abs(seen.skew):.0f}s apart")
 
 
 def _sentinels(area: Area, facts: ConnectionFacts) -> Iterator[Row]:

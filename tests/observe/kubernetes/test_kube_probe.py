@@ -363,7 +363,7 @@ async def test_a_cluster_that_asks_for_more_time_is_left_alone_until_then() -> N
     clock.at += 15
     seen = await probe.poll()
     assert (seen.signal.answer, seen.signal.cause) == (Answer.UNKNOWN, UnknownCause.RATE_LIMITED)
-    assert "next request in 5 s" in seen.signal.detail
+    assert "next request in 5s" in seen.signal.detail
     assert cluster.calls == []
     clock.at += 6
     cluster.replies = healthy().replies

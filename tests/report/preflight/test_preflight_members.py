@@ -142,10 +142,10 @@ def test_controllers_of_two_versions() -> None:
 @pytest.mark.parametrize(
     ("age", "dead_for", "words"),
     [
-        (30, 2, "no running listener for 2 d;"),
-        (30, 2, "after 7 days: in 5 d"),
+        (30, 2, "no running listener for 2d;"),
+        (30, 2, "after 7 days: in 5d"),
         (30, 8, "after 7 days: it may be removed already"),
-        (400, 0.5, "over a year old: in 12 h"),
+        (400, 0.5, "over a year old: in 12h"),
         (400, 2, "over a year old: it may be removed already"),
     ],
 )

@@ -19,8 +19,8 @@ class TestTimeToASwitch:
         found = terms(pool(policy=Policy()), Timing(), Thresholds())
         assert [term.worst for term in found] == [25.0, 180.0, 120.0, 120.0, 5.0, 130.0, 182.0]
         row = next(row for row in Found().rows() if row.check == "time to a switch")
-        assert row.text.startswith("12 min 42 s at worst, ")
-        assert "130 s" in row.text or "2 min 10 s if the leader is lost" in row.text
+        assert row.text.startswith("12m at worst, ")
+        assert "130s" in row.text or "2m 10s if the leader is lost" in row.text
 
     def test_readings_that_take_longer_count(self) -> None:
         slow = terms(pool(policy=Policy(confirm_after=10.0, confirm_readings=8)), Timing(), Thresholds())
@@ -63,7 +63,7 @@ class TestTimeToLeaveARegion:
 
     def test_the_time_to_leave_a_region_counts_gates_that_wait(self) -> None:
         (row,) = fleet_rows(region_of(10, 5))
-        assert "the last of the 10 gates that a loss of eu opens is usually open 16 s after it" in row.text
+        assert "the last of the 10 gates that a loss of eu opens is usually open 16s after it" in row.text
         assert list(fleet_rows(region_of(1, 5))) == []
         assert bound(region_of(10, 5, Mode.OBSERVE)) is None
 

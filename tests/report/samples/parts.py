@@ -61,8 +61,8 @@ def runners_pending(at: float) -> Finding:
         reaction=Reaction.SWITCH_MEMBER,
         sentence="East-1 keeps winning linux-x64 jobs but its runner pods stay Pending: no node has room.",
         evidence=(
-            Evidence(at - 6.0, Path.KUBERNETES, "14 of 16 ephemeral runners pending, oldest for 4 min 10 s"),
-            Evidence(at - 11.0, Path.GITHUB, "9 queued jobs for linux-x64, oldest waits 6 min 2 s"),
+            Evidence(at - 6.0, Path.KUBERNETES, "14 of 16 ephemeral runners pending, oldest for 4m 10s"),
+            Evidence(at - 11.0, Path.GITHUB, "9 queued jobs for linux-x64, oldest waits 6m 2s"),
         ),
         hints=("kubectl --context east-1 -n arc-runners get pods --field-selector=status.phase=Pending",),
     )

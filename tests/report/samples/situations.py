@@ -42,7 +42,7 @@ def conflict(at: float = NOW) -> Status:
         sentence="Scale set 17 is installed in east-1 and in west-1: GitHub allows one session, west-1 never gets it.",
         evidence=(
             Evidence(at - 4.0, Path.KUBERNETES, "east-1 and west-1 carry runner-scale-set-id 17 for linux-x64"),
-            Evidence(at - 9.0, Path.KUBERNETES, "6 listener starts in 5 min, 6 distinct pod UIDs, restartCount 0"),
+            Evidence(at - 9.0, Path.KUBERNETES, "6 listener starts in 5m, 6 distinct pod UIDs, restartCount 0"),
             Evidence(at - 9.0, Path.KUBERNETES, "409: runner scale set linux-x64 already has an active session"),
         ),
         hints=(
@@ -59,7 +59,7 @@ def conflict(at: float = NOW) -> Status:
             "linux-x64@west-1": Readiness(
                 "linux-x64@west-1",
                 (
-                    Check("listener", passed=False, text="restarts in a loop, 6 starts in 5 min", at=at - 9.0),
+                    Check("listener", passed=False, text="restarts in a loop, 6 starts in 5m", at=at - 9.0),
                     Check("access", passed=True, text="42 of 42 repositories, as in the active group", at=at - 15.0),
                     Check("canary", passed=None, text="no canary has run yet", at=None),
                 ),
@@ -114,7 +114,7 @@ def suspect(at: float = NOW) -> Status:
         at,
         source=("east-1",),
         target=("west-1",),
-        blocks=(Block(BlockCode.NOT_CONFIRMED, "seen for 50 s and 3 readings; needs 120 s and 4 readings", at + 70.0),),
+        blocks=(Block(BlockCode.NOT_CONFIRMED, "seen for 50s and 3 readings; needs 120s and 4 readings", at + 70.0),),
         evidence=found.evidence,
         hints=found.hints,
     )
@@ -161,7 +161,7 @@ def blocked(at: float = NOW) -> Status:
     readiness = {
         **status.assessment.readiness,
         "linux-x64@west-1": Readiness(
-            "linux-x64@west-1", (Check("listener", passed=False, text="no listener pod for 12 min", at=at - 8.0),)
+            "linux-x64@west-1", (Check("listener", passed=False, text="no listener pod for 12m", at=at - 8.0),)
         ),
     }
     decision = Decision(
@@ -172,7 +172,7 @@ def blocked(at: float = NOW) -> Status:
         at,
         source=("east-1",),
         target=("west-1",),
-        blocks=(Block(BlockCode.NO_READY_TARGET, "west-1: no listener pod for 12 min"),),
+        blocks=(Block(BlockCode.NO_READY_TARGET, "west-1: no listener pod for 12m"),),
         evidence=found.evidence,
         hints=("arc-monitor explain linux-x64@west-1",),
     )
@@ -215,7 +215,7 @@ def blind(at: float = NOW) -> Status:
         health=Health.BLIND,
         reaction=Reaction.HOLD,
         sentence="3 of 4 paths do not answer from here, while GitHub still counts jobs: our own network fails.",
-        evidence=(Evidence(at - 3.0, Path.GITHUB, "14 jobs started in the last 2 min in clusters we can't reach"),),
+        evidence=(Evidence(at - 3.0, Path.GITHUB, "14 jobs started in the last 2m in clusters we can't reach"),),
         hints=("check the daemon's proxy and DNS",),
     )
     status = with_finding(well(at), found, since=at - 40.0)
@@ -229,14 +229,14 @@ def blind(at: float = NOW) -> Status:
             since=at - 40.0,
             seen=Health.BLIND,
             seen_since=at - 40.0,
-            signals=(Signal(Path.KUBERNETES, Answer.UNREACHABLE, at - 6.0, "connect timed out after 10 s"),),
+            signals=(Signal(Path.KUBERNETES, Answer.UNREACHABLE, at - 6.0, "connect timed out after 10s"),),
             unknown=("kubernetes",),
         )
         clusters[name] = ClusterObservation(
             name,
             at - 6.0,
-            Signal(Path.KUBERNETES, Answer.UNREACHABLE, at - 6.0, "connect timed out after 10 s"),
-            gaps=(Gap("listener_pods", "connect timed out after 10 s", UnknownCause.LOCAL),),
+            Signal(Path.KUBERNETES, Answer.UNREACHABLE, at - 6.0, "connect timed out after 10s"),
+            gaps=(Gap("listener_pods", "connect timed out after 10s", UnknownCause.LOCAL),),
         )
     for member in status.fleet.members:
         subject = Subject(SubjectKind.MEMBER, member.name)
