@@ -4,6 +4,7 @@ import gc
 import os
 import shutil
 import signal
+import sys
 import time
 from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
@@ -44,11 +45,14 @@ FULL = frozenset(
     (
         "alerting", "assess/mutants", "chaos", "cluster", "dashboards/test_grafana_schema.py", "helm", "image", "kube",
         "observe/test_spans.py", "redaction", "soak", "supply",
-        "web/test_actions_in_browser.py", "web/test_fuzz.py", "web/test_page_for_everybody.py",
-        "web/test_page_in_browser.py", "web/test_screenshots.py",
+        "web/test_actions_in_browser.py", "web/test_fuzz.py", "web/test_job_field_in_browser.py",
+        "web/test_page_for_everybody.py", "web/test_page_in_browser.py", "web/test_screenshots.py",
     )
 )  # fmt: skip
 """Folders and files whose tests all run only in ``make test-all``; ``make test`` does not even load them."""
+
+FULL_PACKAGES = ("dockerfile_parse", "grafana_foundation_sdk", "opentelemetry", "playwright", "schemathesis")
+"""Packages that ``make test`` does not install."""
 
 MARKED = ("pytest.mark.full", "pytest.mark.real(")
 """What a file outside ``FULL`` has in its text if any of its tests runs only in ``make test-all``."""
@@ -167,6 +171,13 @@ def github_is_as_published(witness: "Witness | None", request: pytest.FixtureReq
 def _is_full(path: Path) -> bool:
     place = path.relative_to(HERE)
     return any(str(part) in FULL for part in (place, *place.parents))
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Hide ``FULL_PACKAGES`` from ``make test``, so that it runs here as it does in a clean clone."""
+    if config.getoption("markexpr") == "not full":
+        for name in FULL_PACKAGES:
+            sys.modules[name] = None  # type: ignore[assignment]
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
