@@ -114,8 +114,8 @@ GRACE = 15.0
 
 BLIND = "ObserverBlind"
 TOO_BUSY = (
-    "This machine is too busy to play at this speed: the daemon was late, or got its answers late, and so judged "
-    "nothing for a while. Try a lower --speed."
+    "This machine is too busy to run the demo at this speed. The daemon fell behind and skipped some health checks. "
+    "Try a lower --speed."
 )
 """Explanation for a missing step when the daemon did not keep up."""
 
@@ -152,7 +152,7 @@ class Stage:
         """
         if self.daemon.returncode is not None:
             tail = "\n".join(self.log.read_text(encoding="utf-8").splitlines()[-15:])
-            raise Transient(f"the daemon ended with status {self.daemon.returncode}:\n{tail}")
+            raise Transient(f"the daemon exited with status {self.daemon.returncode}:\n{tail}")
         try:
             answer = await self.http.request("GET", "/api/v1/status")
             status = decode(answer.body) if answer.status == 200 else None
@@ -207,7 +207,7 @@ def _refuse_taken(port: int) -> None:
     except OSError as error:
         why = error.strerror or error
         raise Permanent(
-            f"port {port} can't be had ({why}); name another one with --port, or 0 for a free one"
+            f"can't listen on port {port} ({why}); choose another with --port, or use --port 0 for any free port"
         ) from None
 
 

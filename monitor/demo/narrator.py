@@ -14,7 +14,7 @@ from monitor.model.errors import MonitorError
 from monitor.model.text import is_command
 from monitor.report.document.schema import FindingDoc, PoolDoc, StatusDocument, SwitchDoc
 
-LOOK_EVERY = 0.1
+POLL_EVERY = 0.1
 _HEAD = 24
 """Width of the columns before the text: the times, and the source of the line."""
 
@@ -40,12 +40,12 @@ class Narrator:
         self._console.print()
         self._console.rule(f"[bold]{escape(title)}", align="left")
 
-    def does(self, text: str) -> None:
+    def change(self, text: str) -> None:
         """Print a change that the story makes to the world."""
-        self._line("[yellow]world[/]  ", escape(text))
+        self._line("[yellow]event[/]  ", escape(text))
 
-    def says(self, text: str) -> None:
-        """Print a statement of the daemon."""
+    def report(self, text: str) -> None:
+        """Print something that the daemon reports."""
         self._line("[cyan]daemon[/] ", escape(text))
 
     def note(self, text: str) -> None:
@@ -54,7 +54,7 @@ class Narrator:
 
     def finding(self, finding: FindingDoc) -> None:
         """Print a finding with its newest evidence and first hint; ``arc-monitor explain`` prints all of them."""
-        self.says(f"{finding.code}: {finding.sentence}")
+        self.report(f"{finding.code}: {finding.sentence}")
         for item in finding.evidence[-1:]:
             self.note(f"evidence ({item.path}): {item.text}")
         for hint in finding.hints[:1]:
@@ -74,15 +74,15 @@ class Narrator:
             status = await self._stage.status() or status
             found = look(status) if status else None
             if found and not quiet:
-                self.saw(what)
+                self.passed(what)
             if found:
                 return found
-            await asyncio.sleep(LOOK_EVERY)
-        raise NotSeen(f"not seen within {within:.0f}s: {what}\n{_present(status)}")
+            await asyncio.sleep(POLL_EVERY)
+        raise NotSeen(f"timed out after {within:.0f}s waiting for this step: {what}\n{_snapshot(status)}")
 
     async def now(self) -> StatusDocument:
         """Return the daemon's current status."""
-        return await self.until("the daemon answers", lambda status: status, quiet=True)
+        return await self.until("the daemon is responding", lambda status: status, quiet=True)
 
     async def check(self, what: str, *, holds: bool) -> None:
         """Record ``what`` as seen if it holds.
@@ -91,13 +91,13 @@ class Narrator:
             NotSeen: it does not hold.
         """
         if not holds:
-            raise NotSeen(f"it should hold, and does not: {what}\n{_present(await self._stage.status())}")
-        self.saw(what)
+            raise NotSeen(f"check failed: {what}\n{_snapshot(await self._stage.status())}")
+        self.passed(what)
 
-    def saw(self, what: str) -> None:
+    def passed(self, what: str) -> None:
         """Record and print a step that was seen."""
         self.seen.append(what)
-        self._line("[green]seen[/]   ", escape(what))
+        self._line("[green]ok[/]     ", escape(what))
 
     def _line(self, who: str, text: str) -> None:
         seconds = time.monotonic() - self._started
@@ -147,9 +147,9 @@ def serving(status: StatusDocument, name: str) -> set[str]:
     return {member.cluster for member in pool(status, name).members if member.actual == "open"}
 
 
-def _present(status: StatusDocument | None) -> str:
+def _snapshot(status: StatusDocument | None) -> str:
     if status is None:
-        return "the daemon said nothing"
+        return "no status from the daemon"
     lines = [f"headline: {status.headline.title}: {status.headline.sentence}"]
     for item in status.pools:
         decision = item.decision
@@ -158,5 +158,5 @@ def _present(status: StatusDocument | None) -> str:
             f"  {member.name}: {member.verdict.health}, gate {member.actual} (wanted {member.wanted})"
             for member in item.members
         ]
-    lines += [f"finding {item.code} of {item.subject}: {item.sentence}" for item in findings(status)]
+    lines += [f"finding {item.code} on {item.subject}: {item.sentence}" for item in findings(status)]
     return "\n".join(lines)

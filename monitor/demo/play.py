@@ -13,95 +13,97 @@ from monitor.demo.environment import POOLS, TOO_BUSY, Stage, set_stage
 from monitor.demo.narrator import Narrator, NotSeen, findings, found, pool, serving, switch
 from monitor.demo.scenario import Scenario, named
 from monitor.model.errors import MonitorError
+from monitor.model.text import listed
 from monitor.report.document.schema import FindingDoc, StatusDocument, SwitchDoc
 
 HOME, AWAY = "eu-west", "us-east"
 CONFLICT = ("DuplicateScaleSet", "SharedScaleSetId")
 
 
-async def tell(stage: Stage, narrator: Narrator, *, rescue: bool = True) -> str:
+async def play_story(stage: Stage, narrator: Narrator, *, rescue: bool = True) -> str:
     """Play all acts, and return the id of the failover; ``rescue`` is whether the pools have ``rescue: auto``.
 
     Raises:
         NotSeen: an expected step did not happen in time.
     """
-    await calm(stage, narrator)
+    await steady_state(stage, narrator)
     await conflict(stage, narrator)
-    failover = await half_dead(stage, narrator)
+    failover = await runner_outage(stage, narrator)
     if rescue:
-        narrator.note(f"GitHub does not move the jobs that it has assigned to {HOME}; the pools have rescue: auto")
-        await narrator.until(f"the first stranded job is re-run in {AWAY}", lambda _: _rerun(stage) or None)
-    await back(stage, narrator)
+        narrator.note(
+            f"GitHub doesn't move jobs already assigned to {HOME}, so arc-monitor re-runs them (rescue: auto)."
+        )
+        await narrator.until(f"The first stranded job was re-run in {AWAY}", lambda _: _rerun(stage) or None)
+    await recovery(stage, narrator)
     await failback(stage, narrator, failover)
     return failover.id
 
 
-async def calm(stage: Stage, narrator: Narrator) -> None:
+async def steady_state(stage: Stage, narrator: Narrator) -> None:
     """Wait until everything is healthy."""
-    narrator.act("All is well")
-    narrator.note(
-        f"two regions, two pools ({', '.join(POOLS)}); {HOME} serves, {AWAY} stands by; status page {stage.url}/"
-    )
-    await narrator.until("both clusters and GitHub are read, and every pool is healthy", _all_well)
-    await narrator.until("jobs start and end in the serving region", lambda _: _running(stage, HOME) or None)
-    await narrator.until("the standby is proven ready", lambda status: _ready(status, AWAY) or None)
+    narrator.act("Normal operation")
+    narrator.note(f"Two pools ({', '.join(POOLS)}) in two regions. {HOME} is active and {AWAY} is the standby.")
+    narrator.note(f"Status page: {stage.url}/")
+    await narrator.until("Connected to both clusters and GitHub; all pools are healthy", _all_healthy)
+    await narrator.until(f"Jobs are running in {HOME}", lambda _: _running(stage, HOME) or None)
+    await narrator.until("The standby passed its readiness checks", lambda status: _ready(status, AWAY) or None)
 
 
 async def conflict(stage: Stage, narrator: Narrator) -> None:
     """Start a session conflict, which the daemon must explain without a switch, and clear it."""
-    narrator.act("A session conflict")
-    narrator.does(f"pool linux is installed a second time, in {AWAY}, with the same name and runner group as in {HOME}")
+    narrator.act("Session conflict")
+    narrator.change(f"A duplicate of the linux scale set is installed in {AWAY}, in the same runner group as {HOME}")
     stage.world.faults.start("session_conflict", cluster=AWAY, scale_set="linux", victim=HOME)
-    await narrator.until("the conflict is named, and whose fault it is", lambda status: found(status, *CONFLICT))
-    finding = await narrator.until("the dying listener's own words are read", _said)
+    await narrator.until("Detected the conflict and its cause", lambda status: found(status, *CONFLICT))
+    finding = await narrator.until("Found the 409 error in the crashing listener's log", _conflict_with_log)
     narrator.finding(finding)
     status = await narrator.now()
     decision = pool(status, "linux").decision
     epochs = [item.epoch for item in status.pools]
-    await narrator.check(
-        "nothing is switched for it: the service is up", holds=not status.running and set(epochs) == {0}
-    )
-    narrator.says(f"decision: {decision.kind if decision else 'none'}: {decision.sentence if decision else ''}")
-    narrator.does("the second installation is removed")
+    await narrator.check("No failover, because jobs are still running", holds=not status.running and set(epochs) == {0})
+    if decision:
+        narrator.report(f"Decision ({decision.kind}): {decision.sentence}")
+    narrator.change("The duplicate scale set is uninstalled")
     stage.world.faults.clear("session_conflict")
-    await narrator.until("the conflict is gone", lambda status: not found(status, *CONFLICT) or None)
+    await narrator.until("The conflict is resolved", lambda status: not found(status, *CONFLICT) or None)
 
 
-async def half_dead(stage: Stage, narrator: Narrator) -> SwitchDoc:
+async def runner_outage(stage: Stage, narrator: Narrator) -> SwitchDoc:
     """Let a region accept jobs that it can't run, and wait for the failover."""
-    narrator.act("A half-dead region")
-    narrator.does(f"{HOME}: no runner pod can be scheduled any more; its listeners live and go on taking jobs")
+    narrator.act("Runner outage")
+    narrator.change(f"Runner pods in {HOME} become unschedulable, but its listeners keep accepting jobs")
     stage.world.faults.start("runners_pending", cluster=HOME)
     overflow = await narrator.until(
-        "the standby opens next to it, without waiting for proof", lambda status: _ended(status, "overflow", len(POOLS))
+        "Opened the standby for overflow while the outage is being confirmed",
+        lambda status: _ended(status, "overflow", len(POOLS)),
     )
-    narrator.says(f"{overflow.id}: overflow to {', '.join(overflow.target)}: {overflow.reason}")
-    finding = await narrator.until("the fault is found", _runners_pending)
+    narrator.report(f"Overflow to {', '.join(overflow.target)} ({overflow.id}): {overflow.reason}")
+    finding = await narrator.until("Identified the cause", _runners_pending)
     narrator.finding(finding)
-    status = await narrator.until("a failover is wanted, and waits for its proofs", _blocked)
+    status = await narrator.until("Failover is pending until its safety checks pass", _blocked)
     decision = pool(status, "linux").decision
     for block in decision.blocks if decision else []:
-        narrator.note(f"block {block.code}: {block.sentence}")
-    begun = await narrator.until("the failover is written down and begins", lambda status: switch(status, "failover"))
-    narrator.says(f"{begun.id}: {', '.join(begun.pools)} from {', '.join(begun.source)} to {', '.join(begun.target)}")
-    done = await narrator.until("the failover is done", lambda status: _ended(status, "failover", len(POOLS)))
+        narrator.note(f"blocked by {block.code}: {block.sentence}")
+    begun = await narrator.until("Failover started", lambda status: switch(status, "failover"))
+    narrator.report(f"Moving {listed(begun.pools)} from {listed(begun.source)} to {listed(begun.target)} ({begun.id})")
+    done = await narrator.until("Failover complete", lambda status: _ended(status, "failover", len(POOLS)))
     _steps(narrator, done)
     await narrator.until(
-        "GitHub lets jobs into the standby and no longer into the sick region",
+        f"GitHub now routes new jobs to {AWAY} only",
         lambda status: all(serving(status, name) == {AWAY} for name in POOLS) or None,
     )
-    await narrator.until("jobs run again", lambda _: _running(stage, AWAY) or None)
+    await narrator.until(f"Jobs are running in {AWAY}", lambda _: _running(stage, AWAY) or None)
     return done
 
 
-async def back(stage: Stage, narrator: Narrator) -> None:
+async def recovery(stage: Stage, narrator: Narrator) -> None:
     """Repair the region, which must stay fenced."""
-    narrator.act("The region returns")
-    narrator.does(f"{HOME}: runner pods can be scheduled again")
+    narrator.act("Recovery")
+    narrator.change(f"Runner pods in {HOME} become schedulable again")
     stage.world.faults.clear("runners_pending")
-    status = await narrator.until(f"{HOME} is healthy again", lambda status: _well(status, HOME))
+    status = await narrator.until(f"{HOME} is healthy again", lambda status: _healthy(status, HOME))
     fenced = all(member.role == "fenced" for item in status.pools for member in item.members if member.cluster == HOME)
-    await narrator.check("it stays fenced; nothing fails back by itself", holds=fenced)
+    await narrator.check(f"{HOME} stays disabled until an operator fails back", holds=fenced)
     finding = found(status, "ReturnedMember", "FencedMemberReturned")
     if finding:
         narrator.finding(finding)
@@ -109,37 +111,39 @@ async def back(stage: Stage, narrator: Narrator) -> None:
 
 async def failback(stage: Stage, narrator: Narrator, failover: SwitchDoc) -> None:
     """Request the failback by command, as an operator does."""
-    narrator.act("The planned failback")
-    await narrator.until(f"{HOME} is proven ready", lambda status: _ready(status, HOME, fenced=True) or None)
-    narrator.does(f"$ arc-monitor switchover --back {failover.id} --yes")
+    narrator.act("Planned failback")
+    await narrator.until(
+        f"{HOME} passed its readiness checks", lambda status: _ready(status, HOME, fenced=True) or None
+    )
+    narrator.change(f"$ arc-monitor switchover --back {failover.id} --yes")
     code, printed = await stage.command(
-        "switchover", "--back", failover.id, "--yes", "--reason", "region is well again"
+        "switchover", "--back", failover.id, "--yes", "--reason", "region has recovered"
     )
     for line in printed.splitlines():
         narrator.note(line)
-    await narrator.check("the command ends with status 0", holds=code == 0)
+    await narrator.check("The command succeeded", holds=code == 0)
     await narrator.until(
-        "the first region serves again, the other one stands by",
+        f"{HOME} is active again and {AWAY} is back on standby",
         lambda status: all(serving(status, name) == {HOME} for name in POOLS) or None,
     )
-    await narrator.until("jobs run there", lambda _: _running(stage, HOME) or None)
-    await narrator.until("every pool is healthy", _all_well)
+    await narrator.until(f"Jobs are running in {HOME} again", lambda _: _running(stage, HOME) or None)
+    await narrator.until("All pools are healthy", _all_healthy)
 
 
-def _all_well(status: StatusDocument) -> StatusDocument | None:
+def _all_healthy(status: StatusDocument) -> StatusDocument | None:
     members = [member for item in status.pools for member in item.members]
     known = all(member.actual in {"open", "shut"} and member.verdict.health == "healthy" for member in members)
     judged = all(item.verdict is not None and item.verdict.health == "healthy" for item in status.pools)
     adopted = all(item.epoch is not None for item in status.pools)
-    return status if known and judged and adopted and status.leader and not findings_that_speak(status) else None
+    return status if known and judged and adopted and status.leader and not actionable_findings(status) else None
 
 
-def findings_that_speak(status: StatusDocument) -> list[str]:
+def actionable_findings(status: StatusDocument) -> list[str]:
     """Return the codes of the findings that require a reaction."""
     return [item.code for item in findings(status) if item.reaction != "none" and item.severity != "info"]
 
 
-def _said(status: StatusDocument) -> FindingDoc | None:
+def _conflict_with_log(status: StatusDocument) -> FindingDoc | None:
     """Return the conflict's finding once its evidence contains the listener's last log line with the 409."""
     finding = found(status, *CONFLICT)
     return finding if finding and any("409" in item.text for item in finding.evidence) else None
@@ -162,7 +166,7 @@ def _ended(status: StatusDocument, kind: str, pools: int) -> SwitchDoc | None:
     return max(done, key=lambda item: item.created_at) if len(moved) >= pools else None
 
 
-def _well(status: StatusDocument, cluster: str) -> StatusDocument | None:
+def _healthy(status: StatusDocument, cluster: str) -> StatusDocument | None:
     members = [member for item in status.pools for member in item.members if member.cluster == cluster]
     return status if all(member.verdict.seen == "healthy" for member in members) else None
 
@@ -215,7 +219,7 @@ def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bo
     try:
         return asyncio.run(_play(speed, chosen, ended_by, serve=serve, port=port, report=report))
     except (KeyboardInterrupt, asyncio.CancelledError):
-        _console().print(f"\nEnded by {ended_by[-1].name} before the story was over.")
+        _console().print(f"\nDemo interrupted by {ended_by[-1].name}.")
         raise SystemExit(128 + ended_by[-1]) from None
 
 
@@ -233,29 +237,27 @@ async def _play(
     for number in (signal.SIGTERM, signal.SIGINT):
         asyncio.get_running_loop().add_signal_handler(number, end, number)
     console = _console()
-    console.print(f"[bold]arc-monitor demo[/]: a simulated world at {speed:g} times the speed of a real one")
-    console.print(
-        "[dim]left: seconds since the start, and what they would be in a real fleet with the default timing[/]"
-    )
+    console.print(f"[bold]arc-monitor demo[/]: simulated clusters and GitHub, running at {speed:g}x speed")
+    console.print("[dim]Each line shows the elapsed time, then the equivalent in production with default settings.[/]")
     if scenario is not None:
         return await _scenario(scenario, console, speed, port)
     async with set_stage(speed, port) as stage:
         narrator = Narrator(stage, console, speed)
         try:
-            failover = await tell(stage, narrator)
+            failover = await play_story(stage, narrator)
             await _report(stage, narrator, console, failover, whole=report)
         except NotSeen as error:
-            console.print("\n[bold red]The story broke off.[/]")
+            console.print("\n[bold red]The demo failed.[/]")
             if stage.busy:
                 console.print(TOO_BUSY, markup=False, soft_wrap=True)
-            console.print(f"{error}\n\nThe daemon's last words:\n{_tail(stage)}", markup=False, soft_wrap=True)
+            console.print(f"{error}\n\nLast lines of the daemon's log:\n{_tail(stage)}", markup=False, soft_wrap=True)
             return False
         except MonitorError as error:
             console.print(f"\n{error}", style="red", markup=False)
             return False
-        console.print(f"\n[bold green]Every step of the story was seen to happen[/] ({len(narrator.seen)} of them).")
+        console.print(f"\n[bold green]Demo complete.[/] All {len(narrator.seen)} steps passed.")
         if serve:
-            console.print(f"The status page stays up at {stage.url}/ - interrupt to end.")
+            console.print(f"The status page is still running at {stage.url}/ (press Ctrl+C to stop).")
             with suppress(asyncio.CancelledError):  # the normal end, by a signal
                 await _forever()
     return True
@@ -269,7 +271,7 @@ async def _scenario(scenario: Scenario, console: Console, speed: float, port: in
         return False
 
 
-class _Paper(Console):
+class _Console(Console):
     """A console that treats a closed pipe like other errors, so that world and daemon are stopped."""
 
     def on_broken_pipe(self) -> None:
@@ -278,18 +280,18 @@ class _Paper(Console):
 
 
 def _console() -> Console:
-    return _Paper(highlight=False, width=None if sys.stdout.isatty() else 110)
+    return _Console(highlight=False, width=None if sys.stdout.isatty() else 110)
 
 
 async def _report(stage: Stage, narrator: Narrator, console: Console, switch: str, *, whole: bool) -> None:
-    narrator.act("The incident report")
-    narrator.does(f"$ arc-monitor report {switch}")
+    narrator.act("Incident report")
+    narrator.change(f"$ arc-monitor report {switch}")
     code, printed = await stage.command("report", switch)
     if whole:
         console.print(printed, markup=False, soft_wrap=True)
     else:
-        narrator.note(f"{len(printed.splitlines())} lines; 'arc-monitor demo --report' prints them")
-    await narrator.check("the incident report is written", holds=code == 0 and switch in printed)
+        narrator.note(f"The report has {len(printed.splitlines())} lines. To see it, run: arc-monitor demo --report")
+    await narrator.check("Generated the incident report", holds=code == 0 and switch in printed)
 
 
 def _tail(stage: Stage) -> str:

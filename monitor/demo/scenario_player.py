@@ -10,8 +10,8 @@ from rich.table import Table
 
 from monitor.config.units import format_duration, parse_duration
 from monitor.demo.environment import BLIND, REQUEST_TIMEOUT, TOO_BUSY, Stage, set_stage
-from monitor.demo.narrator import LOOK_EVERY, Narrator, NotSeen
-from monitor.demo.scenario.expectations import Judge, Sight, findings, speaks
+from monitor.demo.narrator import POLL_EVERY, Narrator, NotSeen
+from monitor.demo.scenario.expectations import Judge, Milestone, findings, is_actionable
 from monitor.demo.scenario.schema import Event, Scenario, library, read
 from monitor.model.errors import ConfigError
 from monitor.report.document.schema import StatusDocument
@@ -34,38 +34,38 @@ def listing() -> Table:
 def outcome(scenario: Scenario) -> str:
     """Return a short description of the expected outcome."""
     if scenario.expect.refused:
-        return "the configuration is refused"
+        return "configuration rejected"
     if scenario.expect.switches:
         return ", ".join(one.kind for one in scenario.expect.switches)
     if scenario.allow.switches:
-        return "judged by its effects on users"
+        return "any switch (checks job impact)"
     blocks = sorted({block for one in scenario.expect.decided for block in one.blocks})
     if blocks:
         return f"no switch: {', '.join(blocks)}"
-    return "no switch" if scenario.expect.found else "nothing at all"
+    return "no switch" if scenario.expect.found else "no findings, no switch"
 
 
 async def play(scenario: Scenario, console: Console, *, speed: float, port: int) -> bool:
     """Play a scenario, and return whether all expectations were met and nothing forbidden happened."""
     try:
         async with set_stage(speed, port, scenario.fleet) as stage:
-            performance = Performance(scenario, stage, console, speed)
+            run = ScenarioRun(scenario, stage, console, speed)
             try:
-                played = await performance.play()
+                played = await run.play()
             except NotSeen as error:
                 console.print(f"\n{error}", style="red", markup=False, soft_wrap=True)
                 played = False
             finally:
-                await performance.end()
+                await run.end()
             if not played and stage.busy and BLIND not in {one.code for one in scenario.expect.found}:
                 console.print(f"\n{TOO_BUSY}", markup=False, soft_wrap=True)
             return played
     except ConfigError as error:
-        console.print(f"the configuration is refused: {error}", markup=False, soft_wrap=True)
+        console.print(f"Configuration rejected: {error}", markup=False, soft_wrap=True)
         return bool(scenario.expect.refused) and scenario.expect.refused in str(error)
 
 
-class Performance:
+class ScenarioRun:
     """Runs one scenario on a ``Stage``."""
 
     def __init__(self, scenario: Scenario, stage: Stage, console: Console, speed: float) -> None:
@@ -84,25 +84,24 @@ class Performance:
         scenario, narrator = self._scenario, self._narrator
         narrator.act(f"{scenario.id}: {scenario.title}")
         narrator.note(scenario.why)
-        narrator.note(f"status page {self._stage.url}/")
+        narrator.note(f"Status page: {self._stage.url}/")
         if scenario.never.paged or scenario.expect.helped_within:
-            narrator.note("the demo has no receiver of notifications, so it does not check which pages are sent")
+            narrator.note("The demo has no notification receiver, so it doesn't check paging.")
         if scenario.expect.refused:
-            self._console.print("the configuration was accepted", style="red")
+            self._console.print("The configuration was accepted, but should have been rejected.", style="red")
             return False
         settle = parse_duration(scenario.settle) / self._speed
         await asyncio.sleep(settle)
-        status = await narrator.until("the world has settled", self._settled, within=TIMEOUT)
+        status = await narrator.until("The simulation reached a steady state", self._settled, within=TIMEOUT)
         self._judge.begin(status, self._stage.world)
-        await self._course()
+        await self._run_timeline()
         wrong = self._judge.verdict(self._stage.world, self._answers)
         if wrong:
-            self._console.print("\n[bold red]Not as expected:[/]")
+            self._console.print("\n[bold red]Scenario failed:[/]")
             for one in wrong:
                 self._console.print(f"  {one}", markup=False, soft_wrap=True)
             return False
-        said = "and nothing that must not be" if scenario.never.switch or scenario.never.codes else "in its order"
-        self._console.print(f"\n[bold green]Everything that was expected was seen[/], {said}.")
+        self._console.print("\n[bold green]Scenario passed.[/] All expectations were met.")
         return True
 
     async def end(self) -> None:
@@ -113,39 +112,39 @@ class Performance:
 
     def _settled(self, status: StatusDocument) -> StatusDocument | None:
         known = status.leader and all(pool.epoch is not None for pool in status.pools)
-        early = [one for one in findings(status) if speaks(one) and one.code not in self._scenario.settled]
+        early = [one for one in findings(status) if is_actionable(one) and one.code not in self._scenario.settled]
         gates = [member.actual for pool in status.pools for member in pool.members]
         return status if known and not early and "unknown" not in gates else None
 
-    async def _course(self) -> None:
+    async def _run_timeline(self) -> None:
         events, began = deque(self._scenario.events), time.monotonic()
         lasts = parse_duration(self._scenario.lasts)
         while (elapsed := (time.monotonic() - began) * self._speed) < lasts:
             while events and events[0].at <= elapsed:
                 await self._happen(events.popleft())
             status = await self._stage.status()
-            for sight in self._judge.see(status) if status is not None else ():
-                self._tell(sight)
-            await asyncio.sleep(LOOK_EVERY)
-        if self._scenario.expect.switches and self._judge.waits_for():
-            await self._last_words()
+            for milestone in self._judge.see(status) if status is not None else ():
+                self._announce(milestone)
+            await asyncio.sleep(POLL_EVERY)
+        if self._scenario.expect.switches and self._judge.unmet():
+            await self._wait_for_remaining()
         if self._asking:
             await asyncio.wait(self._asking, timeout=4 * REQUEST_TIMEOUT)
 
-    async def _last_words(self) -> None:
+    async def _wait_for_remaining(self) -> None:
         """Wait a few request timeouts longer for expectations that are not met yet."""
         try:
-            await self._narrator.until("what was still awaited", self._done, within=4 * REQUEST_TIMEOUT, quiet=True)
+            await self._narrator.until("the remaining expectations", self._done, within=4 * REQUEST_TIMEOUT, quiet=True)
         except NotSeen:
             return
 
     def _done(self, status: StatusDocument) -> bool | None:
-        for sight in self._judge.see(status):
-            self._tell(sight)
-        return not self._judge.waits_for() or None
+        for milestone in self._judge.see(status):
+            self._announce(milestone)
+        return not self._judge.unmet() or None
 
     async def _happen(self, event: Event) -> None:
-        self._narrator.does(f"{format_duration(event.at)}: {event.text}")
+        self._narrator.change(f"{format_duration(event.at)}: {event.text}")
         faults = self._stage.world.faults
         match event.does:
             case "fault":
@@ -177,13 +176,13 @@ class Performance:
         self._answers[event.what] = reply["code"]
         self._narrator.note(f"{event.what}: {reply['code']}: {reply['answer']}")
 
-    def _tell(self, sight: Sight) -> None:
-        if sight.finding is not None:
-            self._narrator.saw(sight.text)
-            self._narrator.finding(sight.finding)
+    def _announce(self, milestone: Milestone) -> None:
+        if milestone.finding is not None:
+            self._narrator.passed(milestone.text)
+            self._narrator.finding(milestone.finding)
             return
-        self._narrator.saw(sight.text)
-        for block in sight.decision.blocks if sight.decision else ():
-            self._narrator.note(f"block {block.code}: {block.sentence}")
-        if sight.switch is not None:
-            self._narrator.says(f"{sight.switch.id}: {sight.switch.reason}")
+        self._narrator.passed(milestone.text)
+        for block in milestone.decision.blocks if milestone.decision else ():
+            self._narrator.note(f"blocked by {block.code}: {block.sentence}")
+        if milestone.switch is not None:
+            self._narrator.report(f"{milestone.switch.id}: {milestone.switch.reason}")

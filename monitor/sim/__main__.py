@@ -1,4 +1,4 @@
-"""``python -m monitor.sim``: the simulated GitHub by itself, with clusters on request, until it is stopped."""
+"""Run the simulator on its own: ``python -m monitor.sim``."""
 
 import argparse
 import asyncio
@@ -14,6 +14,8 @@ from monitor.sim.remote_control import PREFIX
 from monitor.sim.server import HOST, held_port, http_url, serve, write_files
 from monitor.sim.world import World
 
+_DESCRIPTION = "Run a simulated GitHub, and optionally simulated clusters, until interrupted."
+
 _ORGANIZATION = OrganizationPart(
     repositories=["canary", "web", "api"],
     runner_groups={"arc-eu": ["canary", "web", "api"], "arc-us": ["canary"]},
@@ -22,19 +24,23 @@ _ORGANIZATION = OrganizationPart(
 
 def main(arguments: list[str] | None = None) -> int:
     """Serve a world and return the exit code."""
-    parser = argparse.ArgumentParser(prog="python -m monitor.sim", description=__doc__)
-    parser.add_argument("world", nargs="?", type=Path, help="YAML file with the world; without one, a small one")
+    parser = argparse.ArgumentParser(prog="python -m monitor.sim", description=_DESCRIPTION)
+    parser.add_argument(
+        "world", nargs="?", type=Path, help="YAML file that defines the simulation (default: a small example)"
+    )
     parser.add_argument("--host", default=HOST, help="address to listen on (default: %(default)s)")
-    parser.add_argument("--port", type=_port, default=8080, help="port of GitHub, 0 for any (default: %(default)s)")
-    parser.add_argument("--url", default="", help="base URL by which others reach GitHub (default: http://HOST:PORT)")
+    parser.add_argument(
+        "--port", type=_port, default=8080, help="GitHub port; 0 picks a free one (default: %(default)s)"
+    )
+    parser.add_argument("--url", default="", help="base URL that clients use for GitHub (default: http://HOST:PORT)")
     parser.add_argument("--folder", type=Path, help="write a token file, kubeconfigs and connections.json here")
-    asked = parser.parse_args(arguments)
+    options = parser.parse_args(arguments)
     try:
-        part = WorldPart({"acme": _ORGANIZATION}) if asked.world is None else read(asked.world)
-        port = asked.port or held_port(asked.host)
-        base = str(asked.url).rstrip("/") or http_url(asked.host, port)
+        part = WorldPart({"acme": _ORGANIZATION}) if options.world is None else read(options.world)
+        port = options.port or held_port(options.host)
+        base = str(options.url).rstrip("/") or http_url(options.host, port)
         allow_many()
-        asyncio.run(_run(build(part, time.time, base), base, port, asked))
+        asyncio.run(_run(build(part, time.time, base), base, port, options))
     except (BadWorld, OSError) as error:
         sys.stderr.write(f"{error}\n")
         return 1
@@ -43,30 +49,30 @@ def main(arguments: list[str] | None = None) -> int:
 
 def _port(text: str) -> int:
     if not text.isdigit() or int(text) > 65535:
-        raise argparse.ArgumentTypeError(f"{text!r} is no port; expected 0 to 65535")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a valid port; expected 0 to 65535")
     return int(text)
 
 
-async def _run(world: World, base: str, port: int, asked: argparse.Namespace) -> None:
+async def _run(world: World, base: str, port: int, options: argparse.Namespace) -> None:
     stopped = asyncio.Event()
     for number in (signal.SIGINT, signal.SIGTERM):
         asyncio.get_running_loop().add_signal_handler(number, stopped.set)
-    async with serve(world, port, host=asked.host, remote=True) as places:
-        say(f"GitHub: {base}{API_PREFIX} (token {world.github.token})")
+    async with serve(world, port, host=options.host, remote=True) as places:
+        _print(f"GitHub: {base}{API_PREFIX} (token {world.github.token})")
         installations = {owner.url: number for number, owner in world.github.installations.items()}
         for account in world.github.accounts.values():
             app = installations.get(account.url)
-            say(f"  githubConfigUrl {account.url}{f' (installation {app} of any App)' if app else ''}")
-        say(f"Status page: {places.status_page}")
+            _print(f"  githubConfigUrl {account.url}{f' (installation {app}, any GitHub App)' if app else ''}")
+        _print(f"Status page: {places.status_page}")
         for name, url in places.clusters.items():
-            say(f"Cluster {name}: {url} (token {world.clusters[name].token})")
-        if asked.folder is not None:
-            say(f"Files: {write_files(asked.folder, world, places).connections.parent}")
-        say(f"Remote control: {base}{PREFIX}")
+            _print(f"Cluster {name}: {url} (token {world.clusters[name].token})")
+        if options.folder is not None:
+            _print(f"Files: {write_files(options.folder, world, places).connections.parent}")
+        _print(f"Remote control: {base}{PREFIX}")
         await stopped.wait()
 
 
-def say(text: str) -> None:
+def _print(text: str) -> None:
     """Print one line at once, also into a pipe."""
     sys.stdout.write(f"{text}\n")
     sys.stdout.flush()

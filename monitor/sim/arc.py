@@ -39,7 +39,7 @@ class Arc:
         behaviour: what its release does to runners and listeners.
         objects: builds the objects of this release of ARC; ``namespace`` is that of its controller and listeners.
         controller_down: nothing is reconciled; existing pods keep running.
-        dark: the whole cluster has no power.
+        powered_off: the whole cluster has no power.
         runners_stuck: why runner pods don't start (``Unschedulable``, ``ImagePullBackOff``); empty if they do.
         runners_failing: runner pods start, and fail two seconds later.
         runners_deaf: runners come online but get no jobs.
@@ -83,7 +83,7 @@ class Arc:
         self.texts = ListenerTexts(version, f"{github.url.rsplit('/', 1)[0]}/api/v3")
         self.scale_sets: dict[tuple[str, str], RunnerScaleSet] = {}
         self.controller_down = False
-        self.dark = False
+        self.powered_off = False
         self.runners_stuck = ""
         self.runners_failing = False
         self.runners_deaf = False
@@ -110,7 +110,7 @@ class Arc:
     @property
     def idle(self) -> bool:
         """Whether the controller is not running."""
-        return self.controller_down or self.dark
+        return self.controller_down or self.powered_off
 
     @property
     def github_down(self) -> bool:
@@ -240,11 +240,11 @@ class Arc:
         self.nodes = NodePool(self.cluster.name, self.timeline, part, self._room)
 
     def _room(self) -> int | None:
-        return 0 if self.dark or self.runners_stuck == "Unschedulable" else self.node_room
+        return 0 if self.powered_off or self.runners_stuck == "Unschedulable" else self.node_room
 
     def power_off(self) -> None:
         """Lose all nodes at once: listeners and runners end without closing sessions or deregistering."""
-        self.dark = True
+        self.powered_off = True
         for scale_set in self.scale_sets.values():
             for listener in scale_set.listeners.values():
                 listener.vanish()
@@ -253,7 +253,7 @@ class Arc:
 
     def power_on(self) -> None:
         """Bring the nodes back; the controller recreates all pods."""
-        self.dark = False
+        self.powered_off = False
         self._reconcile()
 
     @property

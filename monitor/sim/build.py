@@ -278,14 +278,14 @@ def read(path: Path) -> WorldPart:
         with path.open("rb") as file:
             document = yaml_text.load(file.read(yaml_text.MAX_BYTES + 1))
         if document is None:
-            raise BadWorld(f"{path}: is empty; expected organizations, and clusters if they are simulated too")
+            raise BadWorld(f"{path}: the file is empty; expected organizations and, optionally, clusters")
         found = msgspec.convert(document, WorldPart)
     except OSError as error:
         raise BadWorld(f"{path}: {error.strerror}") from None
     except (yaml_text.YamlError, msgspec.ValidationError) as error:
         raise BadWorld(f"{path}: {error}") from None
     if not found.organizations:
-        raise BadWorld(f"{path}: organizations: at least one is needed")
+        raise BadWorld(f"{path}: organizations: at least one is required")
     return found
 
 
@@ -323,7 +323,7 @@ def build(part: WorldPart, clock: Callable[[], float], base: str) -> World:
             arguments = {key: one for key, one in fault.items() if key != "fault"}
             world.faults.start(str(fault.get("fault", "")), **arguments)
     except KeyError as error:
-        raise BadWorld(f"faults: there is no {error.args[0]} here") from None
+        raise BadWorld(f"faults: {error.args[0]} not found") from None
     except (ValueError, TypeError) as error:
         raise BadWorld(str(error)) from None
     return world
@@ -332,7 +332,7 @@ def build(part: WorldPart, clock: Callable[[], float], base: str) -> World:
 def _cluster(world: World, name: str, part: ClusterPart, now: float) -> None:
     if part.arc == NO_ARC:
         if part.scale_sets or part.nodes:
-            raise BadWorld(f"clusters: {name}: {'scale sets' if part.scale_sets else 'nodes'} need ARC")
+            raise BadWorld(f"clusters: {name}: {'scale sets' if part.scale_sets else 'nodes'} require ARC")
         cluster = world.add_plain_cluster(name, part.region)
     else:
         arc = world.add_cluster(name, part.region, arc_version=part.arc)
@@ -363,7 +363,7 @@ def _github(github: GitHub, part: WorldPart) -> None:
         account = github.accounts.get(name.lower()) or github.add_organization(name)
         account.enterprise = organization.enterprise
         if organization.enterprise and organization.enterprise not in part.enterprises:
-            raise BadWorld(f"organizations: {name}: no enterprise {organization.enterprise}")
+            raise BadWorld(f"organizations: {name}: unknown enterprise {organization.enterprise}")
         for one in organization.repositories:
             about = RepositoryPart(one) if isinstance(one, str) else one
             github.add_repository(about.name, private=about.private, owner=name)
@@ -390,7 +390,7 @@ def _group(github: GitHub, account: Account, name: str, access: list[str] | str)
         known = {one.name: one.id for one in github.repositories_of(account)}
     for one in access:
         if one not in known:
-            raise BadWorld(f"runner group {name}: {account.login} has no {one}")
+            raise BadWorld(f"runner group {name}: {one} not found in {account.login}")
     chosen = frozenset(known[one] for one in access)
     if account.is_enterprise:
         account.groups.put(replace(group, organizations=chosen))
@@ -401,6 +401,6 @@ def _group(github: GitHub, account: Account, name: str, access: list[str] | str)
 def _known(github: GitHub, part: ScaleSetPart) -> None:
     account = github.accounts.get(part.organization.lower()) if part.organization else github.home
     if account is None:
-        raise BadWorld(f"scale sets: no organization {part.organization}")
+        raise BadWorld(f"scale sets: unknown organization {part.organization}")
     if part.runner_group and account.groups.named(part.runner_group) is None:
         raise BadWorld(f"scale sets: {account.login} has no runner group {part.runner_group}")

@@ -1,4 +1,4 @@
-"""Assign jobs to scale sets and runners, and tell their listeners.
+"""Assign jobs to scale sets and runners, and notify their listeners.
 
 This follows published measurements of GitHub: a job is bound to one scale set in advance, up to the capacity that the
 set's listener advertised. While no runner takes it, GitHub offers it to the same set three times, 300 seconds apart.

@@ -30,13 +30,13 @@ class InProcessKube:
             Unreachable: it refuses connections, resets two in a row, or is slower than ``timeout``.
             Transient: the response is longer than ``limit_bytes``.
         """
-        self._patient()
+        self._check_timeout()
         try:
             reply = self._reply(path, params)
         except (ConnectionRefusedError, ConnectionResetError) as lost:
             raise Unreachable(str(lost)) from lost
         if len(reply.body) > limit_bytes:
-            raise Transient(f"the answer is longer than {limit_bytes} bytes", cause=UnknownCause.UNREADABLE)
+            raise Transient(f"the response is larger than {limit_bytes} bytes", cause=UnknownCause.UNREADABLE)
         return KubeAnswer(reply.status, reply.body, {"content-type": reply.content_type, "date": self._app.date})
 
     def _reply(self, path: str, params: Mapping[str, str]) -> KubeReply:
@@ -56,7 +56,7 @@ class InProcessKube:
             Unreachable: it refuses or resets the connection, is slower than ``timeout``, or closes the stream.
             Transient: the response is longer than ``limit_bytes``.
         """
-        self._patient()
+        self._check_timeout()
         try:
             reply, lines = self._app.open(path, params, self._token)
         except (ConnectionRefusedError, ConnectionResetError) as lost:
@@ -66,9 +66,9 @@ class InProcessKube:
         stream = _limited(_each(whole) if lines is None else lines, limit_bytes)
         yield KubeStream(reply.status, stream, refused, {"content-type": reply.content_type, "date": self._app.date})
 
-    def _patient(self) -> None:
+    def _check_timeout(self) -> None:
         if self._app.cluster.doors.slow >= self._timeout:
-            raise Unreachable(f"{self._app.cluster.name} did not answer within {self._timeout:g} s")
+            raise Unreachable(f"no response within {self._timeout:g}s")
 
     def validity(self) -> None:
         """Return None: the simulated tokens do not expire."""
@@ -88,7 +88,7 @@ async def _limited(lines: AsyncIterator[bytes], limit_bytes: int) -> AsyncIterat
         async for line in lines:
             left -= len(line) + 1
             if left < 0:
-                raise Transient(f"the stream is longer than {limit_bytes} bytes", cause=UnknownCause.UNREADABLE)
+                raise Transient(f"the stream is larger than {limit_bytes} bytes", cause=UnknownCause.UNREADABLE)
             yield line
     except ConnectionResetError as reset:
         raise Unreachable(str(reset)) from reset

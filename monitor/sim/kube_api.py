@@ -111,7 +111,7 @@ class Streams:
         else:
             await self._cluster.bell.wait()
         if self._cluster.doors.refusing:
-            raise ConnectionResetError(f"{self._cluster.name} hung up")
+            raise ConnectionResetError("connection closed by the server")
 
 
 def _event(kind: str, obj: Json) -> bytes:
@@ -167,9 +167,9 @@ class KubeApi:
         """
         self._world.step()
         if self.cluster.doors.refusing:
-            raise ConnectionRefusedError(f"{self.cluster.name} refuses connections")
+            raise ConnectionRefusedError("connection refused")
         if self.cluster.doors.lost and self._world.timeline.random.random() < self.cluster.doors.lost:
-            raise ConnectionResetError(f"the connection to {self.cluster.name} was reset")
+            raise ConnectionResetError("connection reset")
         if path in {"/readyz", "/livez", "/healthz"}:
             return KubeReply(200, b"ok", "text/plain")
         if token != self.cluster.token or self.cluster.doors.unauthorised:

@@ -142,10 +142,10 @@ class ManagementDoor:
         if self.waits is not None:
             await self.waits(method, path)
         if self.away:
-            raise Unreachable("the management cluster refuses connections")
+            raise Unreachable("connection refused")
         answer = self._api.answer(method, path, params, body, accept)
         if self.mute:
-            raise Unreachable("the management cluster did not answer in time")
+            raise Unreachable("request timed out")
         return answer
 
     async def close(self) -> None:

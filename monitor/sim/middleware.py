@@ -210,21 +210,21 @@ class Door:
         if self._traffic.refusing:
             if self._live:
                 await hung_up(receive)
-            raise ConnectionRefusedError("GitHub refuses connections")
+            raise ConnectionRefusedError("connection refused")
         match self._traffic.fate():
             case Fate.LOST:
                 await lose(scope)
             case Fate.STALLED:
                 if self._live:
                     await hung_up(receive)
-                raise TimeoutError("GitHub never answers")
+                raise TimeoutError("request stalled")
         if not self._traffic.latency:
             return
         if self._live:
             await asyncio.sleep(self._traffic.latency)
             self._world.step()
         elif self._traffic.latency >= float(headers.get("x-sim-timeout", _TIMEOUT)):
-            raise TimeoutError("GitHub did not answer in time")
+            raise TimeoutError("request timed out")
 
     def _read(
         self, scope: Scope, names: Mapping[str, Any], headers: Mapping[str, str], body: bytes, receive: Receive
@@ -327,7 +327,7 @@ async def _body(receive: Receive) -> bytes:
     while more:
         message = await receive()
         if message["type"] == "http.disconnect":
-            raise ConnectionResetError("the client hung up")
+            raise ConnectionResetError("client disconnected")
         body += message.get("body", b"")
         more = message.get("more_body", False)
     return body
@@ -389,7 +389,7 @@ async def lose(scope: Scope) -> NoReturn:
     reset = scope.get("extensions", {}).get(RESET)
     if reset is not None:
         reset()
-    raise ConnectionResetError("the connection was reset")
+    raise ConnectionResetError("connection reset")
 
 
 @lru_cache(maxsize=256)

@@ -109,7 +109,7 @@ class NodePool:
     def schedule(self) -> None:
         """Bind pending pods to ready nodes with room, oldest pod first."""
         now = self._timeline.now
-        self._pending = {pod: told for pod, told in self._pending.items() if pod.needs_node}
+        self._pending = {pod: reported for pod, reported in self._pending.items() if pod.needs_node}
         for node in self._nodes:
             node.pods = [pod for pod in node.pods if pod.needs_node]
         room = self._allowed()
@@ -166,8 +166,8 @@ class NodePool:
         """Record for each pending pod whether a node is being added for it."""
         scaled = f"pod triggered scale-up: [{{runners {before}->{len(self._nodes)} (max: {self.most})}}]"
         refused = "pod didn't trigger scale-up: 1 max node group size reached"
-        for place, (pod, told) in enumerate(self._pending.items()):
+        for place, (pod, reported) in enumerate(self._pending.items()):
             reason, message = ("TriggeredScaleUp", scaled) if place < helped else ("NotTriggerScaleUp", refused)
-            if reason != told:
+            if reason != reported:
                 self._pending[pod] = reason
                 pod.event(reason, message, source=_AUTOSCALER)

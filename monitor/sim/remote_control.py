@@ -46,7 +46,7 @@ def _endpoint(world: World, action: Action) -> Callable[[Request], Any]:
             if inspect.isawaitable(answer):
                 answer = await answer
         except KeyError as error:
-            status, answer = 404, {"error": f"there is no {error.args[0]} here"}
+            status, answer = 404, {"error": f"{error.args[0]} not found"}
         except (ValueError, TypeError) as error:
             status, answer = 422, {"error": str(error)}
         return Response(msgspec.json.encode(answer), status, media_type="application/json")
@@ -105,7 +105,7 @@ def queue_job(world: World, body: Json, request: Request) -> object:
     owner, _, name = str(body.get("repository", "")).partition("/")
     repository = world.github.repository(name, owner)
     if repository is None:
-        raise KeyError(f"repository {body.get('repository')} (owner/name)")
+        raise KeyError(f"repository {body.get('repository')} (expected owner/name)")
     asked = body.get("runs_on", "")
     runs_on = tuple(map(str, asked)) if isinstance(asked, list) else str(asked)
     made = [
@@ -131,7 +131,7 @@ async def run_runner(world: World, body: Json, request: Request) -> object:
     del body
     runner, had, ended = _runner(world, request), list[Job](), asyncio.Event()
     if runner.online and runner.lost_at is None:
-        raise ValueError(f"{runner.name} runs already")
+        raise ValueError(f"{runner.name} is already running")
 
     def begin(job: Job) -> None:
         had.append(job)
@@ -164,7 +164,7 @@ def finish_job(world: World, body: Json, request: Request) -> object:
     """End a runner's job with ``conclusion`` (default ``success``), and remove the runner."""
     runner = _runner(world, request)
     if runner.job is None or runner.job.state is not JobState.RUNNING:
-        raise ValueError(f"{runner.name} runs no job")
+        raise ValueError(f"{runner.name} is not running a job")
     job = runner.job
     world.github.end_job(job, str(body.get("conclusion", "success")))
     world.github.remove_runner(runner)

@@ -96,7 +96,7 @@ def status_app(world: World, *, live: bool = False) -> ASGIApp:
         if world.status_page.refusing:
             if live:
                 await hung_up(receive)
-            raise ConnectionRefusedError("the status page refuses connections")
+            raise ConnectionRefusedError("connection refused")
         name = _DOCUMENT.fullmatch(scope["path"])
         found = world.status_page.document(name[1]) if name else None
         json = {"content-type": "application/json"}

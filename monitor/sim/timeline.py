@@ -35,10 +35,10 @@ class SimClock:
     def advance(self, seconds: float) -> float:
         """Advance by ``seconds`` and return the new time; ValueError if they are negative."""
         if seconds < 0:
-            raise ValueError(f"time does not run backwards ({seconds} s)")
+            raise ValueError(f"can't move time backwards ({seconds}s)")
         self._now += seconds
-        for tell in self.moved:
-            tell()
+        for callback in self.moved:
+            callback()
         return self._now
 
     def leap(self, seconds: float) -> None:
@@ -78,7 +78,7 @@ class Timeline:
 
     def __init__(self, clock: Callable[[], float], *, pace: float = 1.0, seed: int = 0) -> None:
         if pace <= 0:
-            raise ValueError("pace must be above zero")
+            raise ValueError("pace must be positive")
         self._clock = clock
         self._queue: list[tuple[float, int, Action]] = []
         self._order = 0

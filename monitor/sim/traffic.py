@@ -90,14 +90,14 @@ def read_trace(path: Path, label: str) -> tuple[TracedRun, ...]:
         with path.open(newline="", encoding="utf-8") as file:
             reader = csv.DictReader(file, restval="")
             if not set(_COLUMNS) <= set(reader.fieldnames or ()):
-                raise ValueError(f"{path}: a trace needs the columns {', '.join(_COLUMNS)}")
+                raise ValueError(f"{path}: a trace must have the columns {', '.join(_COLUMNS)}")
             rows = [_row(row, f"{path}:{reader.line_num}") for row in reader if row["label"] == label]
     except OSError as error:
         raise ValueError(f"{path}: {error.strerror}") from None
     except (UnicodeError, csv.Error):
-        raise ValueError(f"{path}: is not a CSV file in UTF-8") from None
+        raise ValueError(f"{path}: not a UTF-8 CSV file") from None
     if not rows:
-        raise ValueError(f"{path}: has no job with the label {label}")
+        raise ValueError(f"{path}: no jobs with the label {label}")
     rows.sort(key=lambda row: row[0])
     return tuple(TracedRun(at, tuple(job for _, job in jobs)) for (at, _), jobs in groupby(rows, lambda row: row[0]))
 

@@ -39,17 +39,17 @@ MAX_BYTES: Final = 8 * 1024
 LONGEST_NAME: Final = 100
 
 VIA_LINK: Final = " (via link)"
-"""Follows the operator's name in the store, so that history can tell a link from a command."""
+"""Follows the operator's name in the store, so that the history distinguishes links from commands."""
 
 SHOWN_FOR: Final = 3600.0
 """Seconds after its expiry for which a used link shows its outcome. The link needs no token, so this is limited."""
 
-ASK_EVERY: Final = 0.5
+POLL_EVERY: Final = 0.5
 ANSWER_WITHIN: Final = 25.0
 """Seconds to wait for the leader, which answers in its next cycle; proxies often wait for 60 seconds."""
 
 MOST_WAITING: Final = 8
-"""Operators who wait for the leader at the same time; each one reads the store every ``ASK_EVERY`` seconds."""
+"""Operators who wait for the leader at the same time; each one reads the store every ``POLL_EVERY`` seconds."""
 
 ATTEMPTS: Final = 20
 """Requests that one link may lead to: it can be tried again as long as the leader refuses."""
@@ -57,7 +57,7 @@ ATTEMPTS: Final = 20
 _BUTTONS: Final = {
     Verb.APPROVE: "Approve",
     Verb.DENY: "Deny",
-    Verb.UNPAUSE: "End the pause",
+    Verb.UNPAUSE: "Unpause",
     Verb.FAILOVER: "Fail over",
     Verb.SWITCHOVER: "Switch over",
     Verb.FAILBACK: "Fail back",
@@ -82,10 +82,12 @@ HEADERS: Final = {
 
 _CURRENT_ACTIONS: Final = '<p><a class="button" href="?">Show available actions</a></p>'
 
-_UNREAD: Final = (
+_STORE_READ_FAILED: Final = (
     "This attempt changed nothing, but the link may have been used before. Open it again in a minute to check."
 )
-_UNSURE: Final = "Your action may or may not have been saved. Open the link again in a minute to check."
+_STORE_WRITE_UNCONFIRMED: Final = (
+    "Your action may or may not have been saved. Open the link again in a minute to check."
+)
 
 log = structlog.get_logger(__name__)
 
@@ -116,7 +118,7 @@ class _Visit:
             case Verb.DENY:
                 return "Deny this switch?"
             case Verb.UNPAUSE:
-                return f"End the pause of {target or 'all pools'}?"
+                return f"Unpause automatic failover for {target or 'all pools'}?"
             case Verb.FAILBACK:
                 return "Fail back?"
         destination = self.action.arguments.get("to")
@@ -139,7 +141,7 @@ class Actions:
         store: takes the requests.
         publisher: has what can be done now.
         clock: for expiry and waiting.
-        sleep: waits between two looks at the store.
+        sleep: waits between polls of the store.
     """
 
     def __init__(
@@ -165,30 +167,30 @@ class Actions:
                 return self._list(request.query_params.get("proposal", ""))
             link = self._links.read(token)
         except MonitorError:
-            return _page("The tokens can't be read", _words("Nothing was changed. See the daemon's log."), 503)
+            return _page("Can't read the token file", _paragraph("Nothing was changed. See the daemon's log."), 503)
         action = action_of(link.command) if link else None
         if link is None or action is None:
             return _page(
                 "This link is not valid",
-                _words("It is incomplete, or the token that signed it was replaced. Nothing was changed."),
+                _paragraph("The link is incomplete, or its signing token has been rotated. Nothing was changed."),
                 403,
             )
         if self._clock.now() >= link.expires_at + SHOWN_FOR:
             text = "To see whether it was used, open Activity on the status page."
-            return _page("This link has expired", _words(text) + _CURRENT_ACTIONS, 410)
+            return _page("This link has expired", _paragraph(text) + _CURRENT_ACTIONS, 410)
         by = _name(user(request.headers.get("authorization", "")))
         visit = _Visit(token, link, action, by, self._offer(link, action))
         try:
             return await (self._take(request, visit) if request.method == "POST" else self._show(visit))
         except MonitorError as error:
-            log.warning("action not handled", reason=str(error))
-            return _page("The store is unreachable", _words(_UNREAD), 503)
+            log.warning("action request failed", reason=str(error))
+            return _page("The store is unreachable", _paragraph(_STORE_READ_FAILED), 503)
 
     def _list(self, proposal: str) -> Response:
         """Return what can be done now, each with a new link; with ``proposal``, a redirect to its approval."""
         newest = self._publisher.newest
         if newest is None:
-            return _page("No data yet", _words("arc-monitor is starting. Try again in a few seconds."), 503)
+            return _page("No data yet", _paragraph("arc-monitor is starting. Try again in a few seconds."), 503)
         if proposal:
             return self._to_approval(proposal, newest.offers)
         items = "".join(map(self._item, newest.offers))
@@ -201,7 +203,7 @@ class Actions:
         for offer in offers:
             if proposal in offer.proposals:
                 return RedirectResponse(self._address(offer.commands[0]), 303, HEADERS)
-        text = _words("This switch was approved or denied, or is no longer proposed.")
+        text = _paragraph("This proposal has already been approved or denied, or it no longer applies.")
         return _page("Nothing to approve", text + _CURRENT_ACTIONS, 410)
 
     def _address(self, offer: OfferedCommand) -> str:
@@ -228,11 +230,11 @@ class Actions:
         free, newest = await self._requests(visit.link)
         if newest is not None and not free:
             return await self._result(visit, newest)
-        if late := self._late(visit.link):
-            return late
+        if expired := self._expired_page(visit.link):
+            return expired
         if newest is not None and newest.code == OUTDATED:
             return _outdated(newest)
-        refusal = _notice(f"Refused at {date(newest.at)}: {newest.answer}") if newest else ""
+        refusal = _notice(f"Rejected at {date(newest.at)}: {newest.answer}") if newest else ""
         return _page(visit.question, refusal + self._first_step(visit))
 
     async def _take(self, request: HttpRequest, visit: _Visit) -> Response:
@@ -242,12 +244,12 @@ class Actions:
             return body
         form = dict(parse_qsl(body.decode("utf-8", "replace")))
         if not self._links.marked(_form(visit.token), form.get("form", "")):
-            return _page("This form is not valid", _words("Nothing was changed. Open the link again."), 403)
+            return _page("This form is not valid", _paragraph("Nothing was changed. Open the link again."), 403)
         free, newest = await self._requests(visit.link)
         if not free and newest is not None:
-            return _again(visit)
-        if late := self._late(visit.link):
-            return late
+            return _redirect_to_link(visit)
+        if expired := self._expired_page(visit.link):
+            return expired
         visit = replace(visit, by=_name(form.get("by", "")))
         if not visit.by:
             return _page(visit.question, _notice("Enter your name.") + self._first_step(visit), 400)
@@ -255,29 +257,30 @@ class Actions:
             notice = _notice("That name is reserved for automatic switches. Enter your own name.")
             return _page(visit.question, notice + self._first_step(replace(visit, by="")), 400)
         if self._waiting >= MOST_WAITING:
-            return _page("Too many operators at once", _words("Nothing was changed. Try again in a minute."), 503)
+            return _page("Too many concurrent requests", _paragraph("Nothing was changed. Try again in a minute."), 503)
         self._waiting += 1
         try:
             confirmed = form.get("plan", "")
-            return await (self._confirm(visit, free, confirmed) if confirmed else self._rehearse(visit))
+            return await (self._confirm(visit, free, confirmed) if confirmed else self._dry_run(visit))
         finally:
             self._waiting -= 1
 
-    async def _rehearse(self, visit: _Visit, notice: str = "") -> Response:
+    async def _dry_run(self, visit: _Visit, notice: str = "") -> Response:
         """Return the second step, with the plan of a dry run."""
         plan = await self._answered(replace(self._request(visit, f"r-{token_hex(4)}"), dry_run=True))
         if plan.state is RequestState.NEW:
             return _page(
-                "No answer from the leader",
-                _notice("Nothing was changed. No replica seems to be the leader.") + self._first_step(visit),
+                "No response from the leader",
+                _notice("Nothing was changed. There may be no leader right now.") + self._first_step(visit),
                 503,
             )
         if plan.code == OUTDATED:
             return _outdated(plan)
         if plan.state is RequestState.REFUSED:
             return _page(
-                "Not possible now",
-                _notice(f"Nothing was changed: {plan.answer.rstrip('.')}.") + self._first_step(visit, "Check again"),
+                "Action not possible right now",
+                _notice(f"Nothing was changed. Reason: {plan.answer.rstrip('.')}.")
+                + self._first_step(visit, "Check again"),
                 409,
             )
         button = f"{_BUTTONS[visit.action.verb]} now"
@@ -287,7 +290,7 @@ class Actions:
             + visit.situation
             + _plan(plan.answer)
             + self._form(visit, button, hidden={"by": visit.by, "plan": digest(plan.answer)})
-            + _note(f"Logged as {visit.by}. To cancel, close this page."),
+            + _note(f"This will be logged as {visit.by}. To cancel, close this page."),
         )
 
     async def _confirm(self, visit: _Visit, request_id: str, plan: str) -> Response:
@@ -297,14 +300,14 @@ class Actions:
         try:
             answered = await self._answered(request)
         except Conflict:  # confirmed twice at the same time
-            return _again(visit)
+            return _redirect_to_link(visit)
         except MonitorError as error:
-            log.warning("action perhaps not stored", request=request.id, reason=str(error))
-            return _page("The store is unreachable", _words(_UNSURE), 503)
+            log.warning("action may not have been saved", request=request.id, reason=str(error))
+            return _page("The store is unreachable", _paragraph(_STORE_WRITE_UNCONFIRMED), 503)
         log.info("action confirmed on the page", request=request.id, verb=str(request.verb), by=request.by)
         if answered.code != "plan-changed":
-            return _again(visit)
-        return await self._rehearse(visit, _notice("Nothing was changed: the plan is different now. Review it again."))
+            return _redirect_to_link(visit)
+        return await self._dry_run(visit, _notice("The plan has changed, so nothing was done. Review it again."))
 
     def _request(self, visit: _Visit, request_id: str) -> Request:
         action, premise = visit.action, visit.link.premise
@@ -316,7 +319,7 @@ class Actions:
         await self._store.submit(request)
         end = self._clock.now() + ANSWER_WITHIN
         while self._clock.now() < end:
-            await self._sleep(ASK_EVERY)
+            await self._sleep(POLL_EVERY)
             found = await self._store.request(request.id)
             if found is not None and found.state is not RequestState.NEW:
                 return found
@@ -335,29 +338,29 @@ class Actions:
                 break
         return "", newest
 
-    def _late(self, link: Link) -> Response | None:
+    def _expired_page(self, link: Link) -> Response | None:
         """Return the page for a link that has expired; None if it has not."""
         late = self._clock.now() - link.expires_at
         if late < 0:
             return None
         return _page(
             "This link has expired",
-            _words(f"It was valid until {date(link.expires_at)}. Nothing was changed.")
+            _paragraph(f"It was valid until {date(link.expires_at)}. Nothing was changed.")
             + _CURRENT_ACTIONS
-            + _words("Sign in with the status page's token as the password, or run:")
+            + _paragraph("Sign in with the status page's token as the password, or run:")
             + f"<p>{_command(link.command)}</p>",
             410,
         )
 
     async def _result(self, visit: _Visit, request: Request) -> Response:
         """Return what came of a confirmed action."""
-        who = _words(f"Confirmed by {request.by}, {date(request.at)}. This link can't be used again.")
+        who = _paragraph(f"Confirmed by {request.by} at {date(request.at)}. This link can't be used again.")
         # A page that renews itself would interrupt a screen reader.
         again = f'<p><a class="button" href="?token={visit.token}">Check progress</a></p>'
         if request.state is RequestState.NEW:
-            text = _words("The action is saved. The leader normally starts it within seconds.")
+            text = _paragraph("The action is saved. The leader normally starts it within seconds.")
             if self._clock.now() - request.at > ANSWER_WITHIN:
-                text = _notice("The action is saved but hasn't started. No replica seems to be the leader.")
+                text = _notice("The action is saved but hasn't started. There may be no leader right now.")
             return _page("Waiting for the leader", text + who + again)
         intents = [await self._store.intent(name) for name in request.intent.split()]
         switches = [intent for intent in intents if intent is not None]
@@ -365,8 +368,8 @@ class Actions:
             progress = [_progress(intent) for intent in switches if intent.running]
             return _page("Started", _lines("\n".join(progress) or request.answer) + who + again)
         succeeded = request.state is RequestState.DONE and request.code == "ok"
-        text = "".join(_words(_moved(one)) for one in switches if one.outcome is Outcome.DONE and one.target)
-        further = "".join(map(_further, switches))
+        text = "".join(_paragraph(_moved(one)) for one in switches if one.outcome is Outcome.DONE and one.target)
+        further = "".join(map(_follow_up, switches))
         title = "Done" if succeeded else "Finished with problems"
         return _page(title, text + _lines(request.answer) + who + further)
 
@@ -390,24 +393,24 @@ class Actions:
 
 def _outdated(request: Request) -> Response:
     """Return the page for a link whose situation has changed."""
-    body = _notice(request.answer) + _words("Nothing was changed.") + _CURRENT_ACTIONS
+    body = _notice(request.answer) + _paragraph("Nothing was changed.") + _CURRENT_ACTIONS
     return _page("This link is out of date", body, 409)
 
 
 def _progress(intent: Intent) -> str:
     move = route(intent.source, intent.target)
-    return f"{intent.kind} of {listed(intent.pools)} {move}; {current_step(intent)}"
+    return f"{intent.kind.capitalize()} of {listed(intent.pools)} {move}; {current_step(intent)}"
 
 
 def _moved(intent: Intent) -> str:
     """Return what users gain from a switch that was done, which means that a job started in its target."""
-    return f"New jobs of {listed(intent.pools)} run in {listed(intent.target)}."
+    return f"New {listed(intent.pools)} jobs now run in {listed(intent.target)}."
 
 
-def _further(intent: Intent) -> str:
+def _follow_up(intent: Intent) -> str:
     """Return the commands that lead on after a switch."""
     left = [
-        f"<p>Jobs already assigned to {escape(one)} may need a re-run. To list them: "
+        f"<p>Jobs already assigned to {escape(one)} may need to be re-run. To list them: "
         f"{_command(f'stranded {quoted(one)}')}</p>"
         for one in intent.source
     ]
@@ -423,7 +426,7 @@ def _name(text: str) -> str:
     return redact(plain(text))[:LONGEST_NAME].strip()
 
 
-def _again(visit: _Visit) -> Response:
+def _redirect_to_link(visit: _Visit) -> Response:
     """Return a redirect to the link, which shows what came of it; reloading that sends no form."""
     return RedirectResponse(f"?token={visit.token}", 303, HEADERS)
 
@@ -432,7 +435,7 @@ def _command(command: str) -> str:
     return f"<code>arc-monitor {escape(command)}</code>"
 
 
-def _words(text: str) -> str:
+def _paragraph(text: str) -> str:
     return f"<p>{escape(text)}</p>"
 
 
@@ -452,7 +455,7 @@ def _plan(text: str) -> str:
         if in_words:
             effects.append(line.strip())
     if len(effects) == len(text.splitlines()):
-        return "".join(map(_words, effects))
+        return "".join(map(_paragraph, effects))
     items = "".join(f"<li>{escape(line[:1].upper() + line[1:])}</li>" for line in effects)
     return f'<ul class="plan">{items}</ul><details><summary>Steps and API calls</summary>{_lines(text)}</details>'
 
@@ -462,7 +465,7 @@ def _notice(text: str) -> str:
 
 
 def _lines(text: str) -> str:
-    """Return the lines of an answer, each in an element of its own, so that wrapped ones can be told apart."""
+    """Return the lines of an answer, each in an element of its own, so that wrapped ones are distinguishable."""
     return f"<pre>{''.join(f'<span>{escape(line)}</span>' for line in text.splitlines())}</pre>"
 
 

@@ -36,7 +36,7 @@ from monitor.web.shell import VIEWS, Shell
 
 VERSION = "1"
 HISTORY_LIMIT = 200
-"""Most lines of history that one answer has."""
+"""Maximum number of history entries in one response."""
 
 HEADERS = {
     "Content-Security-Policy": (
@@ -92,7 +92,7 @@ def _is_zero(parameter: str) -> bool:
 OPENMETRICS = "application/openmetrics-text"
 CONTENT_TYPE_OPENMETRICS = f"{OPENMETRICS}; version=1.0.0; charset=utf-8"
 CYCLES_FRESH = 3
-NOT_YET = "the first cycle has not ended yet\n"
+NOT_YET = "the first cycle hasn't finished yet\n"
 
 
 METRICS = "/metrics"
@@ -128,7 +128,7 @@ def app(
         with_metrics: False if metrics have their own address.
         heartbeat: seconds between keep-alive comments on ``/events``.
         lasts: seconds after which an event stream ends.
-        actions: lets operators confirm actions; None for a page that only shows. ``access`` must allow them too.
+        actions: lets operators confirm actions; None for a read-only page. ``access`` must allow them too.
         store: has the incidents; without it they have no pages.
         lookup: explains jobs. It is used only behind a token, or if ``access`` lists its path as open.
     """
@@ -145,7 +145,7 @@ def app(
         Route("/api/v1/openapi.json", pages.openapi),
         Route("/events", pages.events),
         Mount("/static", StaticFiles(directory=str(static))),
-        *_watched(pages, with_metrics=with_metrics),
+        *_probe_routes(pages, with_metrics=with_metrics),
         *([Route(ACT, actions.handle, methods=["GET", "POST"])] if actions else []),
     ]
     return _guarded(routes, clock, access)
@@ -154,10 +154,10 @@ def app(
 def metrics_app(publisher: Publisher, clock: Clock, access: AccessRules) -> Starlette:
     """Return the application for metrics and health checks on their own address; arguments as for ``app``."""
     pages = _Pages(publisher, clock, 0.0, 0.0)
-    return _guarded(_watched(pages, with_metrics=True), clock, access)
+    return _guarded(_probe_routes(pages, with_metrics=True), clock, access)
 
 
-def _watched(pages: "_Pages", *, with_metrics: bool) -> list[BaseRoute]:
+def _probe_routes(pages: "_Pages", *, with_metrics: bool) -> list[BaseRoute]:
     """Return the routes of health checks and metrics."""
     routes: list[BaseRoute] = [Route("/healthz", pages.healthz), Route("/readyz", pages.readyz)]
     return [*routes, Route(METRICS, pages.metrics)] if with_metrics else routes
@@ -205,7 +205,7 @@ def _approvals_of(incident: str, history: Sequence[HistoryEntry], published: Pub
     return [one for one in published.approvals if one.incident == incident or pools.intersection(one.pools)]
 
 
-class _Leaving(Response):
+class _WithCleanup(Response):
     """A response that calls ``leave`` when it ends in any way.
 
     The response's generator can't do that: if the client disconnects while it is suspended, it is only closed by
@@ -250,28 +250,28 @@ class _Pages:
     async def page(self, _: Request) -> Response:
         """Return a view of the status page: a summary, which the page's scripts replace with data from the API."""
         published = self.publisher.newest
-        told = WAITING
+        content = WAITING
         if published is not None:
             silence = self._age(published) if self._stale(published) else None
-            told = as_html(published.summary, silence, acts=self.acts)
-        return _html(self.shell.page(told))
+            content = as_html(published.summary, silence, acts=self.acts)
+        return _html(self.shell.page(content))
 
     async def incident(self, request: Request) -> Response:
         """Return the page of an incident, which works for as long as the history has it."""
         name = request.path_params["incident"]
         onset = onset_of(name)
         if self.store is None or onset is None:
-            return PlainTextResponse("there is no such incident\n", 404)
+            return PlainTextResponse("incident not found\n", 404)
         try:
             history = await self.store.history(limit=INCIDENT_HISTORY)
             switches, pools = await self.store.intents(since=onset), await self.store.pools()
         except MonitorError:  # the reason contains paths
-            return PlainTextResponse("the store can't be read now; see the daemon's log\n", 503, {"Retry-After": "15"})
+            return PlainTextResponse("can't read the store; see the daemon's log\n", 503, {"Retry-After": "15"})
         published = self.publisher.newest
         recorded = published.records.incidents if published else ()
         text = await asyncio.to_thread(outage, name, history, switches, pools, self.clock.now(), recorded)
         if not text:
-            return PlainTextResponse("the history has no such incident any more\n", 404)
+            return PlainTextResponse("incident not found; it may have expired from the history\n", 404)
         waiting = _approvals_of(name, history, published) if published else []
         return _html(await asyncio.to_thread(self.shell.incident, name, text, waiting))
 
@@ -301,7 +301,7 @@ class _Pages:
         if published is None:
             return PlainTextResponse(NOT_YET, 503)
         if not published.observer.store_writable:  # the reason contains paths, so only the status has it
-            return PlainTextResponse("the store takes no writes; see arc-monitor status or the log\n", 503)
+            return PlainTextResponse("the store is not writable; run arc-monitor status or see the daemon's log\n", 503)
         return PlainTextResponse("ok\n")
 
     async def status(self, request: Request) -> Response:
@@ -323,7 +323,7 @@ class _Pages:
             return PlainTextResponse(NOT_YET, 503)
         wanted = request.query_params.get("limit", str(HISTORY_LIMIT))
         if not wanted.isascii() or not wanted.isdigit():
-            return PlainTextResponse("limit must be a whole number\n", 400)
+            return PlainTextResponse("limit must be a non-negative integer\n", 400)
         pool = request.query_params.get("pool", "")
         entries = [history_doc(item) for item in published.history if not pool or pool in item.pools]
         # int() refuses numbers with thousands of digits.
@@ -339,10 +339,12 @@ class _Pages:
         """Send an event for each new version, and keep-alive comments in between."""
         subscription = self.publisher.subscribe()
         if subscription is None:
-            return PlainTextResponse("too many listeners; poll /api/v1/status instead\n", 503, {"Retry-After": "60"})
+            return PlainTextResponse(
+                "too many event stream clients; poll /api/v1/status instead\n", 503, {"Retry-After": "60"}
+            )
         headers = {"Cache-Control": "no-store", "X-Accel-Buffering": "no"}
         stream = StreamingResponse(self._stream(subscription), headers=headers, media_type="text/event-stream")
-        return _Leaving(stream, lambda: self.publisher.unsubscribe(subscription))
+        return _WithCleanup(stream, lambda: self.publisher.unsubscribe(subscription))
 
     async def _stream(self, subscription: Subscription) -> AsyncIterator[bytes]:
         sent, ends = 0, asyncio.get_running_loop().time() + self.lasts
@@ -361,7 +363,7 @@ class _Pages:
     def _stale(self, published: Published) -> str:
         """Return why the newest results are too old to be served; empty if they are fresh."""
         age, limit = self._age(published), fresh_for(published)
-        return f"the newest cycle ended {age:.0f}s ago; it should be under {limit:.0f}s\n" if age > limit else ""
+        return f"data is stale: the last cycle finished {age:.0f}s ago (limit: {limit:.0f}s)\n" if age > limit else ""
 
 
 _REFERENCES = "#/components/schemas/{name}"
@@ -379,8 +381,8 @@ def openapi() -> dict[str, Any]:
             "title": "arc-monitor",
             "version": VERSION,
             "description": (
-                "What arc-monitor observes, concludes and decides. The API is read-only. Fields are added, never "
-                "renamed; an unknown value is null. Times are seconds since the epoch."
+                "Read-only access to arc-monitor's observations, findings and decisions. New fields may be added, but "
+                "existing fields are never renamed. Unknown values are null. Times are Unix timestamps in seconds."
             ),
             "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"},
         },
@@ -395,7 +397,11 @@ def openapi() -> dict[str, Any]:
             "schemas": _plain(components),
             "securitySchemes": {
                 "bearer": {"type": "http", "scheme": "bearer"},
-                "basic": {"type": "http", "scheme": "basic", "description": "any user name, the token as password"},
+                "basic": {
+                    "type": "http",
+                    "scheme": "basic",
+                    "description": "use any user name, with the token as the password",
+                },
             },
         },
         # The empty one: a daemon without web.token_file asks for none.
@@ -406,7 +412,7 @@ def openapi() -> dict[str, Any]:
 def _status(schema: dict[str, Any]) -> dict[str, Any]:
     return {
         "operationId": "status",
-        "summary": "Status of the whole fleet after the newest cycle",
+        "summary": "Status of the whole fleet as of the latest cycle",
         "parameters": [
             {
                 "name": "If-None-Match",
@@ -417,12 +423,12 @@ def _status(schema: dict[str, Any]) -> dict[str, Any]:
         ],
         "responses": {
             "200": {
-                "description": "the status document; Age is its age in seconds",
+                "description": "the status document; the Age header gives its age in seconds",
                 "content": {_JSON: {"schema": schema}},
             },
             "304": {"description": "the status has not changed since that ETag"},
-            "401": _text("a token is required, and the request has none or a wrong one"),
-            "503": _text("the first cycle has not finished, or the token file can't be read"),
+            "401": _text("missing or invalid token"),
+            "503": _text("the first cycle hasn't finished, or the token file can't be read"),
         },
     }
 
@@ -433,14 +439,19 @@ def _history(schema: dict[str, Any]) -> dict[str, Any]:
         "operationId": "history",
         "summary": f"History entries, newest first, at most {HISTORY_LIMIT}",
         "parameters": [
-            {"name": "pool", "in": "query", "schema": {"type": "string"}, "description": "only entries of this pool"},
+            {
+                "name": "pool",
+                "in": "query",
+                "schema": {"type": "string"},
+                "description": "only return entries for this pool",
+            },
             {"name": "limit", "in": "query", "schema": limit, "description": "maximum number of entries"},
         ],
         "responses": {
-            "200": {"description": "the entries", "content": {_JSON: {"schema": schema}}},
-            "400": _text("limit is not a whole number"),
-            "401": _text("a token is required, and the request has none or a wrong one"),
-            "503": _text("the first cycle has not finished, or the token file can't be read"),
+            "200": {"description": "the history entries", "content": {_JSON: {"schema": schema}}},
+            "400": _text("limit is not a non-negative integer"),
+            "401": _text("missing or invalid token"),
+            "503": _text("the first cycle hasn't finished, or the token file can't be read"),
         },
     }
 
@@ -449,16 +460,16 @@ def _explain(schema: dict[str, Any]) -> dict[str, Any]:
     address = {"name": "job", "in": "query", "required": True, "schema": {"type": "string"}}
     return {
         "operationId": "explain",
-        "summary": "Where a job is, why, and what to do",
-        "parameters": [address | {"description": "web address of a job or run, or OWNER/REPOSITORY#NUMBER"}],
+        "summary": "Explain a job's state and what to do about it",
+        "parameters": [address | {"description": "job URL, run URL or OWNER/REPOSITORY#NUMBER"}],
         "responses": {
-            "200": {"description": "the answer", "content": {_JSON: {"schema": schema}}},
-            "400": _text("job is not the address of a job"),
-            "401": _text("a token is required, and the request has none or a wrong one"),
-            "403": _text("job lookups are off"),
-            "404": _text("there is no such job, or the daemon may not read it"),
-            "429": _text("there were too many lookups"),
-            "503": _text("the daemon has no recent data, or GitHub does not answer"),
+            "200": {"description": "the explanation", "content": {_JSON: {"schema": schema}}},
+            "400": _text("job is not a valid job or run reference"),
+            "401": _text("missing or invalid token"),
+            "403": _text("job lookups are disabled"),
+            "404": _text("job not found, or the daemon doesn't have access to it"),
+            "429": _text("too many lookups"),
+            "503": _text("the daemon has no recent data, or GitHub is unreachable"),
         },
     }
 
@@ -466,10 +477,10 @@ def _explain(schema: dict[str, Any]) -> dict[str, Any]:
 def _description() -> dict[str, Any]:
     return {
         "operationId": "openapi",
-        "summary": "This description",
+        "summary": "This OpenAPI document",
         "responses": {
             "200": {"description": "OpenAPI 3.1", "content": {_JSON: {"schema": {"type": "object"}}}},
-            "401": _text("a token is required, and the request has none or a wrong one"),
+            "401": _text("missing or invalid token"),
             "503": _text("the token file can't be read"),
         },
     }

@@ -52,7 +52,7 @@ class AccessRules:
         local_only: without a token, answer only local clients, except on ``PROBED`` paths.
         host: public name of the page; empty if unknown.
         actions: operators may confirm actions on ``/act``. A signed link is enough there, in place of a token.
-        listen_host: the name or address that the server was told to listen on.
+        listen_host: the name or address that the server is configured to listen on.
         own_names: returns the names of this machine; may block.
     """
 
@@ -103,7 +103,7 @@ def is_rebound(host: str, port: int | None, *known: str) -> bool:
 
 
 def is_foreign(headers: Headers, known: str = "") -> bool:
-    """Return whether a form may come from another website, which a browser tells in headers that no page can set.
+    """Return whether a form may come from another website, based on browser headers that no page can set.
 
     Browsers send ``Sec-Fetch-Site`` only with HTTPS and to localhost, and ``Origin`` with every form. Programs send
     neither, and no website can use their tokens. The forms have a secret of their own besides.
@@ -194,11 +194,11 @@ class AccessControl:
         acts = self._access.actions and scope["path"] == ACT
         if acts and scope["method"] == "POST":
             if is_foreign(Headers(scope=scope), self._access.host):
-                self._log("the form came from another website", scope)
-                return PlainTextResponse("this form came from another website; nothing was changed\n", 403)
+                self._log("cross-site form submission", scope)
+                return PlainTextResponse("cross-site form submission rejected; nothing was changed\n", 403)
         elif scope["method"] not in METHODS:
             return PlainTextResponse(
-                "nothing here acts: only GET and HEAD are answered\n",
+                "method not allowed: this endpoint only supports GET and HEAD\n",
                 405,
                 {"Allow": ", ".join(METHODS), "Connection": "close"},
             )
@@ -209,12 +209,14 @@ class AccessControl:
             good = self._access.tokens()
         except MonitorError as error:
             self._log(str(error), scope)
-            return PlainTextResponse("the tokens can't be read\n", 503)
+            return PlainTextResponse("can't read the token file; see the daemon's log\n", 503)
         given = presented(Headers(scope=scope).get("authorization", ""))
         if known(given, good):
             return None
-        self._log("the token is not known" if given else "no token came with it", scope)
-        refused = PlainTextResponse("a token is needed: as bearer token, or as the password of HTTP Basic\n", 401)
+        self._log("invalid token" if given else "missing token", scope)
+        refused = PlainTextResponse(
+            "authentication required: send a bearer token, or use it as the HTTP Basic password\n", 401
+        )
         refused.headers.append("WWW-Authenticate", f'Basic realm="{REALM}", charset="UTF-8"')
         refused.headers.append("WWW-Authenticate", f'Bearer realm="{REALM}"')
         return refused
@@ -225,20 +227,20 @@ class AccessControl:
         if not is_local(scope):
             if not self._access.local_only or linked:
                 return None
-            self._log("only local clients may read without a token", scope)
+            self._log("remote access requires a token", scope)
             return PlainTextResponse(
-                "without a token this is only shown to local clients: use kubectl port-forward, set web.token_file, or"
-                " set web.open_to to all\n",
+                "only local clients are allowed, because no token is configured; use kubectl port-forward, set"
+                " web.token_file, or set web.open_to to all\n",
                 403,
             )
         host, server = Headers(scope=scope).get("host", ""), scope.get("server")
         port, configured = server[1] if server else None, (self._access.host, self._access.listen_host.lower())
         if not is_rebound(host, port, *configured) or not is_rebound(host, port, *await self._own_names.get()):
             return None
-        self._log("the name in the request is not ours", scope)
+        self._log("unrecognized Host header", scope)
         return PlainTextResponse(
-            "this name is not known: use localhost, an IP address or the machine's name, or set alertmanager.page_url"
-            " to the public URL\n",
+            "unrecognized host name; use localhost, an IP address or this machine's host name, or set"
+            " alertmanager.page_url to the public URL\n",
             421,
         )
 
@@ -249,7 +251,7 @@ class AccessControl:
         self._logged_at = now
         client = scope.get("client")
         path = clean(scope["path"])
-        log.warning("a request was refused", path=path, reason=reason, client=client[0] if client else "?")
+        log.warning("request rejected", path=path, reason=reason, client=client[0] if client else "?")
 
 
 def _tokens(text: str, path: str) -> tuple[bytes, ...]:
@@ -257,7 +259,7 @@ def _tokens(text: str, path: str) -> tuple[bytes, ...]:
     usable = all(len(one) >= SHORTEST_TOKEN and one.isascii() and " " not in one for one in found)
     if not usable or not 0 < len(found) <= MOST_TOKENS:
         raise Unauthorised(
-            f"web token file {path}: expected one token a line, 1 to {MOST_TOKENS} of them, each of {SHORTEST_TOKEN} or"
-            " more characters without spaces (openssl rand -hex 32 makes one)"
+            f"web token file {path}: expected 1 to {MOST_TOKENS} tokens, one per line. Each must be at least"
+            f" {SHORTEST_TOKEN} ASCII characters with no spaces. To generate one, run: openssl rand -hex 32"
         )
     return tuple(one.encode() for one in found)

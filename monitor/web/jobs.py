@@ -15,8 +15,8 @@ Lookup = Callable[[JobAddress], Awaitable[JobAnswer]]
 
 LONGEST_ADDRESS = 1000
 
-OFF = f"job lookups are off; the operator turns them on with web.token_file, or by adding {PATH} to web.open_paths\n"
-NO_ADDRESS = "job must be the web address of a job or run, or OWNER/REPOSITORY#NUMBER\n"
+OFF = f"job lookups are disabled; to enable them, set web.token_file or add {PATH} to web.open_paths\n"
+NO_ADDRESS = "job must be a job URL, a run URL or OWNER/REPOSITORY#NUMBER\n"
 
 
 class Jobs:

@@ -23,12 +23,12 @@ from monitor.report.records.schema import ApprovalDoc
 _MOST_POOLS = 50
 _ATTENTION = {
     "now": "Needs attention now",
-    "working hours": "Can wait until working hours",
-    "none": "No action needed now",
+    "working hours": "Low urgency",
+    "none": "No action needed right now",
 }
 _MARKS = {"ok": "✓", "busy": "→", "warn": "!", "bad": "✕", "blind": "?"}
 
-_STANDS_STILL = "This summary is not live. Reload the page to update it."
+_NOT_LIVE = "This summary is not live. Reload the page to update it."
 
 WAITING = "<h1>Waiting for the first cycle</h1><p>Reload this page in a few seconds.</p>"
 
@@ -80,7 +80,7 @@ def as_html(found: Summary, silence: float | None, *, acts: bool = False) -> str
     if silence is not None:
         level, title = "blind", f"No updates for {span(silence)}"
         lines = [
-            "<p>Everything below may be outdated. Check that the daemon is running.</p>",
+            "<p>The data below may be out of date. Check that the daemon is running.</p>",
             f'<p class="quiet">Last update: {date(found.at)}. Last status: {escape(top.title)}.</p>',
         ]
     else:
@@ -90,15 +90,15 @@ def as_html(found: Summary, silence: float | None, *, acts: bool = False) -> str
             f'<p><a href="{ACT}">{TAKE_ACTION}</a></p>' if top.remedy and acts else "",
             f"<p>{escape(top.sentence)}</p>",
             f"<p><strong>{_ATTENTION[top.attention]}</strong></p>",
-            f'<p class="quiet">As of {date(found.at)}. {_STANDS_STILL}</p>',
+            f'<p class="quiet">As of {date(found.at)}. {_NOT_LIVE}</p>',
         ]
     mark = f'<span class="state tone-{level}"><span class="sign" aria-hidden="true">{_MARKS[level]}</span>'
     pools = [f"<li><strong>{escape(name)}</strong>: {with_commands(text)}</li>" for name, text in found.pools]
-    more = [f"<li>and {found.more} more: <code>arc-monitor status</code> lists them</li>"] if found.more else []
+    more = [f"<li>+{found.more} more. To list all: <code>arc-monitor status</code></li>"] if found.more else []
     return (
         f'<section class="banner level-{level}" aria-label="Overall">'
         f"<h1>{mark}{escape(title)}</span></h1>{''.join(lines)}</section>"
-        f'<h2 id="pools">Pools{"" if silence is None else ", as last known"}</h2>'
+        f'<h2 id="pools">Pools{"" if silence is None else " (last known state)"}</h2>'
         f'<ul class="summary">{"".join(pools + more)}</ul>'
     )
 
@@ -189,7 +189,7 @@ class Publisher:
         return len(self._subscriptions)
 
     def publish(
-        self, status: Status, packed: bytes, metrics: Exposition, at: float, told: Summary | None = None
+        self, status: Status, packed: bytes, metrics: Exposition, at: float, prepared: Summary | None = None
     ) -> None:
         """Store one cycle's results, with the compressed status document, and notify all subscribers.
 
@@ -205,7 +205,7 @@ class Publisher:
             status.history,
             packed,
             metrics,
-            told or summary(status),
+            prepared or summary(status),
             offers(status),
             status.fleet,
             status.records,

@@ -26,7 +26,7 @@ INCIDENTS, INCIDENT = "/api/v1/incidents", "/api/v1/incidents/{incident}"
 SERIES, REPORT = "/api/v1/series", "/api/v1/report"
 
 TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc)
-"""The answers of the four paths."""
+"""The response types of the four paths."""
 
 _ALL = f"{KEPT_DAYS}d"
 _SINCE = re.compile(r"^([1-9][0-9]{0,2}[mh]|[1-9][0-9]?d)$")
@@ -57,13 +57,13 @@ class RecordsApi:
     ) -> Callable[[Request], Awaitable[Response]]:
         async def answer(request: Request) -> Response:
             if (published := self._publisher.newest) is None:
-                return PlainTextResponse("the first cycle has not ended yet\n", 503)
+                return PlainTextResponse("the first cycle hasn't finished yet\n", 503)
             try:
                 body = msgspec.json.encode(await handler(request, published))
             except _RefusedError as refusal:
                 return PlainTextResponse(f"{refusal}\n", refusal.status)
             except MonitorError:  # the reason contains paths
-                return PlainTextResponse("the store can't be read now\n", 503, {"Retry-After": "15"})
+                return PlainTextResponse("can't read the store; see the daemon's log\n", 503, {"Retry-After": "15"})
             return Response(body, headers={"Cache-Control": "no-store"}, media_type="application/json")
 
         return answer
@@ -77,14 +77,14 @@ class RecordsApi:
         for incident in published.records.incidents:
             if incident.id == request.path_params["incident"]:
                 return incident_doc(incident, published.approvals)
-        raise _RefusedError(404, "there is no such incident")
+        raise _RefusedError(404, "incident not found")
 
     async def _series(self, request: Request, published: Published) -> SeriesDoc:
         name, now = request.query_params.get("range", "day"), self._clock.now()
         if name not in RANGES:
             raise _RefusedError(400, f"range must be one of {', '.join(RANGES)}")
         if (pool := published.fleet.pools.get(request.query_params.get("pool", ""))) is None:
-            raise _RefusedError(404, "there is no such pool")
+            raise _RefusedError(404, "pool not found")
         store = self._with_store()
         async with self._reading:
             switches = await store.intents(since=now - DAY)
@@ -97,45 +97,45 @@ class RecordsApi:
 
     def _with_store(self) -> Store:
         if self._store is None:
-            raise _RefusedError(404, "this server has no history")
+            raise _RefusedError(404, "history is not available on this server")
         return self._store
 
     def _since(self, request: Request, default: str) -> float:
         since = request.query_params.get("since", default)
         if not _SINCE.fullmatch(since):
-            raise _RefusedError(400, "since must be a duration such as 12h or 7d: up to 999m, 999h or 99d")
+            raise _RefusedError(400, "since must be a duration such as 12h or 7d (at most 999m, 999h or 99d)")
         return self._clock.now() - parse_duration(since)
 
 
 def paths(incidents: Any, incident: Any, of_pool: Any, report: Any) -> dict[str, Any]:
     """Return the paths for the OpenAPI description, given the schemas of ``TYPES``."""
-    bad_since = {"400": "since is not a duration"}
-    pool = _parameter("pool", "name of a pool")
-    ranges = _parameter("range", "a day in steps of 5 minutes, a week in hours, 30 days in steps of 6 hours")
+    bad_since = {"400": "since is not a valid duration"}
+    pool = _parameter("pool", "pool name")
+    ranges = _parameter("range", "day (5-minute steps), week (1-hour steps) or month (30 days, 6-hour steps)")
     return {
         INCIDENTS: _get(
             "incidents", "Open and past incidents, newest first", incidents, [pool, _since(_ALL)], bad_since
         ),
         INCIDENT: _get(
             "incident",
-            "One incident",
+            "A single incident",
             incident,
-            [_parameter("incident", "its id") | {"in": "path", "required": True}],
-            {"404": "there is no such incident"},
+            [_parameter("incident", "incident ID") | {"in": "path", "required": True}],
+            {"404": "incident not found"},
         ),
         SERIES: _get(
             "series",
-            "Queue time, queued and running jobs, failures and switches of a pool over time",
+            "Time series of a pool's queue time, queued and running jobs, failures and switches",
             of_pool,
             [pool | {"required": True}, ranges | {"schema": {"type": "string", "enum": [*RANGES], "default": "day"}}],
-            {"400": "there is no such range", "404": "there is no such pool"},
+            {"400": "invalid range", "404": "pool not found"},
         ),
         REPORT: _get(
             "report",
             "Objectives, incidents, runner hours and cost",
             report,
             [_since("7d")],
-            bad_since | {"404": "this server has no history"},
+            bad_since | {"404": "history is not available on this server"},
         ),
     }
 
@@ -146,17 +146,17 @@ def _parameter(name: str, description: str) -> dict[str, Any]:
 
 def _since(default: str) -> dict[str, Any]:
     schema = {"type": "string", "pattern": _SINCE.pattern, "default": default}
-    return _parameter("since", "how far back, such as 12h or 7d") | {"schema": schema}
+    return _parameter("since", "how far to look back, such as 12h or 7d") | {"schema": schema}
 
 
 def _get(name: str, summary: str, schema: Any, parameters: list[Any], errors: dict[str, str]) -> dict[str, Any]:
     errors = errors | {
-        "401": "a token is required, and the request has none or a wrong one",
-        "503": "the first cycle has not finished, or the store or the token file can't be read",
+        "401": "missing or invalid token",
+        "503": "the first cycle hasn't finished, or the store or the token file can't be read",
     }
     text = {"text/plain": {"schema": {"type": "string"}}}
     responses = {
-        "200": {"description": "the answer", "content": {"application/json": {"schema": schema}}},
+        "200": {"description": "success", "content": {"application/json": {"schema": schema}}},
         **{code: {"description": meaning, "content": text} for code, meaning in sorted(errors.items())},
     }
     return {"get": {"operationId": name, "summary": summary, "parameters": parameters, "responses": responses}}

@@ -40,11 +40,11 @@ class Certificate:
     def __init__(self, cert_file: str, key_file: str) -> None:
         self._files = (Path(cert_file), Path(key_file))
         self._stamp = self._stat()
-        self._complained: _Stamp | None = None
+        self._warned: _Stamp | None = None
         try:
             self._context = self._load()
         except OSError as error:
-            raise Permanent(f"{self._sentence(error)}; set web.tls to a pair in PEM") from None
+            raise Permanent(f"{self._describe(error)}; set web.tls to a PEM certificate and key") from None
 
     def context(self) -> ssl.SSLContext:
         """Return the context for a new connection."""
@@ -57,12 +57,12 @@ class Certificate:
         try:
             self._context = self._load()
         except OSError as error:
-            if stamp != self._complained:
-                self._complained = stamp
-                log.warning("the certificate was not renewed; the one before is used", reason=self._sentence(error))
+            if stamp != self._warned:
+                self._warned = stamp
+                log.warning("certificate reload failed; keeping the previous certificate", reason=self._describe(error))
             return
         self._stamp = stamp
-        log.info("certificate renewed", cert_file=str(self._files[0]))
+        log.info("certificate reloaded", cert_file=str(self._files[0]))
 
     def _load(self) -> ssl.SSLContext:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -83,9 +83,9 @@ class Certificate:
                 found.append((stat.st_mtime_ns, stat.st_size, stat.st_ino))
         return tuple(found)
 
-    def _sentence(self, error: OSError) -> str:
-        why = getattr(error, "reason", "") or error.strerror or "no PEM"
-        return f"certificate {self._files[0]} with key {self._files[1]} can't be used: {why}"
+    def _describe(self, error: OSError) -> str:
+        why = getattr(error, "reason", "") or error.strerror or "not in PEM format"
+        return f"can't load certificate {self._files[0]} with key {self._files[1]}: {why}"
 
 
 Context = Callable[[], ssl.SSLContext]
@@ -249,12 +249,12 @@ class Server(uvicorn.Server):
             try:
                 connection, _ = await loop.sock_accept(place)
             except OSError as error:
-                self._complain("no connection can be taken in", reason=error.strerror)
+                self._warn("failed to accept a connection", reason=error.strerror)
                 await asyncio.sleep(_SHORT_OF_SOCKETS)
                 continue
             if self.connections >= self._limits.connections:
                 self._make_room()
-                self._complain("too many connections; older ones are closed", most=self._limits.connections)
+                self._warn("too many connections; closing older ones", most=self._limits.connections)
             client = Connection(self.config, self.server_state, loop, self._limits, self._gone)
             self._open[client] = connection
             task = asyncio.create_task(self._take(client, connection))
@@ -299,7 +299,7 @@ class Server(uvicorn.Server):
     def _gone(self, client: Connection) -> None:
         self._open.pop(client, None)
 
-    def _complain(self, what: str, **more: object) -> None:
+    def _warn(self, what: str, **more: object) -> None:
         now = asyncio.get_running_loop().time()
         if self._logged_at is None or now - self._logged_at >= _LOG_EVERY:
             self._logged_at = now
@@ -320,7 +320,7 @@ class Bounded:
         """Pass the request on or refuse it."""
         parts = [scope["raw_path"], scope["query_string"], *(part for header in scope["headers"] for part in header)]
         if sum(map(len, parts)) > self._most:
-            refusal = PlainTextResponse("too much in the headers\n", 431, {"Connection": "close"})
+            refusal = PlainTextResponse("request headers are too large\n", 431, {"Connection": "close"})
             await refusal(scope, receive, send)
         else:
             await self.app(scope, receive, send)

@@ -35,7 +35,8 @@ LOG_EVERY = 60.0
 """Minimum seconds between two logged refusals, because any client can cause them."""
 
 EVENT = "workflow_job"
-_AT_GITHUB = " in its settings at GitHub"
+_WRONG_CONTENT_TYPE = "set the content type to application/json in the webhook's settings on GitHub"
+_WRONG_EVENTS = "select the 'Workflow jobs' event in the webhook's settings on GitHub"
 
 log = structlog.get_logger(__name__)
 
@@ -69,13 +70,13 @@ def secrets(path: str) -> Callable[[], tuple[bytes, ...]]:
 
 
 def genuine(body: bytes, signature: str, known: tuple[bytes, ...]) -> bool:
-    """Return whether ``X-Hub-Signature-256`` fits the body and one of the secrets, in constant time."""
+    """Return whether ``X-Hub-Signature-256`` matches the body and one of the secrets, in constant time."""
     given = signature.encode("utf-8", "replace")
-    fits = [
+    matches = [
         hmac.compare_digest(f"sha256={hmac.new(one, body, hashlib.sha256).hexdigest()}".encode(), given)
         for one in known
     ]
-    return any(fits)
+    return any(matches)
 
 
 def app(sinks: Mapping[str, Sink], known: Callable[[], tuple[bytes, ...]], clock: Clock) -> Starlette:
@@ -86,11 +87,11 @@ def app(sinks: Mapping[str, Sink], known: Callable[[], tuple[bytes, ...]], clock
         known: returns the secrets; may raise a MonitorError.
         clock: to limit the logging of refusals.
     """
-    door = _Door(sinks, known, clock)
-    return Starlette(routes=[Route("/webhooks/{connection}", door.deliver, methods=["POST"])])
+    receiver = _Receiver(sinks, known, clock)
+    return Starlette(routes=[Route("/webhooks/{connection}", receiver.deliver, methods=["POST"])])
 
 
-class _Door:
+class _Receiver:
     """Responds to deliveries: 202 for accepted ones, otherwise the reason."""
 
     def __init__(self, sinks: Mapping[str, Sink], known: Callable[[], tuple[bytes, ...]], clock: Clock) -> None:
@@ -103,7 +104,7 @@ class _Door:
         """Verify and process one delivery."""
         sink = self._sinks.get(request.path_params["connection"])
         if sink is None:
-            return PlainTextResponse("no such connection\n", 404)
+            return PlainTextResponse("unknown GitHub connection\n", 404)
         body = await received(request, MAX_BYTES)
         if isinstance(body, Response):
             return body
@@ -111,19 +112,19 @@ class _Door:
             known = self._known()
         except MonitorError as error:
             self._log(str(error), request)
-            return PlainTextResponse("the secret can't be read\n", 503)
+            return PlainTextResponse("can't read the webhook secret; see the daemon's log\n", 503)
         if not genuine(body, request.headers.get("x-hub-signature-256", ""), known):
             sink.refuse()
-            self._log("the signature does not fit; is it the secret of this webhook?", request)
-            return PlainTextResponse("the signature does not fit\n", 401)
+            self._log("invalid signature; check that the webhook's secret matches webhook.secret_file", request)
+            return PlainTextResponse("invalid signature\n", 401)
         event = request.headers.get("x-github-event", "")
         # Refuse the ping of a webhook with wrong settings: GitHub shows the error when the webhook is created.
         if not _json(request):
-            return self._refuse(sink, request, 415, f"set the webhook's content type to application/json{_AT_GITHUB}")
+            return self._refuse(sink, request, 415, _WRONG_CONTENT_TYPE)
         if event == "ping" and not _sends_jobs(body):
-            return self._refuse(sink, request, 422, f"let the webhook send the event 'Workflow jobs'{_AT_GITHUB}")
+            return self._refuse(sink, request, 422, _WRONG_EVENTS)
         if event != EVENT:
-            return PlainTextResponse("nothing to do\n")
+            return PlainTextResponse("event ignored\n")
         taken = sink.take(request.headers.get("x-github-delivery", ""), body)
         return PlainTextResponse(f"{taken}\n", 400 if taken == "unreadable" else 202)
 
@@ -139,12 +140,14 @@ class _Door:
             return
         self._logged_at = now
         host = request.client.host if request.client else "?"
-        log.warning("a webhook was refused", connection=request.path_params["connection"], reason=reason, client=host)
+        log.warning(
+            "webhook delivery rejected", connection=request.path_params["connection"], reason=reason, client=host
+        )
 
 
 async def received(request: Request, most: int) -> bytes | Response:
     """Return the whole body, or an error response if it is incomplete or has more than ``most`` bytes."""
-    too_long = PlainTextResponse(f"more than {most} bytes\n", 413, {"connection": "close"})
+    too_long = PlainTextResponse(f"request body is larger than {most} bytes\n", 413, {"connection": "close"})
     length = request.headers.get("content-length", "")
     if length.isascii() and length.isdigit() and (len(length) > 12 or int(length) > most):
         return too_long
@@ -158,9 +161,9 @@ async def received(request: Request, most: int) -> bytes | Response:
                     return too_long
                 parts.append(part)
     except TimeoutError:
-        return PlainTextResponse("the body did not come\n", 408, {"connection": "close"})
+        return PlainTextResponse("timed out reading the request body\n", 408, {"connection": "close"})
     except ClientDisconnect:
-        return PlainTextResponse("gone\n", 400)
+        return PlainTextResponse("client disconnected\n", 400)
     return b"".join(parts)
 
 
@@ -181,5 +184,5 @@ def _sends_jobs(ping: bytes) -> bool:
 def _secrets(text: str, path: str) -> tuple[bytes, ...]:
     known = tuple(line.strip().encode() for line in text.splitlines() if line.strip())
     if not known or len(known) > SECRETS or "\ufffd" in text:
-        raise Unauthorised(f"webhook secret file {path} holds no secret, or more than {SECRETS}; expected one a line")
+        raise Unauthorised(f"webhook secret file {path}: expected 1 to {SECRETS} secrets in UTF-8, one per line")
     return known

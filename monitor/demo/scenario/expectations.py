@@ -12,7 +12,7 @@ from monitor.report.document.schema import DecisionDoc, FindingDoc, StatusDocume
 from monitor.sim.world import World
 
 ROUTINE = frozenset(kind.value for kind in SwitchKind if kind.routine)
-"""Kinds of switches that harm nobody, so that a scenario need not list them."""
+"""Kinds of switches that are harmless, so a scenario need not list them."""
 
 
 def findings(status: StatusDocument) -> list[FindingDoc]:
@@ -25,13 +25,13 @@ def findings(status: StatusDocument) -> list[FindingDoc]:
     return [finding for verdict in verdicts for finding in verdict.findings]
 
 
-def speaks(finding: FindingDoc) -> bool:
+def is_actionable(finding: FindingDoc) -> bool:
     """Return whether a finding requires a reaction."""
     return finding.reaction != "none" and finding.severity != "info"
 
 
 @dataclass(frozen=True, slots=True)
-class Sight:
+class Milestone:
     """An expected event that was seen, for the commentary."""
 
     text: str
@@ -72,11 +72,11 @@ class Judge:
         self._began, self._status = status.at, status
         self._landed = len(world.github.landed)
         self._users = Users(self.scenario, world, self.slack, self.pages)
-        early = {one.code for one in findings(status) if speaks(one)} - set(self.scenario.settled)
+        early = {one.code for one in findings(status) if is_actionable(one)} - set(self.scenario.settled)
         if early:
-            self.wrong.append(f"before anything happened there was {', '.join(sorted(early))}")
+            self.wrong.append(f"unexpected findings before the timeline started: {', '.join(sorted(early))}")
         if any(pool.epoch is None for pool in status.pools):
-            self.wrong.append("the world had not settled: nothing is desired of the pools yet")
+            self.wrong.append("the simulation had not settled: some pools had no active cluster yet")
 
     @property
     def found(self) -> Mapping[str, float]:
@@ -90,7 +90,7 @@ class Judge:
             ended = None if one.finished_at is None else (one.finished_at - self._began) * self.scale
             yield one, (one.created_at - self._began) * self.scale, ended
 
-    def see(self, status: StatusDocument) -> list[Sight]:
+    def see(self, status: StatusDocument) -> list[Milestone]:
         """Check one status, and return the expected events that it shows for the first time."""
         self._status = status
         elapsed = (status.at - self._began) * self.scale
@@ -103,30 +103,30 @@ class Judge:
             *self._see_switches(status, elapsed),
         ]
 
-    def _see_findings(self, status: StatusDocument, elapsed: float) -> Iterable[Sight]:
+    def _see_findings(self, status: StatusDocument, elapsed: float) -> Iterable[Milestone]:
         expect, never = self.scenario.expect, self.scenario.never
         awaited = {one.code for one in expect.found}
         for finding in findings(status):
             for one in expect.found:
-                if one not in self._found and _fits(one, finding):
+                if one not in self._found and _finding_matches(one, finding):
                     self._found[one] = elapsed
-                    text = f"{finding.code} is found of {finding.subject}"
+                    text = f"Detected {finding.code} on {finding.subject}"
                     if elapsed > parse_duration(one.within) + self.slack:
-                        self._fault(f"{text} after {format_duration(round(elapsed))}, not within {one.within}")
-                    yield Sight(text, finding=finding)
+                        self._fail(f"{text} after {format_duration(round(elapsed))} (limit: {one.within})")
+                    yield Milestone(text, finding=finding)
             if never.pages and finding.severity == "page" and finding.code not in awaited:
-                self._fault(f"a page that must not be: {finding.code} of {finding.subject}: {finding.sentence}")
+                self._fail(f"unexpected page: {finding.code} on {finding.subject}: {finding.sentence}")
             if {finding.code, f"{finding.code} {finding.subject}"} & set(never.codes):
-                self._fault(f"{finding.code} of {finding.subject} must not be found: {finding.sentence}")
-            if speaks(finding) and finding.subject.rpartition("@")[2] in never.blamed:
-                self._fault(f"{finding.subject} is blamed for {finding.code}: {finding.sentence}")
+                self._fail(f"unexpected finding {finding.code} on {finding.subject}: {finding.sentence}")
+            if is_actionable(finding) and finding.subject.rpartition("@")[2] in never.blamed:
+                self._fail(f"{finding.subject} was wrongly blamed for {finding.code}: {finding.sentence}")
 
     def _see_fences(self, status: StatusDocument) -> None:
         for member in (member for pool in status.pools for member in pool.members):
             if member.fence is not None and member.cluster in self.scenario.never.fenced:
-                self._fault(f"{member.cluster} must not be fenced")
+                self._fail(f"{member.cluster} was unexpectedly fenced")
 
-    def _see_decisions(self, status: StatusDocument, elapsed: float) -> Iterable[Sight]:
+    def _see_decisions(self, status: StatusDocument, elapsed: float) -> Iterable[Milestone]:
         for pool in status.pools:
             decision = pool.decision
             if decision and decision.kind != "none":
@@ -134,9 +134,9 @@ class Judge:
             for one in self.scenario.expect.decided:
                 if decision and one not in self._decided and one.pool == pool.name and _decided(one, decision):
                     self._decided.append(one)
-                    yield Sight(f"it decides for pool {pool.name}: {_wish(one)}", decision=decision)
+                    yield Milestone(f"Decision for {pool.name}: {_describe(one)}", decision=decision)
 
-    def _see_switches(self, status: StatusDocument, elapsed: float) -> Iterable[Sight]:
+    def _see_switches(self, status: StatusDocument, elapsed: float) -> Iterable[Milestone]:
         wanted = self.scenario.expect.switches
         ignored = ROUTINE - {one.kind for one in wanted}
         for switch in sorted((*status.switches, *status.running), key=lambda one: (one.created_at, one.id)):
@@ -146,16 +146,16 @@ class Judge:
             self._switches[switch.id] = switch
             if not new:
                 continue
-            text = f"{switch.kind} from {_names(switch.source)} to {_names(switch.target)} begins"
+            text = f"Started {switch.kind} from {_names(switch.source)} to {_names(switch.target)}"
             order = len(self._switches) - 1
             if order >= len(wanted):
                 if not self.scenario.allow.switches:
-                    self._fault(f"a switch that must not be: {text}: {switch.reason}")
+                    self._fail(f"unexpected switch: {text}: {switch.reason}")
             elif elapsed > parse_duration(wanted[order].within) + self.slack:
-                self._fault(f"{text} after {format_duration(round(elapsed))}, not within {wanted[order].within}")
-            yield Sight(text, switch=switch)
+                self._fail(f"{text} after {format_duration(round(elapsed))} (limit: {wanted[order].within})")
+            yield Milestone(text, switch=switch)
 
-    def _fault(self, text: str) -> None:
+    def _fail(self, text: str) -> None:
         key = text.split(":", maxsplit=1)[0]
         if key not in self._seen:
             self._seen.add(key)
@@ -165,24 +165,24 @@ class Judge:
         """Record an error if GitHub was changed despite ``never.write``."""
         new = world.github.landed[self._landed :]
         if self.scenario.never.write and new:
-            self._fault(f"it wrote at GitHub: {new[0].method} {new[0].path}")
+            self._fail(f"unexpected write to GitHub: {new[0].method} {new[0].path}")
 
-    def waits_for(self) -> list[str]:
+    def unmet(self) -> list[str]:
         """Return the expectations that are not met yet."""
         expect = self.scenario.expect
-        missing = [f"{one.code} of {one.subject or 'anybody'}" for one in expect.found if one not in self._found]
+        missing = [f"{one.code} on {one.subject or 'any subject'}" for one in expect.found if one not in self._found]
         missing += [
-            f"a decision for pool {one.pool}: {_wish(one)}" for one in expect.decided if one not in self._decided
+            f"a decision for pool {one.pool}: {_describe(one)}" for one in expect.decided if one not in self._decided
         ]
         have = list(self._switches.values())
         for index, one in enumerate(expect.switches):
             if index >= len(have):
-                missing.append(f"a {one.kind}")
-            elif not _came_about(one, have[index]):
+                missing.append(one.kind)
+            elif not _switch_matches(one, have[index]):
                 actual = have[index]
                 missing.append(
-                    f"{one.kind} from {_names(one.source)} to {_names(one.target)}, {one.outcome or 'any outcome'}; it "
-                    f"was {actual.kind} from {_names(actual.source)} to {_names(actual.target)}, "
+                    f"{one.kind} from {_names(one.source)} to {_names(one.target)}, {one.outcome or 'any outcome'}; "
+                    f"got {actual.kind} from {_names(actual.source)} to {_names(actual.target)}, "
                     f"{actual.outcome or 'running'}"
                 )
         return missing
@@ -196,23 +196,23 @@ class Judge:
         """
         self.check_writes(world)
         expect, ended = self.scenario.expect, list(self.wrong)
-        ended += [f"not seen: {one}" for one in self.waits_for()]
+        ended += [f"expected but not seen: {one}" for one in self.unmet()]
         for one in expect.answered:
             if answers.get(one.verb) != one.code:
-                ended.append(f"{one.verb} was answered {answers.get(one.verb, 'not at all')}, not {one.code}")
+                ended.append(f"{one.verb}: expected {one.code}, got {answers.get(one.verb, 'no response')}")
         ended += self._users.differences() if self._users is not None else ()
         there = open_clusters(world, self.scenario.fleet.layout, self.scenario.fleet.pools)
         if expect.open and there != set(expect.open):
-            ended.append(f"GitHub lets jobs into {_names(there)}, not into {_names(expect.open)}")
+            ended.append(f"GitHub routes jobs to {_names(there)}; expected {_names(expect.open)}")
         if expect.healthy and self._status is not None:
-            ended += [f"not healthy at the end: {one.code} of {one.subject}" for one in self._left(self._status)]
+            ended += [f"still unhealthy at the end: {one.code} on {one.subject}" for one in self._left(self._status)]
         return ended
 
     def _left(self, status: StatusDocument) -> list[FindingDoc]:
-        return [one for one in findings(status) if speaks(one) and one.code not in self.scenario.settled]
+        return [one for one in findings(status) if is_actionable(one) and one.code not in self.scenario.settled]
 
 
-def _fits(wanted: FoundPart, finding: FindingDoc) -> bool:
+def _finding_matches(wanted: FoundPart, finding: FindingDoc) -> bool:
     return (
         wanted.code == finding.code
         and wanted.subject in {"", finding.subject}
@@ -225,14 +225,14 @@ def _decided(wanted: DecidedPart, decision: DecisionDoc) -> bool:
     return wanted.kind in {"", decision.kind} and wanted.code in {"", decision.code} and set(wanted.blocks) <= named
 
 
-def _came_about(wanted: SwitchPart, switch: SwitchDoc) -> bool:
+def _switch_matches(wanted: SwitchPart, switch: SwitchDoc) -> bool:
     places = (not wanted.source or wanted.source == switch.source) and (
         not wanted.target or wanted.target == switch.target
     )
     return wanted.kind == switch.kind and places and wanted.outcome in {"", switch.outcome}
 
 
-def _wish(one: DecidedPart) -> str:
+def _describe(one: DecidedPart) -> str:
     words = [one.kind, one.code, f"blocked by {', '.join(one.blocks)}" if one.blocks else ""]
     return " ".join(word for word in words if word)
 

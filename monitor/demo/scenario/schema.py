@@ -271,19 +271,21 @@ class Event(_Part, frozen=True, kw_only=True):
         """
         does = [key for key in DOES if key in entry]
         if "at" not in entry or len(does) != 1:
-            raise ValueError(f"an entry has 'at' and one of {', '.join(DOES)}; found {', '.join(map(str, entry))}")
+            raise ValueError(
+                f"each entry needs 'at' and exactly one of {', '.join(DOES)}; found {', '.join(map(str, entry))}"
+            )
         rest = {str(key): value for key, value in entry.items() if key not in {"at", does[0]}}
         return cls(at=parse_duration(str(entry["at"])), does=does[0], what=str(entry[does[0]]), arguments=rest)
 
     @property
     def text(self) -> str:
         """Description of the event for the commentary."""
-        more = ", ".join(f"{key} {value}" for key, value in self.arguments.items())
+        more = ", ".join(f"{key}={value}" for key, value in self.arguments.items())
         words = {
-            "fault": f"{self.what.replace('_', ' ')} begins",
-            "clear": f"{self.what.replace('_', ' ')} ends",
-            "ask": f"an operator asks for {self.what}",
-            "daemon": f"the daemon is {self.what}",
+            "fault": f"injecting {self.what}",
+            "clear": f"clearing {self.what}",
+            "ask": f"an operator runs arc-monitor {self.what}",
+            "daemon": "restarting the daemon" if self.what == "restarted" else "starting a second daemon",
         }
         return words[self.does] + (f" ({more})" if more else "")
 
@@ -395,7 +397,7 @@ def named(name: str) -> Scenario:
     known = {key.casefold(): path for key, path in library().items()}
     path = known.get(name.casefold())
     if path is None and Path(name).suffix not in {".yaml", ".yml"}:
-        raise BadScenario(f"there is no scenario {name}; `arc-monitor demo --list` shows those that there are")
+        raise BadScenario(f"unknown scenario {name}; run `arc-monitor demo --list` to see all scenarios")
     return read(path or Path(name))
 
 
@@ -404,7 +406,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     yield from _durations(scenario)
     clusters = scenario.fleet.clusters
     if not clusters:
-        yield "fleet.regions: at least one cluster is needed"
+        yield "fleet.regions: at least one cluster is required"
     yield from _fleet(scenario.fleet)
     for index, entry in enumerate(scenario.timeline):
         where = f"timeline[{index}]"
@@ -416,7 +418,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
         for problem in _event(event, {*clusters, *scenario.fleet.regions, ALL}):
             yield f"{where}: {problem}"
         if event.what in _NEED_NODES and not _autoscaled(scenario.fleet, event.arguments.get("cluster", ALL)):
-            yield f"{where}: {event.what} needs fleet.nodes for its clusters"
+            yield f"{where}: {event.what} requires fleet.nodes to be set for the affected clusters"
     yield from _expectations(scenario)
 
 
@@ -433,12 +435,12 @@ def _fleet(fleet: FleetPart) -> Iterator[str]:
         ("limits", fleet.limits, {*members, *fleet.pools, *fleet.clusters}),
         ("local_pools", fleet.local_pools.values(), {*fleet.clusters}),
     ):
-        yield from (f"fleet.{key}: the fleet has no {name}" for name in written if name not in known)
+        yield from (f"fleet.{key}: {name} is not defined in the fleet" for name in written if name not in known)
     for name in sorted(set(fleet.local_pools) & {*fleet.pools, *fleet.clusters}):
-        yield f"fleet.local_pools: the name {name} is taken"
+        yield f"fleet.local_pools: the name {name} is already in use"
     for pool, traffic in fleet.traffic.items():
         for name in sorted(set(traffic.repositories) - set(REPOSITORIES)):
-            yield f"fleet.traffic.{pool}: there is no repository {name}; there are {', '.join(REPOSITORIES)}"
+            yield f"fleet.traffic.{pool}: unknown repository {name}; expected one of {', '.join(REPOSITORIES)}"
         try:
             if traffic.trace:
                 read_trace(Path(traffic.trace), traffic.trace_label)
@@ -470,21 +472,21 @@ def _event(event: Event, places: set[str]) -> Iterator[str]:
     if event.does == "daemon" and event.what not in DAEMON:
         yield f"daemon: expected one of {', '.join(DAEMON)}; found {event.what}"
     if event.does == "ask" and event.what not in set(Verb):
-        yield f"ask: there is no verb {event.what}"
+        yield f"ask: unknown command {event.what}"
     if event.does not in {"fault", "clear"}:
         return
     try:
         takes = Faults.arguments(event.what)
     except ValueError:
-        yield f"{event.does}: there is no fault {event.what}"
+        yield f"{event.does}: unknown fault {event.what}"
         return
     missing = [key for key, must in takes.items() if must and key not in event.arguments and event.does == "fault"]
     unknown = [key for key in event.arguments if key not in takes]
     if missing or unknown:
-        yield f"{event.what} takes {', '.join(takes) or 'nothing'}; found {', '.join(event.arguments) or 'nothing'}"
+        yield f"{event.what} takes {', '.join(takes) or 'no arguments'}; found {', '.join(event.arguments) or 'none'}"
     for key in ("cluster", "victim"):
         if event.arguments.get(key, ALL) not in places:
-            yield f"{key}: the fleet has no {event.arguments[key]}"
+            yield f"{key}: {event.arguments[key]} is not defined in the fleet"
 
 
 def _expectations(scenario: Scenario) -> Iterator[str]:
@@ -496,19 +498,19 @@ def _expectations(scenario: Scenario) -> Iterator[str]:
         ("reaction", [one.reaction for one in expect.found if one.reaction], set(Reaction)),
         ("kind", [one.kind for one in expect.decided if one.kind], {one.word for one in DecisionKind}),
         ("block", [block for one in expect.decided for block in one.blocks], set(BlockCode)),
-        ("kind of switch", [one.kind for one in expect.switches], set(SwitchKind)),
+        ("switch kind", [one.kind for one in expect.switches], set(SwitchKind)),
         ("outcome", [one.outcome for one in expect.switches if one.outcome], set(Outcome)),
         ("pool", [one.pool for one in expect.decided], set(scenario.fleet.pools)),
         ("cluster", [*expect.open, *expect.opened, *_moved(scenario), *protected], {*scenario.fleet.clusters, HOSTED}),
     )
     for word, written, known in pairs:
-        yield from (f"there is no {word} {one}" for one in written if one not in known)
+        yield from (f"unknown {word} {one}" for one in written if one not in known)
     if never.switch and scenario.allow.switches:
-        yield "allow.switches: contradicts never.switch"
+        yield "allow.switches: conflicts with never.switch"
     if not (expect.switches or never.switch or scenario.allow.switches or expect.refused):
-        yield "never.switch: a scenario that expects no switch says so"
+        yield "never.switch: must be true if the scenario neither expects nor allows a switch"
     if never.write and expect.switches:
-        yield "never.write: a switch that is expected has to write"
+        yield "never.write: conflicts with expect.switches, because a switch writes to GitHub"
 
 
 def _moved(scenario: Scenario) -> list[str]:

@@ -80,7 +80,7 @@ class Users:
         expect, never = self.scenario.expect, self.scenario.never
         for cluster, within in expect.opened.items():
             if self._late(self._opened.get(cluster), within):
-                yield f"{cluster} was not opened within {within}{_but(self._opened.get(cluster))}"
+                yield f"{cluster} was not opened within {within}{_actual(self._opened.get(cluster))}"
         for word, forbidden, seen in (("opened", never.opened, self._opened), ("closed", never.closed, self._closed)):
             yield from (f"{name} was {word} after {_text(seen[name])}" for name in forbidden if name in seen)
 
@@ -90,12 +90,12 @@ class Users:
             since = self._began + timeline.paced(parse_duration(expect.wait.since))
             longest = self._waits.longest(since) * timeline.pace
             if not any(wait.since >= since for wait in self._waits.all()):
-                yield f"no job was queued after {expect.wait.since}, so no wait was measured"
+                yield f"no job was queued after {expect.wait.since}, so queue time could not be measured"
             elif self._late(longest, expect.wait.at_most):
-                yield f"a job waited for {_text(longest)}, not at most {expect.wait.at_most}"
+                yield f"a job was queued for {_text(longest)} (limit: {expect.wait.at_most})"
         reruns = len({wait.job.run_id for wait in self._waits.all() if wait.job.attempt > 1})
         if reruns < expect.reruns:
-            yield f"{reruns} runs were re-run, not at least {expect.reruns}"
+            yield f"too few re-runs: expected at least {expect.reruns}, got {reruns}"
         cancels = [one.path for one in self.world.github.landed[self._landed :] if one.path.endswith("cancel")]
         if self.scenario.never.cancel and cancels:
             yield f"a run was cancelled: {cancels[0]}"
@@ -108,7 +108,7 @@ class Users:
         if within := scenario.expect.helped_within:
             first = min((*self._opened.values(), *(self._elapsed(page.at) for page in pages)), default=None)
             if self._late(first, within):
-                yield f"no standby was opened and no page was sent within {within}{_but(first)}"
+                yield f"no standby was opened and no page was sent within {within}{_actual(first)}"
         for page in pages if scenario.never.paged else ():
             if page.code not in scenario.allow.pages:
                 yield f"a page was sent after {_text(self._elapsed(page.at))}: {page.code}: {page.text}"
@@ -118,5 +118,5 @@ def _text(seconds: float) -> str:
     return format_duration(round(seconds))
 
 
-def _but(seconds: float | None) -> str:
-    return "" if seconds is None else f", but after {_text(seconds)}"
+def _actual(seconds: float | None) -> str:
+    return "" if seconds is None else f" (it took {_text(seconds)})"

@@ -70,5 +70,5 @@ class CapacityFaults(FaultGroup):
     def _pools(self, cluster: str) -> tuple[NodePool, ...]:
         pools = [arc.nodes for arc in self._arcs(cluster)]
         if None in pools:
-            raise ValueError(f"this fault needs autoscaled nodes; set `nodes` for {cluster}")
+            raise ValueError(f"this fault requires autoscaled nodes; set `nodes` for {cluster}")
         return tuple(pool for pool in pools if pool is not None)

@@ -12,11 +12,11 @@ class ClusterFaults(FaultGroup):
 
     def region_dark(self, *, cluster: str) -> Lasting:
         for arc in self._arcs(cluster):
-            arc.cluster.doors.shut_by.add("dark")
+            arc.cluster.doors.shut_by.add("power")
             arc.power_off()
         yield
         for arc in self._arcs(cluster):
-            arc.cluster.doors.shut_by.discard("dark")
+            arc.cluster.doors.shut_by.discard("power")
             arc.power_on()
 
     def api_unreachable(self, *, cluster: str) -> Lasting:

@@ -15,7 +15,7 @@ class JobFaults(FaultGroup):
     ) -> Lasting:
         """Queue one run of so many jobs, such as a matrix; ``lasts`` and ``spread`` are as in ``TrafficPart``."""
         if not 1 <= jobs <= _MOST_JOBS or lasts <= 0:
-            raise ValueError(f"burst: jobs must be from 1 to {_MOST_JOBS}, and lasts above 0")
+            raise ValueError(f"burst: jobs must be between 1 and {_MOST_JOBS}, and lasts must be positive")
         random = self._world.timeline.stream(f"burst {label} {jobs}")
         planned = [PlannedJob(draw_duration(random, lasts, spread)) for _ in range(jobs)]
         queue_run(self._world.github, self._repository(repository), label, planned)

@@ -11,7 +11,7 @@ const SUBJECTS_SHOWN = 6;
 export function checklist(status) {
   const items = status.overview.checklist;
   return [
-    heading("Checklist", "Problems and maintenance that aren't delaying jobs, most important first."),
+    heading("Checklist", "Problems and maintenance tasks that aren't delaying jobs, in order of priority."),
     card("To do", null, items.length ? h("ul", { class: "rows" }, items.map((item) => entry(status, item))) : empty("Nothing to do.")),
   ];
 }

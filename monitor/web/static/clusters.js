@@ -14,7 +14,7 @@ export function clusters(status) {
   const all = status.regions.flatMap((region) => region.clusters);
   all.sort((a, b) => rank(HEALTH, healths.get(a.name)) - rank(HEALTH, healths.get(b.name)));
   return [
-    heading("Clusters", `${count(all.length, "cluster")} in ${count(status.regions.length, "region")}, with GitHub and arc-monitor itself.`),
+    heading("Clusters", `${count(all.length, "cluster")} in ${count(status.regions.length, "region")}, plus GitHub and arc-monitor itself.`),
     card("Runner clusters", null, all.map((item) => cluster(status, item, healths.get(item.name), item.members.map((name) => members.get(name)).filter(Boolean)))),
     card("GitHub", null, status.github.map(connection), statusPage(status.status_page)),
     card("arc-monitor", null, daemon(status)),
@@ -47,7 +47,7 @@ function cluster(status, item, shown, members) {
   return entry(`cluster/${item.name}`, term(HEALTH, shown), item.name, note, `Open for ${item.serves.length} of ${count(members.length, "pool")}`, () => [
     findings(item.verdict),
     facts([
-      ["Last read", when(item.observed_at, "Never")],
+      ["Last polled", when(item.observed_at, "Never")],
       ["ARC controller", item.controllers?.map((each) => `${each.version} (${each.ready} of ${each.wanted} ready)`).join(", ") || (item.controllers ? "Not found" : "No data")],
       ["Listener starts", item.listener_starts ?? "No data"],
       status.grafana_url && ["Dashboard", dashboard(status, "cluster", item.name)],
@@ -73,7 +73,7 @@ function unreadable(gaps) {
 }
 
 function connection({ name, verdict, budget, skew, version, feed, groups }) {
-  const limit = budget ? `${budget.remaining.toLocaleString("en")} of ${budget.limit.toLocaleString("en")} requests left` : "";
+  const limit = budget ? `${budget.remaining.toLocaleString("en")} of ${budget.limit.toLocaleString("en")} requests remaining` : "";
   return entry(`github/${name}`, term(HEALTH, health(verdict)), name, h("span", { class: "cause" }, verdict.findings[0]?.sentence), limit, () => [
     findings(verdict),
     facts([
@@ -82,7 +82,7 @@ function connection({ name, verdict, budget, skew, version, feed, groups }) {
       version && ["GHES version", version],
       ["Webhooks", feed ? [`${feed.deliveries} accepted, ${feed.refused} rejected. Latest: `, when(feed.heard_at, "none"), feed.whole ? "." : ". Some queued jobs may be missing."] : "Off"],
     ]),
-    table(`Runner groups of ${name}`, ["Runner group", "Repositories", "Online", "Busy", "Offline"], groups.slice(0, ROWS).map((group) =>
+    table(`Runner groups in ${name}`, ["Runner group", "Repositories", "Online", "Busy", "Offline"], groups.slice(0, ROWS).map((group) =>
       [group.name, group.visibility && group.visibility !== "selected" ? capital(group.visibility) : group.repositories, group.runners?.online, group.runners?.busy, group.runners?.offline])),
     signals(verdict.signals),
   ]);
@@ -92,7 +92,7 @@ function statusPage(page) {
   if (!page) return null;
   const degraded = page.components.filter((item) => item.state !== "operational").map((item) => item.name);
   const shown = page.answer !== "ok" ? "blind" : degraded.length ? "degraded" : "healthy";
-  return entry("github-status", term(HEALTH, shown), "GitHub Status", quiet(listed([...degraded, ...page.incidents])), ["Read ", when(page.at)], () =>
+  return entry("github-status", term(HEALTH, shown), "GitHub Status", quiet(listed([...degraded, ...page.incidents])), ["Checked ", when(page.at)], () =>
     facts([...page.components.map((item) => [item.name, capital(item.state.replaceAll("_", " "))]), page.answer !== "ok" && ["Error", page.detail || page.answer]]));
 }
 
@@ -113,7 +113,7 @@ function daemon(status) {
       facts([
         ["Started", stamp(observer.started_at)],
         ["Configuration loaded", stamp(observer.config_at || observer.started_at)],
-        observer.quiet_until && ["Automatic failover", "On hold after the start. Resumes ", when(observer.quiet_until), "."],
+        observer.quiet_until && ["Automatic failover", "On hold after startup. Resumes ", when(observer.quiet_until), "."],
         ...unreadable(observer.gaps),
       ]),
       table("Polls", ["Target", "Polls", "Failed", "Skipped", "Last success", "Duration", "Delay"], polls.map((item) =>

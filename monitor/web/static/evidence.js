@@ -10,14 +10,14 @@ export function health(verdict) {
   return verdict.health === "healthy" && verdict.seen === "blind" ? "blind" : verdict.health;
 }
 
-/** Return the findings of a verdict, and what is not confirmed or not known. */
+/** Return the findings of a verdict, and what is unconfirmed or unknown. */
 export function findings(verdict) {
   const { run, unknown } = verdict;
   return [
-    run ? h("p", { class: "quiet" }, `Latest reading: ${term(HEALTH, run.towards)[0].toLowerCase()}. Not confirmed yet (${Math.min(run.readings, run.needed)} of ${run.needed} readings).`) : null,
+    run ? h("p", { class: "quiet" }, `Latest check: ${term(HEALTH, run.towards)[0].toLowerCase()}. Not confirmed yet (${Math.min(run.readings, run.needed)} of ${run.needed} checks).`) : null,
     verdict.findings.map(finding),
-    verdict.outranked.length ? h("p", { class: "quiet" }, `Also found: ${verdict.outranked.join(", ")}`) : null,
-    unknown.length ? h("p", { class: "quiet" }, `${count(unknown.length, "check")} had no data: ${unknown.join(", ")}`) : null,
+    verdict.outranked.length ? h("p", { class: "quiet" }, `Also detected: ${verdict.outranked.join(", ")}`) : null,
+    unknown.length ? h("p", { class: "quiet" }, `${count(unknown.length, "check")} skipped (no data): ${unknown.join(", ")}`) : null,
   ];
 }
 
@@ -39,7 +39,7 @@ export function evidence(items) {
 /** Return the newest response of each source. */
 export function signals(items) {
   if (!items.length) return null;
-  return [h("h3", {}, "Latest readings"), h("ul", { class: "readings" }, items.map((item) =>
+  return [h("h3", {}, "Latest responses"), h("ul", { class: "readings" }, items.map((item) =>
     h("li", {}, h("span", { class: "source" }, item.path), h("span", {}, state(term(ANSWER, item.answer)), " ", item.detail), quiet(when(item.at)))))];
 }
 

@@ -1,11 +1,11 @@
-// A field for the address of a job, and the daemon's answer.
+// A field for the URL of a job, and the daemon's answer.
 
 import { redraw } from "./api.js";
 import { h } from "./dom.js";
 import { hints } from "./parts.js";
 
 let answer = () => null;
-let asked = 0;
+let latestRequest = 0;
 
 export function jobField() {
   return h("section", { class: "card card-body", "aria-label": "Explain a job", "data-key": "job" },
@@ -20,7 +20,7 @@ async function lookUp(address) {
   const warning = (text) => () => h("p", { class: "tone-warn" }, text);
   try {
     const response = await fetch(`/api/v1/explain?${new URLSearchParams({ job: address })}`, { cache: "no-store" });
-    if (!response.ok) return warning(`No answer: ${(await response.text()).trim()}.`);
+    if (!response.ok) return warning(`Lookup failed: ${(await response.text()).trim()}.`);
     const { stuck, sentence, step } = await response.json();
     return () => [h("p", { class: stuck ? "tone-warn" : "tone-ok" }, sentence), hints(step)];
   } catch {
@@ -31,10 +31,10 @@ async function lookUp(address) {
 document.addEventListener("submit", async (event) => {
   if (event.target.id !== "job") return;
   event.preventDefault();
-  const own = ++asked;
-  answer = () => h("p", { class: "quiet" }, "Asking GitHub…");
+  const request = ++latestRequest;
+  answer = () => h("p", { class: "quiet" }, "Checking GitHub…");
   redraw();
   const found = await lookUp(document.getElementById("job-address").value.trim());
-  if (own === asked) answer = found;
+  if (request === latestRequest) answer = found;
   redraw();
 });

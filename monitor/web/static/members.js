@@ -43,17 +43,17 @@ function details(member) {
   return [
     findings(member.verdict),
     facts([
-      role === "overflow" && ["Overflow", "Open next to the active cluster. It closes by itself when it is no longer needed."],
-      role === "shed" && ["Catching up", "Closed briefly to work off its queue. It reopens by itself."],
+      role === "overflow" && ["Overflow", "Accepting jobs alongside the active cluster. It closes automatically when no longer needed."],
+      role === "shed" && ["Catching up", "Temporarily closed to clear its backlog. It reopens automatically."],
       fence && ["Disabled", `${SWITCH[fence.kind] ?? "Switch"} by ${fence.by || "arc-monitor"}, `, when(fence.since), `: ${sentence(fence.reason)} `,
-        fence.until === null ? "It stays closed until you fail back or resume it." : ["It reopens ", when(fence.until), "."]],
+        fence.until === null ? "It stays disabled until you fail back or resume it." : ["It reopens ", when(fence.until), "."]],
       ["Cluster", clusterLink(member.cluster)],
       ["Scale set", member.scale_set],
       ["Gate", `${member.control} (${member.strategy})`],
-      service && ["At GitHub", `${service.assigned ?? "?"} assigned, ${service.running ?? "?"} running, ${service.registered ?? "?"} registered`],
+      service && ["GitHub reports", `${service.assigned ?? "?"} assigned, ${service.running ?? "?"} running, ${service.registered ?? "?"} registered`],
       member.listener_starts !== null && ["Listener starts", member.listener_starts],
     ]),
-    troubles.length ? [h("h3", {}, "Runners that aren't running"), h("ul", { class: "readings" }, troubles.map((item) =>
+    troubles.length ? [h("h3", {}, "Runner problems"), h("ul", { class: "readings" }, troubles.map((item) =>
       h("li", {}, h("strong", {}, `${item.count} ${item.phase}`), h("span", {}, [item.reason, item.message].filter(Boolean).join(": ")), quiet(when(item.since)))))] : null,
     checks("Readiness checks", member.checks),
     signals(member.verdict.signals),

@@ -39,10 +39,10 @@ function strong(text) {
 
 function daemon({ stopped, leader, observer }) {
   return [
-    stopped && notice("stopped", "bad", h("p", { role: "alert" }, strong("The kill switch is on. No switch can start."), stopped)),
+    stopped && notice("stopped", "bad", h("p", { role: "alert" }, strong("The kill switch is on. All failovers and switchovers are blocked."), stopped)),
     observer.config_refused && notice("refused", "warn", strong("The new configuration was rejected."), `${sentence(observer.config_refused)} The previous one is still in use.`),
     observer.config_differs.length && notice("differs", "warn", strong("The replicas have different configurations."), listed(observer.config_differs, 12)),
-    !leader && notice("follower", "idle", strong("This replica is a follower."), "It shows its own readings. Only the leader switches."),
+    !leader && notice("follower", "idle", strong("This replica is a follower."), "It shows its own view of the clusters. Only the leader makes changes."),
   ];
 }
 
@@ -77,6 +77,6 @@ function drains(pools) {
     const { intent, by, reason, until } = members[0].fence;
     const names = (field) => listed([...new Set(members.map((member) => member[field]))], 3);
     return notice(`drain:${intent}`, "idle", strong(`Drained: ${names("cluster")} (${names("pool")}).`), `${by || "arc-monitor"}: ${sentence(reason)} `,
-      quiet(until === null ? "Stays closed until you resume it." : ["Ends ", when(until), "."]));
+      quiet(until === null ? "Stays drained until you resume it." : ["Ends ", when(until), "."]));
   });
 }

@@ -70,7 +70,7 @@ function charts(series, cursor) {
     figure("Queue time", QUEUE_TIME, span, { height: 190, axis: durationAxis(Math.max(within, peak(...QUEUE_TIME))), threshold: within, marks }),
     figure("Jobs", JOBS, String, { height: 170, axis: countAxis(peak(...JOBS)) }),
     known(FAILURES[0]) ? figure("Failed jobs", FAILURES, String, { height: 120, axis: countAxis(peak(...FAILURES)) })
-      : h("div", {}, h("h3", {}, "Failed jobs"), h("p", { class: "quiet" }, "Failures aren't counted. To count them, set up webhooks or listener metrics.")),
+      : h("div", {}, h("h3", {}, "Failed jobs"), h("p", { class: "quiet" }, "Job failures aren't being tracked. To track them, enable webhooks or listener metrics.")),
   ];
 }
 
@@ -88,7 +88,7 @@ function key(name, label, value) {
 
 function notes(series) {
   return h("p", { class: "legend" }, key("band-overflow", "Overflow"), key("band-incident", "Incident"), key("key-mark", "Switch"),
-    quiet(`Times are UTC. Jobs show the peak of each ${span(series.step)}. Queue times are rounded up${series.estimated ? " and partly estimated" : ""}.`));
+    quiet(`Times are in UTC. Job counts are the peak per ${span(series.step)} interval. Queue times are rounded up${series.estimated ? " and partly estimated" : ""}.`));
 }
 
 function select(point) {

@@ -16,7 +16,7 @@ const COLUMNS = {
   active: { title: "Active cluster", order: (row) => row.active.join(), cell: (row) => (row.active.length ? listed(row.active, 2) : missing()) },
   queued: { title: "Queued", descending: true, order: (row) => negative(row.queued), cell: queuedCell },
   running: { title: "Running", descending: true, order: (row) => negative(row.running), cell: runningCell },
-  time: { title: "Queue time", hint: "95th percentile: the latest hour, and the last 24 hours", descending: true, order: (row) => negative(row.queue_time), cell: timeCell },
+  time: { title: "Queue time", hint: "95th percentile for the latest hour, with the 24-hour trend", descending: true, order: (row) => negative(row.queue_time), cell: timeCell },
   objective: { title: "On time, 7d", hint: "Jobs that started within the objective in the last 7 days", order: (row) => row.objective.achieved, cell: (row) => achieved(row.objective) },
   standby: { title: "Standby", order: (row) => rank(STANDBY, row.standby), cell: standbyCell },
 };
@@ -33,7 +33,7 @@ export function poolTable(status) {
       h("a", { href: withOptions({ look: "1" }), "aria-current": only ? "true" : null }, `Needs attention (${all.filter(needsAttention).length})`)),
     h("input", { id: "filter", type: "search", "aria-label": "Filter by pool, cluster or region", placeholder: "Filter pools", autocomplete: "off", spellcheck: "false" }),
   ];
-  if (!rows.length) return card("Pools", tools, empty(all.length ? "No pool matches." : "No pools are configured."));
+  if (!rows.length) return card("Pools", tools, empty(all.length ? "No pools match this filter." : "No pools are configured."));
   return card("Pools", tools,
     h("table", { class: "pools" }, h("thead", {}, h("tr", {}, Object.keys(COLUMNS).map(columnHead))), h("tbody", {}, shown.map(tableRow))),
     shown.length < rows.length ? empty(h("a", { href: withOptions({ all: "1" }) }, `Show all ${count(rows.length, "pool")}`)) : null);
@@ -115,7 +115,7 @@ function runningCell(row) {
 }
 
 function timeCell(row) {
-  return h("span", { class: "trend" }, h("span", {}, row.queue_time === null ? missing("No recent job") : span(row.queue_time)), sparkline(row.sparkline, row.objective.within));
+  return h("span", { class: "trend" }, h("span", {}, row.queue_time === null ? missing("No recent jobs") : span(row.queue_time)), sparkline(row.sparkline, row.objective.within));
 }
 
 /** Return the share of jobs that met the objective. */

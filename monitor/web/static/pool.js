@@ -16,7 +16,7 @@ import { MODE, SERVICE_MEANING, count, listed, percent, sentence } from "./words
 export function pool(status, name) {
   const item = status.pools.find((each) => each.name === name);
   const row = status.overview.pools.find((each) => each.name === name);
-  if (!item) return [heading("Pool not found", `No pool is named ${name}.`), empty(h("a", { href: "/" }, "Show all pools"))];
+  if (!item) return [heading("Pool not found", `There is no pool named ${name}.`), empty(h("a", { href: "/" }, "Show all pools"))];
   const open = status.overview.incidents.filter((each) => each.id === row.incident);
   const past = poolSeries(name).data?.incidents.filter((each) => each.state === "resolved") ?? [];
   const switches = allSwitches(status).filter((each) => each.pools.includes(name));
@@ -36,7 +36,7 @@ export function pool(status, name) {
 
 function routine(item, row) {
   const shed = item.members.filter((member) => member.role === "shed").map((member) => member.cluster);
-  return [row.overflow.length ? `Overflow to ${listed(row.overflow)} is adding capacity. ` : null,
+  return [row.overflow.length ? `Overflow to ${listed(row.overflow)} is providing extra capacity. ` : null,
     shed.length ? `New jobs bypass ${listed(shed)} until it has caught up.` : null];
 }
 
@@ -46,9 +46,9 @@ function keyFigures(item, row) {
   return figures([
     ["Queued", row.queued ?? missing(), row.queued && row.oldest ? `Oldest ${span(row.oldest)}` : null],
     ["Running", row.running ?? missing(), row.limit === null ? null : `Limit ${row.limit}`],
-    ["Queue time", row.queue_time === null ? missing("No recent job") : span(row.queue_time), "95th percentile, latest hour"],
+    ["Queue time", row.queue_time === null ? missing("No recent jobs") : span(row.queue_time), "95th percentile, latest hour"],
     ["On time, 7 days", achieved(objective), `Objective: ${percent(objective.percent)} within ${span(objective.within)}`],
-    ["Failed", failed ?? missing("Not counted"), failed === null ? "Not counted" : `Of ${count(failed + (succeeded ?? 0), "job")} in ${span(window)}`],
+    ["Failed", failed ?? missing("Not tracked"), failed === null ? "Not tracked" : `Out of ${count(failed + (succeeded ?? 0), "job")} in the last ${span(window)}`],
   ]);
 }
 
@@ -66,14 +66,14 @@ function failover(item) {
       takeover && ["Forecast", withCommands(takeover.sentence)],
       relief && ["Overflow", relief.sentence],
       ...blocks.map((block) => ["On hold", sentence(block.sentence), block.clears_at === null ? null : quiet(" Clears ", due(block.clears_at), ".")]),
-      decision?.scope.length && ["Moves with it", `${listed(decision.scope)} (same gate)`],
+      decision?.scope.length && ["Also moves", `${listed(decision.scope)} (same gate)`],
       shared.length && ["Also affects", listed(shared)],
       lastResort && ["Last resort", lastResort.text, lastResort.used ? [" ", badge(["In use", "warn"])] : null],
       ["Last successful drill", when(drill.passed_at, "Never"), drill.last_at === drill.passed_at ? null : [". Last attempt ", when(drill.last_at, "unknown")],
         drill.due_at === null ? null : [". Next drill ", due(drill.due_at)]],
-      item.cooldown_until && ["Cool-down", "Ends ", due(item.cooldown_until)],
+      item.cooldown_until && ["Cooldown", "Ends ", due(item.cooldown_until)],
       item.switches_today && ["Daily limit", `${item.switches_today} of ${item.switches_allowed} automatic switches used`],
-      item.reverts && ["Outside changes", `Another user or process reopened a disabled cluster ${count(item.reverts, "time")}.`],
+      item.reverts && ["External changes", `Another user or process reopened a disabled cluster ${count(item.reverts, "time")}.`],
     ]),
     item.verdict ? findings(item.verdict) : null,
     decision?.hints.length || decision?.evidence.length ? fold("decision", "Evidence and troubleshooting", () => [hints(decision.hints), evidence(decision.evidence)]) : null,

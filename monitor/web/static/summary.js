@@ -22,7 +22,7 @@ export function overall(status) {
   if (level === "ok" || routine) {
     const size = `${count(pools.length, "pool")} in ${count(status.regions.flatMap((region) => region.clusters).length, "cluster")}.`;
     const overflows = pools.filter((row) => row.overflow.length).length;
-    return { title: "No open incidents", tone: "ok", detail: overflows ? `${size} Overflow is adding capacity to ${count(overflows, "pool")}.` : size };
+    return { title: "No open incidents", tone: "ok", detail: overflows ? `${size} Overflow is active for ${count(overflows, "pool")}.` : size };
   }
   if (level === "warn" && attention !== "now" && whose === "us") return { title: "No open incidents", tone: "warn", detail: title };
   return { title, tone: level, detail: sentence };
@@ -61,5 +61,5 @@ function daemonState(status) {
 export function disconnected(status, main) {
   return h("section", { class: "banner level-blind", "aria-label": "Connection", "data-key": "disconnected" },
     h(main ? "h1" : "h2", {}, "No updates from arc-monitor"),
-    h("p", {}, "The last update arrived ", when(status.at), " (", stamp(status.at), "). Everything below may be outdated. Check the daemon and your connection."));
+    h("p", {}, "The last update arrived ", when(status.at), " (", stamp(status.at), "). The data below may be out of date. Check that the daemon is running and reachable."));
 }

@@ -5,7 +5,7 @@ import { badge, command, external, facts, fold, quiet, sign, state } from "./par
 import { span, stamp, when } from "./time.js";
 import { OUTCOME, ROUTINE, SWITCH, count, listed, sentence, term } from "./words.js";
 
-const STEP = { done: ["done", "ok"], current: ["in progress", "busy"], "to do": ["to do", "idle"], "left out": ["skipped", "idle"] };
+const STEP = { done: ["done", "ok"], current: ["in progress", "busy"], "to do": ["pending", "idle"], "left out": ["skipped", "idle"] };
 
 export function switchTitle({ kind, pools, source, target }) {
   const from = source.length ? ` ${target.length ? "from" : "in"} ${listed(source, 3)}` : "";
@@ -20,7 +20,7 @@ export function progress({ steps }) {
 
 function stepName(step) {
   const clusters = listed([...new Set(step.members.map((name) => name.slice(name.lastIndexOf("@") + 1)))], 3);
-  const verb = { open: "Open", shut: "Close", verify: "Wait for a job in" }[step.action];
+  const verb = { open: "Open", shut: "Close", verify: "Wait for a job to start in" }[step.action];
   return verb && clusters ? `${verb} ${clusters}` : step.name;
 }
 
@@ -65,11 +65,11 @@ function step(item) {
 function leftBehind(item) {
   if (item.stranded?.jobs.length) return [h("h3", {}, "Stranded jobs"), strandedJobs(item.stranded, item.stranded.jobs)];
   if (!["failover", "drain"].includes(item.kind) || !item.source.length) return null;
-  return h("p", { class: "quiet" }, `Jobs already assigned to ${listed(item.source)} may need a re-run. To list them: `, command(`arc-monitor stranded ${item.source[0]}`));
+  return h("p", { class: "quiet" }, `Jobs already assigned to ${listed(item.source)} may need to be re-run. To list them: `, command(`arc-monitor stranded ${item.source[0]}`));
 }
 
 function remedy(job) {
-  if (job.superseded) return "A newer run has replaced it.";
+  if (job.superseded) return "Superseded by a newer run.";
   return job.automatic ? "arc-monitor will re-run it." : [job.obstacle ? `Can't be re-run automatically: ${sentence(job.obstacle)} ` : null, command(job.command)];
 }
 
@@ -78,7 +78,7 @@ export function strandedJobs(search, jobs) {
   return [
     h("ul", { class: "hints" }, jobs.map((job) => h("li", {}, `${job.repository}, run ${job.run}, ${job.name}: `,
       job.freed_at === null ? ["queued ", when(job.since), ". ", remedy(job)] : ["resolved ", when(job.freed_at)]))),
-    search.undecided ? h("p", {}, "More jobs may turn out to be stranded.") : null,
+    search.undecided ? h("p", {}, "More jobs may be stranded.") : null,
     search.more ? h("p", {}, `${count(search.more, "more job")} not listed.`) : null,
     search.unknown.length ? h("p", { class: "quiet" }, `The list may be incomplete: ${search.unknown.join("; ")}`) : null,
   ];

@@ -6,13 +6,13 @@ export const SERVICE = {
 };
 
 export const SERVICE_MEANING = {
-  down: "The cluster or the listener is gone, and no job is starting.",
-  stalled: "Jobs are queued, and no runner is starting.",
-  slow: "Jobs are starting, but later than usual.",
-  full: "Jobs are queued, and all runners up to the limit are busy.",
-  unknown: "Too little could be read.",
-  serving: "Jobs are starting within the usual time.",
-  idle: "There are no jobs.",
+  down: "The cluster or listener is down, and no jobs are starting.",
+  stalled: "Jobs are queued, and no runners are starting.",
+  slow: "Jobs are starting, but queue time is higher than usual.",
+  full: "Jobs are queued because the runner limit has been reached.",
+  unknown: "There isn't enough data to determine the state.",
+  serving: "Jobs are starting normally.",
+  idle: "No jobs are queued or running.",
 };
 
 export const HEALTH = {
