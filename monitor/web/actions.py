@@ -63,7 +63,7 @@ _BUTTONS: Final = {
     Verb.FAILBACK: "Fail back",
 }
 
-_TECHNICAL: Final = ("scope:", "order:")
+_TECHNICAL: Final = ("Scope:", "Steps:")
 """Where the technical part of a switch's plan begins; see ``act.commands.rehearsal_lines``."""
 
 _STYLE = "\n".join((files("monitor.web") / "static" / name).read_text("utf-8") for name in ("style.css", "act.css"))
@@ -279,7 +279,7 @@ class Actions:
         if plan.state is RequestState.REFUSED:
             return _page(
                 "Action not possible right now",
-                _notice(f"Nothing was changed. Reason: {plan.answer.rstrip('.')}.")
+                _notice(f"Nothing was changed. {plan.answer}")
                 + self._first_step(visit, "Check again"),
                 409,
             )

@@ -27,7 +27,7 @@ from rich.console import Console
 
 from monitor.demo.environment import POOLS, Stage, set_stage
 from monitor.demo.narrator import Narrator
-from monitor.demo.play import AWAY, HOME, tell
+from monitor.demo.play import AWAY, HOME, play_story
 from monitor.demo.scenario.schema import FleetPart
 from monitor.report.document.schema import StatusDocument
 from tools.dashboards.moments import BLIND, GITHUB, REST
@@ -177,12 +177,12 @@ OF_THE_INCIDENT: Final = (
     "ArcMonitorSwitchBlocked",
 )
 STEPS: Mapping[str, Callable[[Theatre], None]] = {
-    "both clusters and GitHub are read, and every pool is healthy": lambda theatre: theatre.over("ArcMonitorDown"),
-    "nothing is switched for it: the service is up": conflict_named,
-    "the conflict is gone": lambda theatre: theatre.over("ArcMonitorSessionConflict"),
-    "jobs run again": failed_over,
-    "it stays fenced; nothing fails back by itself": returned,
-    "every pool is healthy": lambda theatre: theatre.over("ArcMonitorFinding", "ArcMonitorSwitchRunning"),
+    "Connected to both clusters and GitHub; all pools are healthy": lambda theatre: theatre.over("ArcMonitorDown"),
+    "No failover, because jobs are still running": conflict_named,
+    "The conflict is resolved": lambda theatre: theatre.over("ArcMonitorSessionConflict"),
+    f"Jobs are running in {AWAY}": failed_over,
+    f"{HOME} stays disabled until an operator fails back": returned,
+    "All pools are healthy": lambda theatre: theatre.over("ArcMonitorFinding", "ArcMonitorSwitchRunning"),
 }
 """What is waited for at steps of the demo's story, by the words that it is told with."""
 
@@ -280,7 +280,7 @@ async def _play(theatre: Theatre) -> None:
     async with set_stage(SPEED, int(theatre.address.rsplit(":", 1)[1]), fleet) as stage:
         theatre.log = stage.log
         narrator = Listener(stage, theatre)
-        await tell(stage, narrator, rescue=False)
+        await play_story(stage, narrator, rescue=False)
         await asked(stage, narrator, theatre)
         await incident(stage, narrator, theatre)
         await blind(stage, narrator, theatre)

@@ -55,7 +55,7 @@ def test_the_rules_fire_for_switches(theatre: Theatre) -> None:
 
 def test_nothing_pages_for_a_switch_that_goes_well(theatre: Theatre) -> None:
     """From the beginning to the failback at most one page: the member that failed, where its switch was held up."""
-    start, end = theatre.moments["All is well"][0], theatre.moments["The planned failback"][1]
+    start, end = theatre.moments["Normal operation"][0], theatre.moments["Planned failback"][1]
     fired = theatre.prometheus.between('ALERTS{alertstate="firing", severity="page"}', start, end)
     assert {one["metric"]["alertname"] for one in fired} <= {"ArcMonitorDown", "ArcMonitorMemberFailed"}
     names = {name for name, _ in theatre.notified("/both/page")}
@@ -141,7 +141,7 @@ def test_a_hanging_peer_delays_nothing(theatre: Theatre) -> None:
         'ALERTS{alertname="ArcMonitorNotifyFailing",alertstate="firing"}', *whole(theatre)
     )
     assert f"{theatre.box.url}/dead" in {one["metric"]["receiver"] for one in late}
-    start, end = theatre.moments["All is well"][0], theatre.moments[BLIND][0]
+    start, end = theatre.moments["Normal operation"][0], theatre.moments[BLIND][0]
     assert not theatre.prometheus.between('arc_monitor_finding{code="ObserverBlind"}', start, end)
 
 

@@ -21,13 +21,13 @@ async def stage(*_: object) -> AsyncIterator[SimpleNamespace]:
 
 
 async def signalled(*_: object) -> str:
-    """A story in the middle of which somebody ends the process."""
+    """A story that is interrupted by a signal."""
     os.kill(os.getpid(), signal.SIGTERM)
     await asyncio.Event().wait()
     return ""
 
 
-async def told(*_: object) -> str:
+async def completed(*_: object) -> str:
     """A story that comes to its end; the signal comes while the page is served."""
     asyncio.get_running_loop().call_soon(os.kill, os.getpid(), signal.SIGTERM)
     return "s-1"
@@ -47,13 +47,13 @@ def no_world(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_ended_in_the_middle_is_no_success(
     serve: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(PLAY, "tell", signalled)
+    monkeypatch.setattr(PLAY, "play_story", signalled)
     with pytest.raises(SystemExit) as ended:
         demo(speed=20.0, serve=serve, port=0)
     assert ended.value.code == 128 + signal.SIGTERM
-    assert capsys.readouterr().out.endswith("Ended by SIGTERM before the story was over.\n")
+    assert capsys.readouterr().out.endswith("Demo interrupted by SIGTERM.\n")
 
 
 def test_ended_while_it_serves_is_how_it_is_meant_to_end(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(PLAY, "tell", told)
+    monkeypatch.setattr(PLAY, "play_story", completed)
     assert demo(speed=20.0, serve=True, port=0)

@@ -9,7 +9,7 @@ from rich.console import Console
 from monitor.demo.environment import Stage
 from monitor.demo.narrator import Narrator
 
-TOLD = "linux@eu-west is installed a second time in us-east with the same name and the same runner group"
+MESSAGE = "linux@eu-west is installed a second time in us-east with the same name and the same runner group"
 COMMAND = "kubectl --context eu-west -n arc-runners get pods --field-selector=status.phase=Pending -o wide"
 
 
@@ -17,7 +17,7 @@ def lines(*, terminal: bool) -> list[str]:
     file = io.StringIO()
     console = Console(file=file, width=80, force_terminal=terminal, color_system=None, highlight=False)
     narrator = Narrator(cast("Stage", None), console, 20.0)
-    narrator.says(TOLD)
+    narrator.report(MESSAGE)
     narrator.note(f"hint: {COMMAND}")
     return [line.rstrip() for line in file.getvalue().splitlines()]
 
@@ -27,7 +27,7 @@ def test_on_a_terminal_a_long_line_goes_on_in_its_column() -> None:
     column = first.index("linux@eu-west")
     assert more
     assert all(line[:column].isspace() and not line[column].isspace() for line in [*more, hint])
-    assert " ".join([first[column:], *(line.strip() for line in more)]) == TOLD
+    assert " ".join([first[column:], *(line.strip() for line in more)]) == MESSAGE
 
 
 @pytest.mark.parametrize("terminal", [True, False])
@@ -36,4 +36,6 @@ def test_a_command_is_never_broken(terminal: bool) -> None:
 
 
 def test_in_a_file_every_line_is_whole() -> None:
-    assert [line.endswith(end) for line, end in zip(lines(terminal=False), (TOLD, COMMAND), strict=True)] == [True] * 2
+    assert [line.endswith(end) for line, end in zip(lines(terminal=False), (MESSAGE, COMMAND), strict=True)] == [
+        True
+    ] * 2

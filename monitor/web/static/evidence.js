@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { external, hints, quiet, sign, state, withCode } from "./parts.js";
 import { when } from "./time.js";
-import { ANSWER, HEALTH, SEVERITY, count, term } from "./words.js";
+import { ANSWER, HEALTH, SEVERITY, count, sentence, term } from "./words.js";
 
 /** Return the health to show. A healthy subject that can't be read any more has no data. */
 export function health(verdict) {
@@ -26,7 +26,7 @@ function finding(item) {
     h("p", {}, h("strong", {}, withCode(item.sentence))),
     hints(item.hints),
     evidence(item.evidence),
-    h("p", { class: "quiet" }, "Clears with: ", item.would_change),
+    h("p", { class: "quiet" }, "Clears when ", sentence(item.would_change)),
     h("p", { class: "quiet" }, item.since === null ? null : ["Started ", when(item.since), " · "], external(item.runbook_url, `Runbook: ${item.code}`)));
 }
 
