@@ -1,14 +1,14 @@
-# How to route what arc-monitor and its Prometheus rules send. Replace the receivers' URLs by your own.
-# `amtool check-config alerts/alertmanager.example.yaml` checks it.
+# Example routing for alerts from arc-monitor and its Prometheus rules. Replace the receiver URLs with your own.
+# Validate it with `amtool check-config alerts/alertmanager.example.yaml`.
 route:
   receiver: channel
-  # One message for what one cluster does to its pools, however many they are, or for each incident.
+  # Send one notification per cluster or incident, however many pools are affected.
   group_by: [alertname, cluster, incident]
   group_wait: 30s
   group_interval: 5m
   repeat_interval: 12h
   routes:
-    # The dead man's switch: it must be told all the time, and tells you when it is not.
+    # The dead man's switch expects a constant heartbeat, and notifies you when it stops.
     - matchers: [alertname="ArcMonitorWatchdog"]
       receiver: dead-mans-switch
       group_by: [alertname]
@@ -18,11 +18,11 @@ route:
     - matchers: [severity="page"]
       receiver: on-call
       group_wait: 10s
-      # Another pool that joins the group is told soon.
+      # Notify quickly when another pool joins the group.
       group_interval: 1m
       repeat_interval: 4h
       routes:
-        # A cluster's fault and the switch that it needs are one page.
+        # Group a cluster's outage and the resulting failover into one page.
         - matchers: [cluster!=""]
           group_by: [cluster]
     - matchers: [severity="ticket"]
@@ -32,29 +32,29 @@ route:
       receiver: channel
 
 inhibit_rules:
-  # Alerts of a daemon that is down or can't read enough are outdated.
+  # Other alerts are stale while the daemon is down or has lost visibility.
   - source_matchers: [alertname=~"ArcMonitorDown|ArcMonitorObserverBlind"]
     target_matchers:
       - alertname=~"ArcMonitor.*"
       - alertname!~"ArcMonitorDown|ArcMonitorObserverBlind|ArcMonitorWatchdog|ArcMonitorStoreUnwritable|ArcMonitorNeedsHuman"
-  # A fault of GitHub is one alert, not fifty. A note on its status page (info) inhibits nothing, and neither inhibits a dark cluster.
+  # A GitHub outage should be one alert, not fifty. A status page notice (info) inhibits nothing. Cluster outages are never inhibited.
   - source_matchers: [alertname="ArcMonitorGitHubUnwell", severity="ticket"]
     target_matchers:
       - alertname=~"ArcMonitor(SameFaultEverywhere|MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady|SwitchBlocked|SwitchWanted|PollStale|BudgetShrinking|Finding)"
-  # The same fault everywhere in a pool explains its members, and why there is nowhere to switch to.
+  # A problem in every cluster of a pool explains the per-cluster alerts and the blocked failover.
   - source_matchers: [alertname="ArcMonitorSameFaultEverywhere"]
     target_matchers: [alertname=~"ArcMonitor(MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady|SwitchBlocked)"]
     equal: [pool]
-  # A dark cluster explains its members.
+  # A cluster outage explains the alerts for its scale sets.
   - source_matchers: [alertname="ArcMonitorRegionFailed"]
     target_matchers: [alertname=~"ArcMonitor(MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady|ClusterUnreachable)"]
     equal: [cluster]
-  # A gate that a running switch moves is not yet where it should be.
+  # Gates are expected to differ from their desired state during a switch.
   - source_matchers: [alertname="ArcMonitorSwitchRunning"]
     target_matchers: [alertname=~"ArcMonitor(GateNotAsWanted|GateDiffers|SwitchBlocked)"]
     equal: [pool]
-  # With alertmanager.incidents in arc-monitor's configuration, an outage is one alert that arc-monitor pushes. It
-  # stands for the alerts of the rules; only a page inhibits pages.
+  # With alertmanager.incidents in arc-monitor's configuration, arc-monitor pushes one alert per outage. It
+  # replaces the alerts from the rules. Only a page inhibits other pages.
   - source_matchers: [alertname="ArcMonitorIncident", severity="page"]
     target_matchers: [alertname=~"ArcMonitor(StoreUnwritable|GitHubUnwell|SameFaultEverywhere|AccessDenied|RegionFailed|ClusterUnreachable|SessionConflict|ListenerCrashLoop|MemberFailed|GateNotAsWanted|StandbyNotReady|BudgetLow|Finding|SwitchBlocked|SwitchProposed|SwitchIncomplete|SwitchWanted|NeedsHuman)"]
   - source_matchers: [alertname="ArcMonitorIncident"]

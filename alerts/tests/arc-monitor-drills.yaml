@@ -1,4 +1,4 @@
-# promtool test rules alerts/tests/arc-monitor-drills.yaml: what takes days, looked at every hour.
+# promtool test rules alerts/tests/arc-monitor-drills.yaml: alerts that take days to fire, evaluated hourly.
 rule_files:
 - ../arc-monitor.rules.yaml
 evaluation_interval: 1h
@@ -20,8 +20,8 @@ tests:
         severity: ticket
         pool: linux-x64
       exp_annotations:
-        summary: the drill of linux-x64 is overdue
-        description: 'The standby of linux-x64 has not passed a drill for too long, so there is no recent proof that it runs jobs.'
+        summary: The failover drill for linux-x64 is overdue
+        description: The standby for linux-x64 hasn't passed a drill recently, so it may not be able to run jobs.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/drill-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 52h
@@ -43,8 +43,8 @@ tests:
         severity: ticket
         pool: linux-x64
       exp_annotations:
-        summary: the drill of linux-x64 is overdue
-        description: 'The standby of linux-x64 has not passed a drill for too long, so there is no recent proof that it runs jobs.'
+        summary: The failover drill for linux-x64 is overdue
+        description: The standby for linux-x64 hasn't passed a drill recently, so it may not be able to run jobs.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/drill-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 222h

@@ -1,9 +1,9 @@
-# promtool test rules alerts/tests/arc-monitor-fleet.yaml: for each alert, quiet before, firing during, over after.
+# promtool test rules alerts/tests/arc-monitor-fleet.yaml: each alert is inactive, then fires, then resolves.
 rule_files:
 - ../arc-monitor.rules.yaml
 evaluation_interval: 1m
 tests:
-- name: 'ArcMonitorSameFaultEverywhere: ConflictEverywhere; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorSameFaultEverywhere: ConflictEverywhere fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="ConflictEverywhere",kind="pool",subject="linux-x64",severity="page",reaction="hold",pool="linux-x64",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -29,12 +29,12 @@ tests:
         pool: linux-x64
       exp_annotations:
         summary: 'linux-x64: ConflictEverywhere'
-        description: 'The same fault is in most or all members of linux-x64, so a switch would not help and none is made.'
+        description: The problem affects linux-x64 in most or all of its clusters, so failover won't help.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/conflict-everywhere.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64
   - eval_time: 70m
     alertname: ArcMonitorSameFaultEverywhere
-- name: 'ArcMonitorAccessDenied: ClusterAccessDenied; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorAccessDenied: ClusterAccessDenied fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="ClusterAccessDenied",kind="cluster",subject="east-1",severity="ticket",reaction="hold",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -59,13 +59,13 @@ tests:
         reaction: hold
         cluster: east-1
       exp_annotations:
-        summary: east-1 refuses the daemon's credentials
-        description: The daemon's token or permissions are not sufficient for cluster east-1. Its state is unknown.
+        summary: arc-monitor is denied access to east-1
+        description: arc-monitor can't monitor east-1 (cluster). Check its credentials and permissions.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/cluster-access-denied.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorAccessDenied
-- name: 'ArcMonitorRegionFailed: ControllerDown; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorRegionFailed: ControllerDown fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="ControllerDown",kind="cluster",subject="east-1",severity="page",reaction="switch-cluster",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -90,13 +90,13 @@ tests:
         reaction: switch-cluster
         cluster: east-1
       exp_annotations:
-        summary: cluster east-1 has failed (ControllerDown)
-        description: 'Cluster east-1 starts no jobs: ControllerDown. Its pools move if their policy allows it; see `arc-monitor explain east-1`.'
+        summary: Cluster east-1 is down (ControllerDown)
+        description: Jobs aren't starting in east-1 (ControllerDown). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/controller-down.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorRegionFailed
-- name: 'ArcMonitorClusterUnreachable: ClusterUnreachable; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorClusterUnreachable: ClusterUnreachable fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="ClusterUnreachable",kind="cluster",subject="east-1",severity="ticket",reaction="hold",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -121,13 +121,13 @@ tests:
         reaction: hold
         cluster: east-1
       exp_annotations:
-        summary: cluster east-1 can't be reached
-        description: The API of cluster east-1 does not answer arc-monitor. GitHub does not show that the cluster has failed, so there is no failover for this alone.
+        summary: Cluster east-1 is unreachable
+        description: arc-monitor can't reach the Kubernetes API in east-1. GitHub shows no sign that the cluster is down, so this alone won't trigger a failover.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/cluster-unreachable.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorClusterUnreachable
-- name: 'ArcMonitorMemberFailed: CredentialsRejected; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorMemberFailed: CredentialsRejected fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="CredentialsRejected",kind="member",subject="linux-x64@east-1",severity="page",reaction="switch-member",pool="linux-x64",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -153,13 +153,13 @@ tests:
         pool: linux-x64
         cluster: east-1
       exp_annotations:
-        summary: linux-x64@east-1 has failed (CredentialsRejected)
-        description: 'linux-x64@east-1 can''t serve jobs: CredentialsRejected. See `arc-monitor explain linux-x64@east-1`.'
+        summary: linux-x64@east-1 is down (CredentialsRejected)
+        description: linux-x64@east-1 can't run jobs (CredentialsRejected). Run `arc-monitor explain linux-x64@east-1` for details.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/credentials-rejected.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorMemberFailed
-- name: 'ArcMonitorSessionConflict: DuplicateScaleSet; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorSessionConflict: DuplicateScaleSet fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="DuplicateScaleSet",kind="member",subject="linux-x64@east-1",severity="ticket",reaction="alert",pool="linux-x64",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -186,12 +186,12 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: 'linux-x64@east-1: session conflict (DuplicateScaleSet)'
-        description: 'Two listeners compete for the one session that GitHub allows a scale set, or a stopped one still holds it: DuplicateScaleSet at linux-x64@east-1. A failover does not resolve a conflict.'
+        description: GitHub allows only one session per scale set, and the session for linux-x64@east-1 is held by another listener (DuplicateScaleSet). That listener may already have stopped. Failover won't resolve the conflict.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/duplicate-scale-set.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorSessionConflict
-- name: 'ArcMonitorListenerCrashLoop: ListenerCrashLoop; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorListenerCrashLoop: ListenerCrashLoop fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="ListenerCrashLoop",kind="member",subject="linux-x64@east-1",severity="page",reaction="switch-member",pool="linux-x64",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -217,13 +217,13 @@ tests:
         pool: linux-x64
         cluster: east-1
       exp_annotations:
-        summary: listener of linux-x64@east-1 restarts again and again
-        description: The listener pod of linux-x64@east-1 is recreated again and again; its restartCount stays 0, because ARC deletes the pod and creates a new one.
+        summary: The listener for linux-x64@east-1 is crash-looping
+        description: The listener pod for linux-x64@east-1 keeps being recreated. Its restartCount stays at 0 because ARC replaces the pod instead of restarting it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/listener-crash-loop.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorListenerCrashLoop
-- name: 'ArcMonitorStandbyNotReady: StandbyNotReady; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorStandbyNotReady: StandbyNotReady fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="StandbyNotReady",kind="member",subject="linux-x64@east-1",severity="ticket",reaction="alert",pool="linux-x64",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -249,13 +249,13 @@ tests:
         pool: linux-x64
         cluster: east-1
       exp_annotations:
-        summary: linux-x64@east-1 could not take over
-        description: Users are not affected, but there is no target if the active member fails.
+        summary: 'Standby not ready: linux-x64@east-1'
+        description: Jobs are not affected, but failover to this standby isn't possible until it is fixed.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/standby-not-ready.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorStandbyNotReady
-- name: 'ArcMonitorFinding: RunnerGroupMissing; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorFinding: RunnerGroupMissing fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="RunnerGroupMissing",kind="member",subject="linux-x64@east-1",severity="ticket",reaction="hold",pool="linux-x64",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -282,17 +282,17 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: 'linux-x64@east-1: RunnerGroupMissing'
-        description: arc-monitor found RunnerGroupMissing at member linux-x64@east-1; it asks for hold.
+        description: Run `arc-monitor explain linux-x64@east-1` for details on RunnerGroupMissing.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/runner-group-missing.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorFinding
-- name: 'ArcMonitorMemberFailed says what arc-monitor found, in its own words'
+- name: 'ArcMonitorMemberFailed uses the text of the finding'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="RunnersPending",kind="member",subject="linux@eu-west",pool="linux",cluster="eu-west",severity="page",reaction="switch-member",rank="chosen",job="arc-monitor",instance="a:9630"}
     values: 1x20
-  - series: arc_monitor_finding_text{code="RunnersPending",kind="member",subject="linux@eu-west",summary="Runners do not come up",sentence="40 jobs wait.",runbook="runners-pending",job="arc-monitor",instance="a:9630"}
+  - series: arc_monitor_finding_text{code="RunnersPending",kind="member",subject="linux@eu-west",summary="Runners are not starting",sentence="40 jobs are queued.",runbook="runners-pending",job="arc-monitor",instance="a:9630"}
     values: 1x20
   alert_rule_test:
   - eval_time: 10m
@@ -307,7 +307,7 @@ tests:
         severity: page
         reaction: switch-member
       exp_annotations:
-        summary: Runners do not come up
-        description: "40 jobs wait. linux@eu-west can't serve jobs: RunnersPending. See `arc-monitor explain linux@eu-west`."
+        summary: Runners are not starting
+        description: 40 jobs are queued. linux@eu-west can't run jobs (RunnersPending). Run `arc-monitor explain linux@eu-west` for details.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/runners-pending.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux&var-cluster=eu-west

@@ -1,9 +1,9 @@
-# promtool test rules alerts/tests/arc-monitor-github.yaml: for each alert, quiet before, firing during, over after.
+# promtool test rules alerts/tests/arc-monitor-github.yaml: each alert is inactive, then fires, then resolves.
 rule_files:
 - ../arc-monitor.rules.yaml
 evaluation_interval: 1m
 tests:
-- name: 'ArcMonitorGitHubUnwell: GitHubUnwell; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorGitHubUnwell: GitHubUnwell fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="GitHubUnwell",kind="github",subject="acme",severity="page",reaction="hold",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -27,13 +27,13 @@ tests:
         severity: page
         reaction: hold
       exp_annotations:
-        summary: GitHub (acme) has a fault
-        description: The fault is at GitHub, not in the clusters. Every switch is blocked; a failover would not help.
+        summary: GitHub is degraded (acme)
+        description: The problem is on GitHub's side, not in your clusters. Failover won't help and is on hold.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/github-unwell.md
         dashboard: /d/arc-monitor-github
   - eval_time: 70m
     alertname: ArcMonitorGitHubUnwell
-- name: 'ArcMonitorBudgetLow: GitHubBudget; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorBudgetLow: GitHubBudget fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="GitHubBudget",kind="github",subject="acme",severity="ticket",reaction="hold",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -57,8 +57,8 @@ tests:
         severity: ticket
         reaction: hold
       exp_annotations:
-        summary: GitHub rate limit of acme is nearly used up
-        description: Monitoring slows down to keep a reserve for switches. Another program may use the same token.
+        summary: The GitHub rate limit for acme is almost exhausted
+        description: arc-monitor is polling less often to save requests for a failover. Check whether another application is using the same token.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/github-budget.md
         dashboard: /d/arc-monitor-github
   - eval_time: 70m
@@ -82,8 +82,8 @@ tests:
         severity: ticket
         connection: acme
       exp_annotations:
-        summary: 10% of the GitHub rate limit is left
-        description: Of the requests that GitHub allows acme per hour, 10% are left. When none is left, GitHub answers 403 and arc-monitor can't read anything.
+        summary: Only 10% of the GitHub rate limit is left
+        description: Only 10% of the hourly GitHub rate limit for acme is left. When it runs out, GitHub returns 403 and arc-monitor can no longer poll it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/budget-shrinking.md
         dashboard: /d/arc-monitor-github
   - eval_time: 60m
@@ -110,8 +110,8 @@ tests:
         label: linux
         severity: ticket
       exp_annotations:
-        summary: jobs for linux have been waiting for 15m 0s
-        description: The oldest job for linux has been waiting for a runner for 15m 0s. Run arc-monitor explain with the address of a job to learn why it waits. Other alerts name the fault. If there is none, every runner is busy, or no monitored scale set takes these jobs.
+        summary: linux jobs have been queued for up to 15m 0s
+        description: The oldest linux job has been queued for 15m 0s. Run `arc-monitor explain` with a job's URL to find out why. If no other alert is firing, either all runners are busy or no monitored scale set matches these jobs.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/jobs-wait.md
         dashboard: /d/arc-monitor-github
   - eval_time: 50m

@@ -1,4 +1,4 @@
-# promtool test rules alerts/tests/arc-monitor-self.yaml: for each alert, quiet before, firing during, over after.
+# promtool test rules alerts/tests/arc-monitor-self.yaml: each alert is inactive, then fires, then resolves.
 rule_files:
 - ../arc-monitor.rules.yaml
 evaluation_interval: 1m
@@ -15,11 +15,11 @@ tests:
     - exp_labels:
         severity: info
       exp_annotations:
-        summary: arc-monitor alerting works
-        description: 'Always fires. Send it to a dead man''s switch: when it stops, Prometheus or Alertmanager is down, and no other alert would arrive.'
+        summary: The arc-monitor alerting pipeline is working
+        description: This alert is always firing. Route it to a dead man's switch. If it stops, Prometheus or Alertmanager is down and no other alerts will be delivered.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/watchdog.md
         dashboard: /d/arc-monitor-daemon
-- name: 'ArcMonitorDown: cycles stop, and go on'
+- name: 'ArcMonitorDown: cycles stop, then resume'
   interval: 1m
   input_series:
   - series: arc_monitor_build_info{job="arc-monitor",instance="a:9630"}
@@ -37,8 +37,8 @@ tests:
     - exp_labels:
         severity: page
       exp_annotations:
-        summary: arc-monitor is not running
-        description: 'No replica of arc-monitor has finished a cycle for two minutes: the clusters are not monitored, and there is no failover.'
+        summary: arc-monitor is down
+        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/down.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
@@ -59,8 +59,8 @@ tests:
     - exp_labels:
         severity: page
       exp_annotations:
-        summary: arc-monitor is not running
-        description: 'No replica of arc-monitor has finished a cycle for two minutes: the clusters are not monitored, and there is no failover.'
+        summary: arc-monitor is down
+        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/down.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
@@ -83,13 +83,13 @@ tests:
     - exp_labels:
         severity: page
       exp_annotations:
-        summary: no replica of arc-monitor leads
-        description: 'Replicas of arc-monitor run, but none holds the lease: faults are detected, but there is no failover.'
+        summary: arc-monitor has no leader
+        description: Failover is unavailable because no arc-monitor replica holds the leader lease. Monitoring and alerting still work.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/no-leader.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 35m
     alertname: ArcMonitorNoLeader
-- name: 'ArcMonitorLeaseStale: one of two that follow has no way to the lease, then has one again'
+- name: 'ArcMonitorLeaseStale: one of two followers loses access to the lease, then recovers'
   interval: 1m
   input_series:
   - series: arc_monitor_leader{job="arc-monitor",instance="a:9630"}
@@ -116,21 +116,21 @@ tests:
         instance: b:9630
         severity: ticket
       exp_annotations:
-        summary: b:9630 has not reached the lease for 15m 0s
-        description: Another replica leads. b:9630 does not know which one, so it would not take over, and it sends the leader's alerts a second time.
+        summary: b:9630 has been unable to read the leader lease for 15m 0s
+        description: b:9630 can't take over if the leader fails, and it may send duplicate alerts. Another replica is currently the leader.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/lease-stale.md
         dashboard: /d/arc-monitor-daemon
     - exp_labels:
         instance: c:9630
         severity: ticket
       exp_annotations:
-        summary: c:9630 has not reached the lease for 25m 0s
-        description: Another replica leads. c:9630 does not know which one, so it would not take over, and it sends the leader's alerts a second time.
+        summary: c:9630 has been unable to read the leader lease for 25m 0s
+        description: c:9630 can't take over if the leader fails, and it may send duplicate alerts. Another replica is currently the leader.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/lease-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
     alertname: ArcMonitorLeaseStale
-- name: 'ArcMonitorLeaseStale: while nobody leads, that is the page'
+- name: 'ArcMonitorLeaseStale: does not fire without a leader'
   interval: 1m
   input_series:
   - series: arc_monitor_leader{job="arc-monitor",instance="a:9630"}
@@ -140,7 +140,7 @@ tests:
   alert_rule_test:
   - eval_time: 30m
     alertname: ArcMonitorLeaseStale
-- name: 'ArcMonitorRecordingStale: the disk is full for a while; who keeps no recording has none to lose'
+- name: 'ArcMonitorRecordingStale: the disk is full for a while; replicas without a recording do not alert'
   interval: 1m
   input_series:
   - series: arc_monitor_start_timestamp_seconds{job="arc-monitor",instance="a:9630"}
@@ -161,8 +161,8 @@ tests:
         instance: a:9630
         severity: ticket
       exp_annotations:
-        summary: the flight recording of a:9630 has stopped
-        description: Nothing was recorded for 15m 0s. Monitoring and switching continue, but a switch in this time can't be replayed, and its report has no plots.
+        summary: The flight recording on a:9630 has stopped
+        description: Nothing has been recorded for 15m 0s. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/recording-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
@@ -182,11 +182,11 @@ tests:
         instance: a:9630
         severity: ticket
       exp_annotations:
-        summary: the flight recording of a:9630 has stopped
-        description: Nothing was recorded for 15m 0s. Monitoring and switching continue, but a switch in this time can't be replayed, and its report has no plots.
+        summary: The flight recording on a:9630 has stopped
+        description: Nothing has been recorded for 15m 0s. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/recording-stale.md
         dashboard: /d/arc-monitor-daemon
-- name: 'ArcMonitorConfigReloadFailed: a reading fails, and the next one succeeds'
+- name: 'ArcMonitorConfigReloadFailed: a reload fails, and the next one succeeds'
   interval: 1m
   input_series:
   - series: arc_monitor_config_last_reload_successful{job="arc-monitor",instance="a:9630"}
@@ -201,8 +201,8 @@ tests:
         severity: ticket
         instance: a:9630
       exp_annotations:
-        summary: arc-monitor does not use its newest configuration
-        description: The configuration file that a:9630 read last is invalid. The previous one is in force, but a restart would fail. The log and arc-monitor status name the line.
+        summary: arc-monitor failed to reload its configuration
+        description: The new configuration on a:9630 is invalid. The previous one is still in use, but a restart would fail. See the log or `arc-monitor status` for the error.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/config-reload-failed.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 35m
@@ -224,8 +224,8 @@ tests:
         severity: ticket
         instance: b:9630
       exp_annotations:
-        summary: the replicas of arc-monitor have different configurations
-        description: b:9630 has another configuration than the leader, or lacks the pool of a running switch. After a change of leader, pools may be handled differently or not at all. Its log and status page name the keys.
+        summary: arc-monitor replicas have different configurations
+        description: The configuration on b:9630 differs from the leader's, or is missing a pool that has a switch in progress. If the leader changes, pools may be managed differently or not at all. The replica's log and status page list the differences.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/config-differs.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 35m
@@ -247,8 +247,8 @@ tests:
         severity: ticket
         cluster: eu-west
       exp_annotations:
-        summary: the credential for eu-west ends soon
-        description: The token or certificate with which arc-monitor reads eu-west is good for 30m 0s more. After that the state of the cluster is unknown, and no switch goes to or from it. Write a new one into its kubeconfig.
+        summary: The credential for eu-west is about to expire
+        description: arc-monitor's token or certificate for eu-west expires in 30m 0s. After that, arc-monitor can't monitor the cluster or fail over to or from it. Renew the credential in the cluster's kubeconfig.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/credential-expiring.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 5h30m
@@ -270,8 +270,8 @@ tests:
         severity: ticket
         instance: a:9630
       exp_annotations:
-        summary: arc-monitor is late
-        description: A cycle on a:9630 was 9s late. A late daemon makes no switch for a while; check its CPU.
+        summary: arc-monitor is falling behind
+        description: A cycle on a:9630 ran 9s late. Automatic failover is briefly put on hold after a late cycle. Check for CPU throttling.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/cycle-late.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
@@ -294,8 +294,8 @@ tests:
         instance: a:9630
         receiver: slack
       exp_annotations:
-        summary: slack does not receive alerts
-        description: a:9630 has 2 alerts that it could not deliver to slack. It retries each cycle.
+        summary: Alert delivery to slack is failing
+        description: a:9630 can't deliver alerts to slack (2 pending). It retries every cycle.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/notify-failing.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 45m
@@ -317,13 +317,13 @@ tests:
         severity: ticket
         connection: acme
       exp_annotations:
-        summary: clock differs from GitHub by 45s
-        description: The clock of arc-monitor and that of GitHub (acme) differ by 45s. Ages and tokens are unreliable; check NTP.
+        summary: arc-monitor's clock is off by 45s
+        description: arc-monitor's clock differs from GitHub's (acme) by 45s. Reported ages may be wrong and GitHub may reject App tokens. Check NTP on the host.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/clock-skew.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
     alertname: ArcMonitorClockSkew
-- name: 'ArcMonitorPollStale: success ends, and comes back'
+- name: 'ArcMonitorPollStale: polls fail, then recover'
   interval: 1m
   input_series:
   - series: arc_monitor_polls_total{target="cluster/east-1",job="arc-monitor",instance="a:9630"}
@@ -344,8 +344,8 @@ tests:
         severity: ticket
         target: cluster/east-1
       exp_annotations:
-        summary: cluster/east-1 has not been polled with success for 30m 0s
-        description: Polls of cluster/east-1 have failed for 30m 0s. Its state is unknown, which blocks switches.
+        summary: No successful poll of cluster/east-1 for 30m 0s
+        description: Polls of cluster/east-1 have been failing for 30m 0s. Its state is unknown, so any failover that depends on it is blocked.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/poll-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
@@ -369,13 +369,13 @@ tests:
         severity: ticket
         target: github/acme
       exp_annotations:
-        summary: github/acme has not been polled with success for 20m 0s
-        description: Polls of github/acme have failed for 20m 0s. Its state is unknown, which blocks switches.
+        summary: No successful poll of github/acme for 20m 0s
+        description: Polls of github/acme have been failing for 20m 0s. Its state is unknown, so any failover that depends on it is blocked.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/poll-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
     alertname: ArcMonitorPollStale
-- name: 'ArcMonitorObserverBlind: ObserverBlind; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorObserverBlind: ObserverBlind fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="ObserverBlind",kind="observer",subject="arc-monitor",severity="page",reaction="hold",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -399,13 +399,13 @@ tests:
         severity: page
         reaction: hold
       exp_annotations:
-        summary: arc-monitor can't read enough to act
-        description: 'arc-monitor can''t rely on its own readings: too few sources answer. It makes no switch until they do.'
+        summary: arc-monitor has lost visibility
+        description: Automatic failover is on hold until arc-monitor has reliable data again.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/observer-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 70m
     alertname: ArcMonitorObserverBlind
-- name: 'ArcMonitorStoreUnwritable: StoreUnwritable; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorStoreUnwritable: StoreUnwritable fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="StoreUnwritable",kind="observer",subject="arc-monitor",severity="page",reaction="hold",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -429,13 +429,13 @@ tests:
         severity: page
         reaction: hold
       exp_annotations:
-        summary: the store is not writable
-        description: 'A switch is stored before it starts, so none can start. Check the disk of the store.'
+        summary: arc-monitor can't write to its store
+        description: Failover is unavailable because every switch must be saved before it starts. Check the store's disk.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/store-unwritable.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 70m
     alertname: ArcMonitorStoreUnwritable
-- name: 'ArcMonitorFollowerBlind: what it does not see keeps nobody from hearing the leader'
+- name: 'ArcMonitorFollowerBlind: a follower without data does not inhibit alerts from the leader'
   interval: 1m
   input_series:
   - series: arc_monitor_leader{job="arc-monitor",instance="a:9630"}
@@ -463,8 +463,8 @@ tests:
         reaction: hold
         severity: ticket
       exp_annotations:
-        summary: a follower of arc-monitor can't read enough
-        description: Another replica leads and works. If this one had to take over, it would make no switch.
+        summary: An arc-monitor follower has lost visibility
+        description: The leader is working normally. If this replica became the leader, automatic failover would be on hold.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/follower-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 30m
@@ -480,13 +480,13 @@ tests:
         reaction: switch-cluster
         cluster: east-1
       exp_annotations:
-        summary: cluster east-1 has failed (RegionDark)
-        description: 'Cluster east-1 starts no jobs: RegionDark. Its pools move if their policy allows it; see `arc-monitor explain east-1`.'
+        summary: Cluster east-1 is down (RegionDark)
+        description: Jobs aren't starting in east-1 (RegionDark). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/region-dark.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 60m
     alertname: ArcMonitorFollowerBlind
-- name: 'ArcMonitorObserverBlind: while nobody leads, those who see are heard, and the blind when nobody sees'
+- name: 'ArcMonitorObserverBlind: without a leader, fires only if no replica has data'
   interval: 1m
   input_series:
   - series: arc_monitor_leader{job="arc-monitor",instance="a:9630"}
@@ -517,8 +517,8 @@ tests:
         reaction: switch-cluster
         cluster: east-1
       exp_annotations:
-        summary: cluster east-1 has failed (RegionDark)
-        description: 'Cluster east-1 starts no jobs: RegionDark. Its pools move if their policy allows it; see `arc-monitor explain east-1`.'
+        summary: Cluster east-1 is down (RegionDark)
+        description: Jobs aren't starting in east-1 (RegionDark). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/region-dark.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 80m
@@ -531,13 +531,13 @@ tests:
         severity: page
         reaction: hold
       exp_annotations:
-        summary: arc-monitor can't read enough to act
-        description: "arc-monitor can't rely on its own readings: too few sources answer. It makes no switch until they do."
+        summary: arc-monitor has lost visibility
+        description: Automatic failover is on hold until arc-monitor has reliable data again.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/observer-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 80m
     alertname: ArcMonitorRegionFailed
-- name: 'ArcMonitorSourceUnreadable: read an hour ago; neither what never was, nor a cluster that is not polled at all'
+- name: 'ArcMonitorSourceUnreadable: fires only for data that was readable an hour ago, while polls succeed'
   interval: 1m
   input_series:
   - series: arc_monitor_gap{source="cluster/eu-west",part="events",job="arc-monitor",instance="a:9630"}
@@ -564,8 +564,8 @@ tests:
         part: events
         severity: ticket
       exp_annotations:
-        summary: arc-monitor can't read events of cluster/eu-west any more
-        description: 'arc-monitor could read events of cluster/eu-west an hour ago and can not now. This is about monitoring: runners may be well. What is not read counts as unknown, and a switch that needs it does not begin.'
+        summary: arc-monitor can no longer read events from cluster/eu-west
+        description: Reading events from cluster/eu-west worked an hour ago but is now failing. The runners themselves may be fine. Any failover that depends on this data is blocked.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/source-unreadable.md
         dashboard: /d/arc-monitor-daemon
   - <<: *unreadable

@@ -1,4 +1,4 @@
-# promtool test rules alerts/tests/arc-monitor-switches.yaml: for each alert, quiet before, firing during, over after.
+# promtool test rules alerts/tests/arc-monitor-switches.yaml: each alert is inactive, then fires, then resolves.
 rule_files:
 - ../arc-monitor.rules.yaml
 evaluation_interval: 1m
@@ -25,13 +25,13 @@ tests:
         pool: linux-x64
         cluster: east-1
       exp_annotations:
-        summary: linux-x64 needs a switch that is blocked
-        description: A switch of linux-x64 is needed and blocked by no-ready-target. Users wait meanwhile.
+        summary: Failover blocked for linux-x64
+        description: 'Jobs are queuing and linux-x64 needs to fail over. Blocked by: no-ready-target.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-blocked.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
     alertname: ArcMonitorSwitchBlocked
-- name: 'ArcMonitorSwitchBlocked: a block that belongs to every beginning does not alert'
+- name: 'ArcMonitorSwitchBlocked: blocks that precede every switch do not alert'
   interval: 1m
   input_series:
   - series: arc_monitor_switch_wanted{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
@@ -53,8 +53,8 @@ tests:
         pool: linux-x64
         cluster: east-1
       exp_annotations:
-        summary: linux-x64 needs a switch that is blocked
-        description: A switch of linux-x64 is needed and blocked by cool-down. Users wait meanwhile.
+        summary: Failover blocked for linux-x64
+        description: 'Jobs are queuing and linux-x64 needs to fail over. Blocked by: cool-down.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-blocked.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
@@ -81,8 +81,8 @@ tests:
         pool: linux-x64
         cluster: east-1
       exp_annotations:
-        summary: linux-x64 needs a switch; its mode is observe
-        description: 'A switch of linux-x64 is needed, and its mode is observe: an operator has to make it. See `arc-monitor explain linux-x64`.'
+        summary: linux-x64 needs a manual failover
+        description: linux-x64 needs to fail over, but it is in observe mode, so arc-monitor won't do it automatically. Run `arc-monitor explain linux-x64` for the next step.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-wanted.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
@@ -107,8 +107,8 @@ tests:
         pool: linux-x64
         cluster: east-1
       exp_annotations:
-        summary: a switch of linux-x64 waits for approval
-        description: A switch of linux-x64 is proposed; the proposal expires by itself. `arc-monitor explain linux-x64` shows why, `approve` or `deny` answers it. Its id is p-2ea862f8.
+        summary: A switch for linux-x64 is awaiting approval
+        description: arc-monitor has proposed a switch for linux-x64. Review it with `arc-monitor explain linux-x64`, then run `arc-monitor approve` or `arc-monitor deny` before it expires. The proposal ID is p-2ea862f8.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-proposed.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m
@@ -129,8 +129,8 @@ tests:
         pool: linux-x64
         kind: failover
       exp_annotations:
-        summary: failover of linux-x64 is running
-        description: A failover of linux-x64 has begun. The status page shows its steps.
+        summary: 'linux-x64: failover in progress'
+        description: The failover of linux-x64 has started. You can follow its progress on the status page.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-running.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 15m
@@ -153,8 +153,8 @@ tests:
         pool: linux-x64
         kind: failover
       exp_annotations:
-        summary: failover of linux-x64 has been running for 40m 0s
-        description: The failover of linux-x64 has not ended; it has been running for 40m 0s.
+        summary: 'linux-x64: failover still in progress after 40m 0s'
+        description: The failover of linux-x64 started 40m 0s ago and hasn't finished. Check its current step on the status page.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-too-long.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 50m
@@ -178,8 +178,8 @@ tests:
         kind: failover
         outcome: incomplete
       exp_annotations:
-        summary: failover of linux-x64 ended incomplete
-        description: The failover of linux-x64 ended incomplete 10m 0s ago. Its report lists what is left to do.
+        summary: 'linux-x64: failover unsuccessful (incomplete)'
+        description: The failover of linux-x64 ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 75m
@@ -205,8 +205,8 @@ tests:
         kind: switchover
         outcome: incomplete
       exp_annotations:
-        summary: switchover of a ended incomplete
-        description: The switchover of a ended incomplete 10m 0s ago. Its report lists what is left to do.
+        summary: 'a: switchover unsuccessful (incomplete)'
+        description: The switchover of a ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=a
     - exp_labels:
@@ -215,8 +215,8 @@ tests:
         kind: switchover
         outcome: abandoned
       exp_annotations:
-        summary: switchover of b ended abandoned
-        description: The switchover of b ended abandoned 10m 0s ago. Its report lists what is left to do.
+        summary: 'b: switchover unsuccessful (abandoned)'
+        description: The switchover of b ended 10m 0s ago with the outcome "abandoned". See its report for the remaining steps.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=b
     - exp_labels:
@@ -225,8 +225,8 @@ tests:
         kind: drill
         outcome: incomplete
       exp_annotations:
-        summary: drill of c ended incomplete
-        description: The drill of c ended incomplete 10m 0s ago. Its report lists what is left to do.
+        summary: 'c: drill unsuccessful (incomplete)'
+        description: The drill of c ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=c
     - exp_labels:
@@ -235,8 +235,8 @@ tests:
         kind: overflow
         outcome: rolled-back
       exp_annotations:
-        summary: overflow of d ended rolled-back
-        description: The overflow of d ended rolled-back 10m 0s ago. Its report lists what is left to do.
+        summary: 'd: overflow unsuccessful (rolled-back)'
+        description: The overflow of d ended 10m 0s ago with the outcome "rolled-back". See its report for the remaining steps.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=d
 - name: ArcMonitorNeedsHuman
@@ -256,13 +256,13 @@ tests:
         severity: page
         pool: linux-x64
       exp_annotations:
-        summary: linux-x64 needs an operator
-        description: 'arc-monitor has stopped moving linux-x64: it could not finish a switch, or another user or program keeps undoing it.'
+        summary: linux-x64 needs manual intervention
+        description: Automatic failover has stopped for linux-x64. Either a switch couldn't be completed, or another user or tool keeps reverting it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/needs-human.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m
     alertname: ArcMonitorNeedsHuman
-- name: 'ArcMonitorGateNotAsWanted: GateNotAsDesired; neither one that another outranks nor one without a reaction'
+- name: 'ArcMonitorGateNotAsWanted: GateNotAsDesired fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:
   - series: arc_monitor_finding{code="GateNotAsDesired",kind="member",subject="linux-x64@east-1",severity="page",reaction="alert",pool="linux-x64",cluster="east-1",rank="chosen",job="arc-monitor",instance="a:9630"}
@@ -289,7 +289,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: 'linux-x64@east-1: GateNotAsDesired'
-        description: 'A gate of linux-x64@east-1 is not as desired (GateNotAsDesired): another user or program changes runner group access.'
+        description: A gate for linux-x64@east-1 doesn't match its desired state (GateNotAsDesired). Check whether another user or tool is changing runner group access.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/gate-not-as-desired.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 70m
@@ -316,8 +316,8 @@ tests:
         pool: linux-x64
         cluster: east-1
       exp_annotations:
-        summary: gate of linux-x64 in east-1 is not as desired
-        description: The gate of linux-x64 in east-1 has not been as desired for 10 min, and no switch is running.
+        summary: The gate for linux-x64 in east-1 has drifted
+        description: The gate for linux-x64 in east-1 has differed from its desired state for 10 minutes, and no switch is in progress.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/gate-differs.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 80m
@@ -339,8 +339,8 @@ tests:
         severity: ticket
         pool: '*'
       exp_annotations:
-        summary: automation of * has been paused for 4h 20m 0s
-        description: Automation of * (* is every pool) has been paused for 4h 20m 0s. There is no automatic failover meanwhile.
+        summary: Automation for all pools has been paused for 4h 20m 0s
+        description: Automatic failover for all pools has been paused for 4h 20m 0s. Run `arc-monitor unpause` if the pause is no longer needed.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/paused-long.md
         dashboard: /d/arc-monitor-switches
   - eval_time: 310m
@@ -359,8 +359,8 @@ tests:
     - exp_labels:
         severity: ticket
       exp_annotations:
-        summary: the kill switch of arc-monitor is on
-        description: There is no failover, drain or resume, automatic or by command, until the kill switch file is removed.
+        summary: The arc-monitor kill switch is on
+        description: Failover, drain and resume are disabled, both automatic and manual. Remove the kill switch file to re-enable them.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/kill-switch.md
         dashboard: /d/arc-monitor-switches
   - eval_time: 30m
@@ -382,8 +382,8 @@ tests:
         cluster: east-1
         kind: drain
       exp_annotations:
-        summary: linux-x64 in east-1 should be open again
-        description: The drain of linux-x64 in east-1 was to end 30m 0s ago, but its gate is still shut. arc-monitor explain shows what prevents opening it.
+        summary: linux-x64 in east-1 is overdue to reopen
+        description: The drain of linux-x64 in east-1 should have ended 30m 0s ago, but the gate is still closed. Run `arc-monitor explain` to see what is blocking it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/fence-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 55m

@@ -1,5 +1,5 @@
-# Grafana's provisioning: put this file into /etc/grafana/provisioning/dashboards, and the *.json files beside this
-# folder into the path below. The dashboards ask for their data source themselves, so none is named here.
+# Grafana provisioning. Copy this file to /etc/grafana/provisioning/dashboards, and dashboards/*.json to the path
+# below. The dashboards have a data source variable, so no data source is set here.
 apiVersion: 1
 providers:
   - name: arc-monitor
