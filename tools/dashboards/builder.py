@@ -97,7 +97,7 @@ class Panel:
         if not self.leads_to:
             return [runbooks]
         more = f"/d/{self.leads_to}?${{__url_time_range}}&${{pool:queryparam}}&${{cluster:queryparam}}"
-        return [{"title": "More", "url": more, "targetBlank": False}, runbooks]
+        return [{"title": "Details", "url": more, "targetBlank": False}, runbooks]
 
     def _target(self, number: int, legend: str, expr: str) -> dict[str, Any]:
         return {
@@ -195,13 +195,18 @@ _TABLE = [
 
 
 def dashboard(
-    title: str, uid: str, text: str, rows: Mapping[str, Sequence[Panel]], *, asks: Sequence[str] = ("pool", "cluster")
+    title: str,
+    uid: str,
+    text: str,
+    rows: Mapping[str, Sequence[Panel]],
+    *,
+    variables: Sequence[str] = ("pool", "cluster"),
 ) -> dict[str, Any]:
     """Return a dashboard with rows of panels, placed from left to right.
 
-    ``asks`` names the variables that its panels use. The others are hidden, but passed on to linked dashboards.
+    ``variables`` lists those that its panels use. The others are hidden, but passed on to linked dashboards.
     """
-    choices = [_variable(name, asked=name in asks) for name in ("pool", "cluster")]
+    choices = [_variable(name, visible=name in variables) for name in ("pool", "cluster")]
     panels: list[dict[str, Any]] = []
     y = 0
     for name, members in rows.items():
@@ -216,8 +221,8 @@ def dashboard(
             x += panel.width
             tallest = max(tallest, panel.height)
         y += tallest
-    asked = [expr for members in rows.values() for panel in members for expr in panel.queries.values()]
-    if any(RECORDED.search(expr) for expr in asked):
+    queries = [expr for members in rows.values() for panel in members for expr in panel.queries.values()]
+    if any(RECORDED.search(expr) for expr in queries):
         text = f"{text} {NEEDS_RULES}"
     return {
         "__inputs": [_INPUT],
@@ -276,12 +281,12 @@ def _source_variable() -> dict[str, Any]:
     }
 
 
-def _variable(label: str, *, asked: bool) -> dict[str, Any]:
+def _variable(label: str, *, visible: bool) -> dict[str, Any]:
     return {
         "name": label,
         "label": label.capitalize(),
         "type": "query",
-        "hide": 0 if asked else 2,
+        "hide": 0 if visible else 2,
         "datasource": _SOURCE,
         "query": {
             "query": f"label_values(arc_monitor_member_health, {label})",

@@ -11,24 +11,24 @@ def cluster_detail() -> dict[str, Any]:
     return dashboard(
         "arc-monitor: cluster detail",
         "arc-monitor-cluster",
-        "One cluster: its verdict, the churn of its listeners and the cause, its runners, and how well we see it.",
-        {"Verdicts": _verdicts(), "Listeners": _listeners(), "Capacity": _capacity(), "How well we see": _sight()},
+        "Cluster health, listener restarts, runner capacity and polling.",
+        {"Health": _health(), "Listeners": _listeners(), "Capacity": _capacity(), "Polling": _polling()},
     )
 
 
-def _verdicts() -> list[Panel]:
+def _health() -> list[Panel]:
     return [
         Panel(
             "Cluster",
-            "The verdict of the cluster itself: its API server, its ARC controller.",
+            "Health of the cluster's API server and ARC controller.",
             "state-timeline",
             {"{{cluster}}": health("arc_monitor_cluster_health", "cluster, region", 'cluster=~"$cluster"')},
             width=12,
             mapping=HEALTH,
         ),
         Panel(
-            "Members in it",
-            "The verdict of each pool in the cluster.",
+            "Scale sets",
+            "Health of each pool in the cluster.",
             "state-timeline",
             {WHERE: readable(leaders_of_member("arc_monitor_member_health"))},
             width=12,
@@ -37,7 +37,7 @@ def _verdicts() -> list[Panel]:
         ),
         Panel(
             "Findings",
-            "Every named fault of the cluster and of the members in it. The code leads to the runbook.",
+            "Active findings for the cluster and its scale sets. Click a code to open its runbook.",
             "table",
             {"finding": findings("code, subject, severity, reaction, rank", 'cluster=~"$cluster", pool=~"$pool|"')},
             width=24,
@@ -51,7 +51,8 @@ def _listeners() -> list[Panel]:
     return [
         Panel(
             "Listener starts",
-            "Starts within the churn window, counted by pod UID. A healthy listener starts once in days.",
+            "Listener starts within the churn window, counted by pod UID. A healthy listener runs for days without "
+            "restarting.",
             "timeseries",
             {WHERE: member("arc_monitor_listener_starts")},
             unit="none",
@@ -59,8 +60,8 @@ def _listeners() -> list[Panel]:
             decimals=0,
         ),
         Panel(
-            "What is said of listeners",
-            "Findings whose code names the listener, its session or its scale set: the cause of a churn.",
+            "Listener findings",
+            "Findings about listeners, sessions, credentials and scale sets. These usually explain listener restarts.",
             "table",
             {
                 "cause": findings(
@@ -78,7 +79,7 @@ def _capacity() -> list[Panel]:
     return [
         Panel(
             "Ephemeral runners by state",
-            "ARC's own counts: wanted, pending, running, failed.",
+            "Desired, pending, running and failed runners, as reported by ARC.",
             "timeseries",
             {
                 "{{cluster}} {{state}}": "sum by (cluster, state) (max by (pool, cluster, state) "
@@ -88,8 +89,8 @@ def _capacity() -> list[Panel]:
             width=12,
         ),
         Panel(
-            "Runners that do not come up",
-            "Assigned minus running. Grows while a cluster takes jobs but starts no runners.",
+            "Missing runners",
+            "Requested runners minus running runners. Rises when jobs are assigned but runners aren't starting.",
             "timeseries",
             {WHERE: member("arc_monitor_unfilled_runners")},
             unit="none",
@@ -98,18 +99,18 @@ def _capacity() -> list[Panel]:
     ]
 
 
-def _sight() -> list[Panel]:
+def _polling() -> list[Panel]:
     return [
         Panel(
             "Poll duration",
-            "How long the newest poll of the cluster took; it never takes longer than the request timeout.",
+            "Duration of the latest poll of the cluster, capped by the request timeout.",
             "timeseries",
             {"{{target}}": 'max by (target) (arc_monitor_poll_duration_seconds{target=~"cluster/($cluster)"})'},
             unit="s",
         ),
         Panel(
-            "Since the last good poll",
-            "Age of the newest poll that succeeded. What is older than the freshness counts as unknown.",
+            "Time since last successful poll",
+            "When the data gets too old, the cluster's state is treated as unknown.",
             "timeseries",
             {
                 "{{target}}": "time() - max by (target) "
@@ -119,8 +120,8 @@ def _sight() -> list[Panel]:
             alarm=600,
         ),
         Panel(
-            "Parts that could not be read",
-            "Gaps in the newest observation; each counts as unknown, never as bad.",
+            "Missing data",
+            "Data that the latest poll couldn't read. It is treated as unknown, not as a failure.",
             "table",
             {"gap": 'max by (source, part) (arc_monitor_gap{source=~"cluster/($cluster)"})'},
             instant=True,

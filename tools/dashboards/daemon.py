@@ -3,87 +3,88 @@
 from typing import Any
 
 from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.words import HEALTH, LEADS, YES_NO
+from tools.dashboards.words import HEALTH, LEADER, YES_NO
 
-_OURS = "and on (instance, job) arc_monitor_build_info"
+_DAEMON_ONLY = "and on (instance, job) arc_monitor_build_info"
 
 
 def daemon() -> dict[str, Any]:
     """Return the dashboard that shows whether the others are reliable."""
     return dashboard(
-        "arc-monitor: the daemon",
+        "arc-monitor: daemon",
         "arc-monitor-daemon",
-        "Does the daemon see and keep time, who leads, which polls fail, and what it costs.",
-        {"Can it be believed": _belief(), "Polls": _polls(), "Cost": _cost()},
+        "Daemon health, leader election, polling and resource usage.",
+        {"Health": _health(), "Polls": _polls(), "Resource usage": _resources()},
         asks=(),
     )
 
 
-def _belief() -> list[Panel]:
+def _health() -> list[Panel]:
     return [
         Panel(
-            "Its own verdict",
-            "What the daemon holds of itself. Blind: it switches nothing.",
+            "Daemon health",
+            "Result of the daemon's self-checks. Automatic failover is on hold while it has no reliable data.",
             "state-timeline",
             {"{{instance}}": "max by (instance) (arc_monitor_observer_health)"},
             mapping=HEALTH,
         ),
         Panel(
-            "Leads",
-            "Which replica may act; exactly one does.",
+            "Leader",
+            "Only the leader makes changes. There should be exactly one.",
             "state-timeline",
             {"{{instance}}": "max by (instance) (arc_monitor_leader)"},
-            mapping=LEADS,
+            mapping=LEADER,
         ),
         Panel(
-            "Store takes writes",
-            "Without its store nothing can be written down, and so nothing is switched.",
+            "Store writable",
+            "Failover is unavailable while the daemon can't write to its store.",
             "state-timeline",
             {"{{instance}}": "min by (instance) (arc_monitor_store_writable)"},
             mapping=YES_NO,
         ),
         Panel(
-            "Cycle lateness",
-            "Seconds by which cycles come late. A late daemon holds itself to be blind.",
+            "Cycle delay",
+            "How late each cycle ran. A long delay briefly puts automatic failover on hold.",
             "timeseries",
             {"{{instance}}": "max by (instance) (arc_monitor_cycle_late_seconds)"},
             unit="s",
             alarm=7.5,
         ),
         Panel(
-            "Since the last cycle",
-            "Age of what all other panels show.",
+            "Time since last cycle",
+            "Age of the data in all other panels.",
             "timeseries",
             {"{{instance}}": "time() - max by (instance) (arc_monitor_cycle_timestamp_seconds)"},
             unit="s",
             alarm=120,
         ),
         Panel(
-            "Since the lease answered",
-            "Age of the lease's newest renewal, or of the newest look at another's. One that ages can't take over.",
+            "Time since last lease check",
+            "Time since each replica last renewed or read the leader lease. A replica that can't read it can't take "
+            "over.",
             "timeseries",
             {"{{instance}}": "time() - max by (instance) (arc_monitor_lease_last_success_timestamp_seconds)"},
             unit="s",
             alarm=300,
         ),
         Panel(
-            "Since the last recorded cycle",
-            "Age of what the flight recording holds. When it grows, a switch can't be replayed later.",
+            "Time since last recorded cycle",
+            "If this keeps rising, the flight recording has stopped and this period can't be replayed.",
             "timeseries",
             {"{{instance}}": "time() - max by (instance) (arc_monitor_recording_last_success_timestamp_seconds)"},
             unit="s",
             alarm=300,
         ),
         Panel(
-            "Newest configuration in force",
-            "No: the file that lies there can't be used, the one before goes on, and a restart would fail.",
+            "Last config reload successful",
+            "After a failed reload the previous configuration stays in use, but a restart would fail.",
             "state-timeline",
             {"{{instance}}": "min by (instance) (arc_monitor_config_last_reload_successful)"},
             mapping=YES_NO,
         ),
         Panel(
             "Versions",
-            "What runs. Replicas differ only during a roll-out.",
+            "Version of each replica. They should differ only during a rollout.",
             "table",
             {"version": "max by (instance, version, python) (arc_monitor_build_info)"},
             instant=True,
@@ -94,7 +95,7 @@ def _belief() -> list[Panel]:
 def _polls() -> list[Panel]:
     return [
         Panel(
-            "Polls that fail",
+            "Failed polls",
             "Failed polls per second, by target.",
             "timeseries",
             {"{{target}}": "sum by (target) (rate(arc_monitor_poll_failures_total[$__rate_interval])) > 0"},
@@ -102,44 +103,44 @@ def _polls() -> list[Panel]:
         ),
         Panel(
             "Poll duration",
-            "How long the newest poll of each target took.",
+            "Duration of the latest poll, by target.",
             "timeseries",
             {"{{target}}": "max by (target) (arc_monitor_poll_duration_seconds)"},
             unit="s",
         ),
         Panel(
-            "Since the last good poll",
-            "Age of each target's newest poll that succeeded.",
+            "Time since last successful poll",
+            "Age of the latest successful poll, by target.",
             "timeseries",
             {"{{target}}": "time() - max by (target) (arc_monitor_poll_last_success_timestamp_seconds)"},
             unit="s",
             alarm=600,
         ),
         Panel(
-            "Poll lateness",
-            "Seconds by which the newest poll of each target began late.",
+            "Poll delay",
+            "How late the latest poll started, by target.",
             "timeseries",
             {"{{target}}": "max by (target) (arc_monitor_poll_late_seconds)"},
             unit="s",
         ),
         Panel(
-            "Polls left out",
-            "Polls per second that did not begin because the one before still ran.",
+            "Skipped polls",
+            "Polls per second that were skipped because the previous one was still running.",
             "timeseries",
             {"{{target}}": "sum by (target) (rate(arc_monitor_poll_skipped_total[$__rate_interval])) > 0"},
             unit="reqps",
         ),
         Panel(
-            "Alerts not delivered",
-            "Alerts not delivered to a receiver yet. Above zero for long: it hangs or refuses.",
+            "Undelivered alerts",
+            "Alerts waiting to be delivered. If this stays above zero, the receiver is timing out or rejecting them.",
             "timeseries",
             {"{{receiver}}": "max by (receiver) (arc_monitor_notify_pending)"},
             unit="none",
             alarm=1,
         ),
         Panel(
-            "Parts that could not be read",
-            "Gaps in the newest observations; each counts as unknown, never as bad.",
+            "Missing data",
+            "Data that the latest poll couldn't read. It is treated as unknown, not as a failure.",
             "table",
             {"gap": "max by (source, part) (arc_monitor_gap)"},
             width=24,
@@ -149,13 +150,13 @@ def _polls() -> list[Panel]:
     ]
 
 
-def _cost() -> list[Panel]:
+def _resources() -> list[Panel]:
     return [
         Panel(
             "CPU",
-            "Cores that the daemon uses.",
+            "CPU cores used by the daemon.",
             "timeseries",
-            {"{{instance}}": f"rate(process_cpu_seconds_total[$__rate_interval]) {_OURS}"},
+            {"{{instance}}": f"rate(process_cpu_seconds_total[$__rate_interval]) {_DAEMON_ONLY}"},
             unit="short",
             decimals=2,
             width=12,
@@ -164,7 +165,7 @@ def _cost() -> list[Panel]:
             "Memory",
             "Resident memory of the daemon.",
             "timeseries",
-            {"{{instance}}": f"process_resident_memory_bytes {_OURS}"},
+            {"{{instance}}": f"process_resident_memory_bytes {_DAEMON_ONLY}"},
             unit="bytes",
             width=12,
         ),

@@ -23,7 +23,7 @@ from tools.dashboards.words import (
     readable,
 )
 
-_WORRY = [(None, "green"), (1.0, "red")]
+_RED_ABOVE_ZERO = [(None, "green"), (1.0, "red")]
 
 
 def fleet_overview() -> dict[str, Any]:
@@ -31,24 +31,24 @@ def fleet_overview() -> dict[str, Any]:
     return dashboard(
         "arc-monitor: fleet overview",
         "arc-monitor-fleet",
-        "Whether clusters or GitHub have a fault, which cluster serves which pool, and what was switched.",
+        "Queue times, cluster and GitHub health, and the active cluster for each pool.",
         {
             "User impact": _impact(),
-            "Overview": _glance(),
+            "Overview": _overview(),
             "Incidents and checklist": problems(),
             "Gates: desired and actual": _gates(),
-            "Members": _members(),
+            "Scale sets": _members(),
             "Jobs and runners": _jobs(),
             "Runner hours": runner_hours(),
         },
     )
 
 
-def _glance() -> list[Panel]:
+def _overview() -> list[Panel]:
     return [
         Panel(
             "arc-monitor",
-            "What the daemon holds of itself. Blind: it switches nothing.",
+            "Result of the daemon's self-checks. Automatic failover is on hold while it has no reliable data.",
             "stat",
             {"observer": health("arc_monitor_observer_health", "job")},
             width=4,
@@ -58,7 +58,7 @@ def _glance() -> list[Panel]:
         ),
         Panel(
             "GitHub",
-            "The worst of all connections. Not healthy: it is GitHub, not us, and every switch is held.",
+            "Health of each GitHub connection. Automatic failover is on hold while GitHub is unhealthy.",
             "stat",
             {"{{connection}}": health("arc_monitor_github_health", "connection")},
             width=4,
@@ -67,30 +67,30 @@ def _glance() -> list[Panel]:
             leads_to="arc-monitor-github",
         ),
         Panel(
-            "Clusters not healthy",
-            "How many clusters are degraded, failed or not known.",
+            "Unhealthy clusters",
+            "Clusters that are degraded, down or have no data.",
             "stat",
             {"clusters": f"sum({health('arc_monitor_cluster_health', 'cluster')} > bool 0)"},
             unit="none",
             width=4,
             height=4,
-            steps=_WORRY,
+            steps=_RED_ABOVE_ZERO,
             leads_to="arc-monitor-cluster",
         ),
         Panel(
-            "Members not healthy",
-            "How many pools in a cluster are degraded, failed or not known.",
+            "Unhealthy scale sets",
+            "Scale sets that are degraded, down or have no data, counted once per cluster.",
             "stat",
             {"members": "sum(pool_cluster:arc_monitor_member_health:max > bool 0)"},
             unit="none",
             width=4,
             height=4,
-            steps=_WORRY,
+            steps=_RED_ABOVE_ZERO,
             leads_to="arc-monitor-pool",
         ),
         Panel(
-            "Switches wanted",
-            "Pools whose switch is wanted, begun or not.",
+            "Switches needed",
+            "Pools that need a switch, including those with one in progress.",
             "stat",
             {"pools": "sum(pool_cluster:arc_monitor_switch_wanted:max)"},
             unit="none",
@@ -101,7 +101,8 @@ def _glance() -> list[Panel]:
         ),
         Panel(
             "Standbys not ready",
-            "Members meant to be shut that could not take over now. Protection is lost, though nothing is broken yet.",
+            "Standbys that couldn't take over right now. Jobs are not affected yet, but failover to them isn't "
+            "possible.",
             "stat",
             {
                 "members": "sum(max by (pool, cluster) (arc_monitor_member_ready) == bool 0 "
@@ -116,8 +117,7 @@ def _glance() -> list[Panel]:
         ),
         Panel(
             "If a region fails now",
-            "How many pools move by themselves, after approval or by an operator's command, and how many have no "
-            "cluster that takes over, as the daemon would decide on the present state.",
+            "Pools by predicted outcome: automatic failover, failover after approval, manual failover, or no standby.",
             "stat",
             {"{{outcome}}": "count by (outcome) (max by (pool, outcome) (arc_monitor_takeover))"},
             unit="none",
@@ -129,7 +129,7 @@ def _glance() -> list[Panel]:
         ),
         Panel(
             "Findings",
-            "Every named fault that explains a verdict now. The code leads to the runbook.",
+            "The primary finding for each affected subject. Click a code to open its runbook.",
             "table",
             {
                 "finding": findings(
@@ -146,22 +146,22 @@ def _glance() -> list[Panel]:
 def _gates() -> list[Panel]:
     return [
         Panel(
-            "Wanted",
-            "What is meant to be open. It changes only by a switch.",
+            "Desired",
+            "Desired state of each gate. Only a switch changes it.",
             "state-timeline",
             {WHERE: readable(member("arc_monitor_gate_wanted"))},
             mapping=WANTED,
         ),
         Panel(
             "Actual",
-            "Whether jobs reach a pool in a cluster, as read from GitHub. A hole means that it could not be read.",
+            "Actual state of each gate, as reported by GitHub. A gap means that the state couldn't be read.",
             "state-timeline",
             {WHERE: readable(member("arc_monitor_gate_open"))},
             mapping=GATE,
         ),
         Panel(
             "Decision",
-            "What is decided for each pool, over time.",
+            "arc-monitor's decision for each pool over time.",
             "state-timeline",
             {"{{pool}}": readable(leaders_of_pool("arc_monitor_decision"))},
             mapping=DECISION,
@@ -173,7 +173,7 @@ def _members() -> list[Panel]:
     return [
         Panel(
             "Health",
-            "The verdict of each member, after it has lasted.",
+            "Confirmed health of each scale set.",
             "state-timeline",
             {WHERE: readable(leaders_of_member("arc_monitor_member_health"))},
             width=12,
@@ -183,7 +183,7 @@ def _members() -> list[Panel]:
         ),
         Panel(
             "Ready to take over",
-            "Whether each member that is shut could serve now. Not known counts as no.",
+            "Whether each standby could run jobs right now. Unknown is shown as no.",
             "state-timeline",
             {WHERE: readable(member("arc_monitor_member_ready"))},
             width=12,
@@ -197,8 +197,8 @@ def _members() -> list[Panel]:
 def _impact() -> list[Panel]:
     return [
         Panel(
-            "Jobs waiting, oldest",
-            "For how long the oldest waiting job has waited for a runner; 0 if none waits.",
+            "Longest current wait",
+            "Age of the oldest queued job, or 0 if none is queued.",
             "stat",
             {"oldest": "max(arc_monitor_oldest_queued_job_age_seconds)"},
             unit="s",
@@ -209,7 +209,7 @@ def _impact() -> list[Panel]:
         ),
         Panel(
             "Oldest queued job",
-            "How long the oldest job of the sentinel repositories waits, by label. This is what users feel.",
+            "Age of the oldest queued job in the sentinel repositories, by label. This is the delay that users see.",
             "timeseries",
             {"{{label}}": "max by (label) (arc_monitor_oldest_queued_job_age_seconds)"},
             unit="s",
@@ -217,9 +217,9 @@ def _impact() -> list[Panel]:
             needs=QUEUE,
         ),
         Panel(
-            "How long jobs take to start",
-            "ARC's own count of jobs by the time between their assignment and their start. Jobs in higher rows waited "
-            "longer: the cluster lacks room, or its nodes start slowly.",
+            "Job startup time",
+            "Time from job assignment to job start, as reported by ARC. Long times suggest a full cluster or slow "
+            "node startup.",
             "heatmap",
             {
                 "{{le}}": "sum by (le) (increase(gha_job_startup_duration_seconds_bucket"
@@ -235,22 +235,24 @@ def _impact() -> list[Panel]:
 def _jobs() -> list[Panel]:
     return [
         Panel(
-            "Jobs started each minute",
-            "By region. After a failover one line ends and another begins. Needs webhooks or listener_metrics.",
+            "Jobs started per minute",
+            "Job starts by region. After a failover, the load moves to another region. Needs webhooks or "
+            "listener_metrics.",
             "timeseries",
             {"{{region}}": by_region("arc_monitor_jobs_started_total")},
             needs=ENDS,
         ),
         Panel(
-            "Jobs failed each minute",
-            "By region. A line of its own is a region whose runners break jobs. Needs webhooks or listener_metrics.",
+            "Jobs failed per minute",
+            "Job failures by region. A spike in one region suggests broken runners there. Needs webhooks or "
+            "listener_metrics.",
             "timeseries",
             {"{{region}}": by_region("arc_monitor_jobs_total", 'result="failed", ')},
             needs=ENDS,
         ),
         Panel(
-            "Runners that do not come up",
-            "Assigned minus running. Grows while a cluster takes jobs but starts no runners.",
+            "Missing runners",
+            "Requested runners minus running runners. Rises when jobs are assigned but runners aren't starting.",
             "timeseries",
             {WHERE: member("arc_monitor_unfilled_runners")},
             unit="none",

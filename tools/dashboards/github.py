@@ -7,13 +7,13 @@ from tools.dashboards.words import HEALTH, QUEUE, STATUS, health
 
 
 def github() -> dict[str, Any]:
-    """Return the dashboard of GitHub's health and our rate limits."""
+    """Return the dashboard of GitHub's health and the rate limits."""
     return dashboard(
         "arc-monitor: GitHub",
         "arc-monitor-github",
-        "Is it GitHub: its verdict, its status page, how fast it answers; queues and runners; rate limits.",
+        "GitHub health, job queues, runners, webhooks, latency and rate limits.",
         {
-            "Is it GitHub": _verdict(),
+            "GitHub health": _health(),
             "Queues and runners": _queues(),
             "Webhooks and the Actions service": _services(),
             "Limits and latency": _limits(),
@@ -21,25 +21,25 @@ def github() -> dict[str, Any]:
     )
 
 
-def _verdict() -> list[Panel]:
+def _health() -> list[Panel]:
     return [
         Panel(
-            "Verdict",
-            "What is held of GitHub behind each connection. Not healthy: every switch is held.",
+            "Health",
+            "Health of each GitHub connection. Automatic failover is on hold while GitHub is unhealthy.",
             "state-timeline",
             {"{{connection}}": health("arc_monitor_github_health", "connection")},
             mapping=HEALTH,
         ),
         Panel(
             "Status page",
-            "GitHub's own word on the components that matter. It comes late: users often notice a quarter-hour before.",
+            "Status of the relevant components on GitHub's status page. It often lags an outage by about 15 minutes.",
             "state-timeline",
             {"{{component}}": "max by (component) (arc_monitor_github_status)"},
             mapping=STATUS,
         ),
         Panel(
             "Unresolved incidents",
-            "Incidents on GitHub's status page that are not resolved.",
+            "Open incidents on GitHub's status page.",
             "timeseries",
             {"incidents": "max(arc_monitor_github_incidents)"},
             unit="none",
@@ -52,7 +52,7 @@ def _queues() -> list[Panel]:
     return [
         Panel(
             "Oldest queued job",
-            "How long the oldest job of the sentinel repositories waits, by label. This is what users feel.",
+            "Age of the oldest queued job in the sentinel repositories, by label. This is the delay that users see.",
             "timeseries",
             {"{{label}}": "max by (label) (arc_monitor_oldest_queued_job_age_seconds)"},
             unit="s",
@@ -61,7 +61,7 @@ def _queues() -> list[Panel]:
         ),
         Panel(
             "Queued jobs",
-            "Jobs of the sentinel repositories that wait, by label.",
+            "Jobs queued in the sentinel repositories, by label.",
             "timeseries",
             {"{{label}}": "max by (label) (arc_monitor_queued_jobs)"},
             unit="none",
@@ -70,15 +70,15 @@ def _queues() -> list[Panel]:
         ),
         Panel(
             "Runners",
-            "Runners by group and status as GitHub lists them. Its word lags, and is at times wrong both ways.",
+            "Runners by group and status, as reported by GitHub. These counts lag and can be too high or too low.",
             "timeseries",
             {"{{group}} {{status}}": "max by (group, status) (arc_monitor_runners)"},
             unit="none",
             width=12,
         ),
         Panel(
-            "Repositories of runner groups",
-            "Entries of each group's access list. Active and standby agree when both are open.",
+            "Repositories per runner group",
+            "Size of each group's access list. The active and standby groups should match when both are open.",
             "timeseries",
             {"{{group}}": "max by (group) (arc_monitor_runner_group_repositories)"},
             unit="none",
@@ -91,7 +91,8 @@ def _services() -> list[Panel]:
     return [
         Panel(
             "Webhook deliveries",
-            "Deliveries of workflow_job each second: taken in, or refused for their signature or their form.",
+            "workflow_job deliveries per second, either accepted (taken) or rejected for a bad signature or payload "
+            "(refused).",
             "timeseries",
             {
                 "{{connection}} {{result}}": "max by (connection, result) "
@@ -101,16 +102,17 @@ def _services() -> list[Panel]:
             needs="webhooks",
         ),
         Panel(
-            "Since the last delivery",
-            "How long ago the newest webhook came in. Silence proves nothing by itself.",
+            "Time since last delivery",
+            "Age of the latest webhook delivery. A long gap may only mean that there were no jobs.",
             "timeseries",
             {"{{connection}}": "time() - max by (connection) (arc_monitor_webhook_last_delivery_timestamp_seconds)"},
             unit="s",
             needs="webhooks",
         ),
         Panel(
-            "Jobs by the Actions service",
-            "What GitHub's side counts for each scale set. Assigned and not running is a job that waits for a runner.",
+            "Jobs (Actions service)",
+            "Jobs per scale set, as reported by GitHub. Jobs that are assigned but not running are waiting for a "
+            "runner.",
             "timeseries",
             {
                 "{{pool}} in {{cluster}} {{state}}": "max by (pool, cluster, state) "
@@ -120,8 +122,8 @@ def _services() -> list[Panel]:
             needs="actions_service",
         ),
         Panel(
-            "Jobs by the listeners",
-            "What the listeners count themselves, where their metrics are read.",
+            "Jobs (listeners)",
+            "Jobs per scale set, from the listeners' own metrics.",
             "timeseries",
             {
                 "{{pool}} in {{cluster}} {{state}}": "max by (pool, cluster, state) "
@@ -131,8 +133,8 @@ def _services() -> list[Panel]:
             needs="listener_metrics",
         ),
         Panel(
-            "Registered runners by the Actions service",
-            "Runners of each scale set that are registered with the service.",
+            "Registered runners (Actions service)",
+            "Registered runners per scale set, as reported by GitHub.",
             "timeseries",
             {
                 "{{pool}} in {{cluster}}": "max by (pool, cluster) "
@@ -142,8 +144,8 @@ def _services() -> list[Panel]:
             needs="actions_service",
         ),
         Panel(
-            "Runners that do not run",
-            "Ephemeral runners by the reason why they do not run.",
+            "Runner problems",
+            "Ephemeral runners that aren't running, by phase and reason.",
             "timeseries",
             {
                 "{{pool}} in {{cluster}}: {{phase}} {{reason}}": "max by (pool, cluster, phase, reason) "
@@ -157,8 +159,8 @@ def _services() -> list[Panel]:
 def _limits() -> list[Panel]:
     return [
         Panel(
-            "Rate limit left",
-            "Share of GitHub's hourly requests that is left. A saw tooth is normal.",
+            "Rate limit remaining",
+            "Percentage of the hourly GitHub rate limit that is left. A sawtooth pattern is normal.",
             "timeseries",
             {
                 "{{connection}}": "min by (connection) (arc_monitor_github_rate_limit_remaining) "
@@ -169,8 +171,8 @@ def _limits() -> list[Panel]:
             alarm=0.2,
         ),
         Panel(
-            "Requests left",
-            "Requests until the limit is reset; monitoring stops at its reserve, so that a switch can still act.",
+            "Requests remaining",
+            "Requests left until the rate limit resets. Polling stops early to keep a reserve for failover.",
             "timeseries",
             {"{{connection}}": "min by (connection) (arc_monitor_github_rate_limit_remaining)"},
             unit="none",
@@ -178,7 +180,7 @@ def _limits() -> list[Panel]:
         ),
         Panel(
             "Poll duration",
-            "How long the newest poll of each connection and of the status page took.",
+            "Duration of the latest poll of each connection and of GitHub's status page.",
             "timeseries",
             {"{{target}}": 'max by (target) (arc_monitor_poll_duration_seconds{target!~"cluster/.*"})'},
             unit="s",
@@ -186,7 +188,7 @@ def _limits() -> list[Panel]:
         ),
         Panel(
             "Clock skew",
-            "Our clock minus GitHub's. Beyond a minute an App's sign-in fails.",
+            "Local clock minus GitHub's clock. GitHub App authentication fails if the skew exceeds a minute.",
             "timeseries",
             {"{{connection}}": "max by (connection) (arc_monitor_clock_skew_seconds)"},
             unit="s",

@@ -6,42 +6,42 @@ The test plays the demo's story and further acts of ``tests/alerting/play.py``. 
 
 from collections.abc import Mapping
 
-REST = "What people ask for"
-CONFLICT = "A session conflict"
-HALF_DEAD = "A half-dead region"
-RETURN = "The region returns"
-FAILBACK = "The planned failback"
-GITHUB = "GitHub is unwell"
-BLIND = "The observer is blind"
+REST = "Operator commands"
+CONFLICT = "Session conflict"
+RUNNER_OUTAGE = "Runner outage"
+RETURN = "Recovery"
+FAILBACK = "Planned failback"
+GITHUB = "GitHub is degraded"
+BLIND = "The daemon loses visibility"
 
 BY_ARC = "ARC's listeners are scraped too"
 """Not in the story: panels of metrics that ARC itself exports."""
 
 MOMENTS: Mapping[str, Mapping[str, str]] = {
-    "fleet-overview": {"Findings": CONFLICT, "How long jobs take to start": BY_ARC},
+    "fleet-overview": {"Findings": CONFLICT, "Job startup time": BY_ARC},
     "pool-detail": {
-        "What blocks a switch": HALF_DEAD,
+        "Blocks": RUNNER_OUTAGE,
         "Findings": CONFLICT,
-        "Gates not as desired": FAILBACK,
+        "Gate drift": FAILBACK,
         "Fenced": RETURN,
-        "Readiness checks that fail": RETURN,
+        "Failed readiness checks": RETURN,
     },
     "cluster-detail": {
         "Findings": CONFLICT,
-        "What is said of listeners": CONFLICT,
-        "Parts that could not be read": BLIND,
+        "Listener findings": CONFLICT,
+        "Missing data": BLIND,
     },
-    "github": {"Runners that do not run": HALF_DEAD},
+    "github": {"Runner problems": RUNNER_OUTAGE},
     "switches": {
-        "Running": FAILBACK,
-        "Running for": FAILBACK,
-        "Blocks": HALF_DEAD,
-        "Overflow and load shedding": HALF_DEAD,
+        "In progress": FAILBACK,
+        "Elapsed time": FAILBACK,
+        "Blocks": RUNNER_OUTAGE,
+        "Overflow and load shedding": RUNNER_OUTAGE,
     },
     "daemon": {
-        "Polls that fail": GITHUB,
-        "Polls left out": BLIND,
-        "Parts that could not be read": BLIND,
+        "Failed polls": GITHUB,
+        "Skipped polls": BLIND,
+        "Missing data": BLIND,
     },
 }
 """Acts by dashboard and panel."""

@@ -29,13 +29,13 @@ def pool_detail() -> dict[str, Any]:
     return dashboard(
         "arc-monitor: pool detail",
         "arc-monitor-pool",
-        "One pool: what is decided and what blocks it, its gates, the health and readiness of its members, its jobs.",
+        "Queue times, failover decisions, gates, scale set health and standby readiness for a pool.",
         {
-            "Do jobs run?": _flow(),
+            "User impact": _flow(),
             "Queue time and objective": queue_time(),
-            "What is decided": _decided(),
+            "Failover": _failover(),
             "Gates": _gates(),
-            "Members": _members(),
+            "Scale sets": _members(),
             "Jobs and runners": _jobs(),
             "Runner hours": runner_hours(),
         },
@@ -43,15 +43,15 @@ def pool_detail() -> dict[str, Any]:
 
 
 def _flow() -> list[Panel]:
-    """Return the figures of the sentence that the status page has for each pool."""
+    """Return the figures that the status page shows in each pool's summary."""
     failed, ended = (
         f"sum by (pool) (max by (pool, cluster, result) (increase(arc_monitor_jobs_total{{{chosen}}}[15m])))"
         for chosen in ('result="failed", pool=~"$pool"', 'pool=~"$pool"')
     )
     return [
         Panel(
-            "Jobs start within",
-            "Time within which most jobs started in the last 15 minutes, and usually.",
+            "Typical queue time",
+            "Time within which most jobs started, over the last 15 minutes (recent) and the longer term (usual).",
             "stat",
             {"{{pool}}, {{period}}": 'max by (pool, period) (arc_monitor_job_start_seconds{pool=~"$pool"})'},
             unit="s",
@@ -59,8 +59,8 @@ def _flow() -> list[Panel]:
             options={"colorMode": "none"},
         ),
         Panel(
-            "Jobs waiting, oldest",
-            "For how long the oldest waiting job has waited for a runner; no value if none waits.",
+            "Longest current wait",
+            "Age of the oldest queued job. Empty if none is queued.",
             "stat",
             {"{{pool}}": pool("arc_monitor_member_oldest_job_seconds")},
             unit="s",
@@ -69,8 +69,8 @@ def _flow() -> list[Panel]:
             needs=QUEUE,
         ),
         Panel(
-            "Jobs failed, last 15 minutes",
-            "Share of the jobs that ended in the last 15 minutes.",
+            "Job failure rate (15 minutes)",
+            "Failed jobs as a percentage of all jobs that completed in the last 15 minutes.",
             "stat",
             {"{{pool}}": f"{failed} / ({ended} > 0)"},
             unit="percentunit",
@@ -81,28 +81,28 @@ def _flow() -> list[Panel]:
     ]
 
 
-def _decided() -> list[Panel]:
+def _failover() -> list[Panel]:
     return [
         Panel(
             "Decision",
-            "What is decided for the pool, over time.",
+            "arc-monitor's decision for each pool over time.",
             "state-timeline",
             {"{{pool}}": readable(leaders_of_pool("arc_monitor_decision"))},
             width=12,
             mapping=DECISION,
         ),
         Panel(
-            "What blocks a switch",
-            "The conditions that are missing while a switch is wanted.",
+            "Blocks",
+            "Conditions that are blocking a needed switch.",
             "table",
             {"block": 'pool_code:arc_monitor_block:max{pool=~"$pool"}'},
             width=12,
             instant=True,
         ),
         Panel(
-            "If its region fails now",
-            "Who runs the pool's jobs then: another by itself (automatic), after approval or an operator's command, "
-            "others that are open already, or nobody.",
+            "If the active region fails now",
+            "Predicted outcome for the pool. Failover is automatic, needs approval or is manual, unless other "
+            "clusters are already open or there is no standby.",
             "table",
             {"takeover": 'max by (pool, fails, outcome) (arc_monitor_takeover{pool=~"$pool"})'},
             width=24,
@@ -111,7 +111,7 @@ def _decided() -> list[Panel]:
         ),
         Panel(
             "Findings",
-            "Every named fault of the pool and its members; 'outranked' ones are explained by the chosen one.",
+            "Active findings for the pool and its scale sets. The chosen finding explains the outranked ones.",
             "table",
             {"finding": findings("code, subject, severity, reaction, rank", 'pool=~"$pool", cluster=~"$cluster|"')},
             width=24,
@@ -120,7 +120,7 @@ def _decided() -> list[Panel]:
         ),
         Panel(
             "Phase",
-            "Where the pool is in the life of a switch.",
+            "The pool's current switch phase.",
             "table",
             {"phase": 'max by (pool, phase) (arc_monitor_pool_phase{pool=~"$pool"}) == 1'},
             height=5,
@@ -128,7 +128,7 @@ def _decided() -> list[Panel]:
         ),
         Panel(
             "Policy",
-            "What the configuration lets the daemon do for the pool.",
+            "The pool's configured failover policy.",
             "table",
             {"policy": 'max by (pool, mode, serve, order) (arc_monitor_pool_info{pool=~"$pool"})'},
             height=5,
@@ -136,7 +136,7 @@ def _decided() -> list[Panel]:
         ),
         Panel(
             "Epoch",
-            "Grows by one with every change of what is desired of the pool.",
+            "Sequence number of the pool's desired state. It increases by one on every change.",
             "stat",
             {"{{pool}}": pool("arc_monitor_epoch")},
             unit="none",
@@ -150,22 +150,23 @@ def _decided() -> list[Panel]:
 def _gates() -> list[Panel]:
     return [
         Panel(
-            "Wanted",
-            "What is meant to be open. It changes only by a switch.",
+            "Desired",
+            "Desired state of each gate. Only a switch changes it.",
             "state-timeline",
             {WHERE: readable(member("arc_monitor_gate_wanted"))},
             mapping=WANTED,
         ),
         Panel(
             "Actual",
-            "Whether jobs reach the pool in a cluster, as read from GitHub. A hole means that it could not be read.",
+            "Actual state of each gate, as reported by GitHub. A gap means that the state couldn't be read.",
             "state-timeline",
             {WHERE: readable(member("arc_monitor_gate_open"))},
             mapping=GATE,
         ),
         Panel(
-            "Gates not as desired",
-            "1 where desired and actual state differ: another user or program changes gates, or a switch is running.",
+            "Gate drift",
+            "1 when a gate differs from its desired state. Either a switch is in progress, or another user or tool "
+            "changed it.",
             "timeseries",
             {WHERE: f"{member('arc_monitor_gate_differs')} == 1"},
             unit="none",
@@ -173,7 +174,7 @@ def _gates() -> list[Panel]:
         ),
         Panel(
             "Fenced",
-            "Members kept shut since a switch, until a person clears it.",
+            "Scale sets that a switch has disabled until they are resumed.",
             "table",
             {"member": 'max by (pool, cluster) (arc_monitor_fenced{pool=~"$pool"})'},
             width=12,
@@ -182,7 +183,8 @@ def _gates() -> list[Panel]:
         ),
         Panel(
             "Reverts",
-            "How often another user or program undid a fence since the last switch; after three an operator decides.",
+            "Times that another user or tool has reverted a fence since the last switch. After three, an operator "
+            "must step in.",
             "timeseries",
             {"{{pool}}": pool("arc_monitor_reverts")},
             unit="none",
@@ -197,14 +199,14 @@ def _members() -> list[Panel]:
     return [
         Panel(
             "Health",
-            "The verdict of each member, after it has lasted.",
+            "Confirmed health of each scale set.",
             "state-timeline",
             {WHERE: readable(leaders_of_member("arc_monitor_member_health"))},
             mapping=HEALTH,
         ),
         Panel(
-            "Newest reading",
-            "What the newest reading alone says; the verdict follows once it has lasted.",
+            "Unconfirmed health",
+            "Health according to the latest poll alone. A change must persist before it is confirmed.",
             "state-timeline",
             {
                 WHERE: readable(
@@ -215,14 +217,14 @@ def _members() -> list[Panel]:
         ),
         Panel(
             "Ready to take over",
-            "Whether each member that is shut could serve now. Not known counts as no.",
+            "Whether each standby could run jobs right now. Unknown is shown as no.",
             "state-timeline",
             {WHERE: readable(member("arc_monitor_member_ready"))},
             mapping=YES_NO,
         ),
         Panel(
-            "Readiness checks that fail",
-            "Each check of a standby that did not pass.",
+            "Failed readiness checks",
+            "Readiness checks that a standby is currently failing.",
             "table",
             {"check": 'max by (pool, cluster, check) (arc_monitor_member_ready_check{pool=~"$pool"}) == 0'},
             width=12,
@@ -230,8 +232,8 @@ def _members() -> list[Panel]:
             instant=True,
         ),
         Panel(
-            "Age of the readiness proof",
-            "Age of the oldest evidence behind readiness. An old proof is no proof.",
+            "Age of readiness data",
+            "Age of the oldest evidence used by the readiness checks. Older results are less reliable.",
             "timeseries",
             {WHERE: f"time() - {member('arc_monitor_member_ready_timestamp_seconds')}"},
             unit="s",
@@ -244,15 +246,15 @@ def _members() -> list[Panel]:
 def _jobs() -> list[Panel]:
     return [
         Panel(
-            "Since a job last started",
-            "Age of the newest job that was seen to start. Long on a standby, and on an idle night.",
+            "Time since last job start",
+            "High values are normal for a standby and during quiet periods.",
             "timeseries",
             {WHERE: f"time() - {member('arc_monitor_last_job_timestamp_seconds')}"},
             unit="s",
         ),
         Panel(
             "Ephemeral runners",
-            "ARC's own count of the members' ephemeral runners, by state.",
+            "Ephemeral runners by state, as reported by ARC.",
             "timeseries",
             {
                 "{{pool}} in {{cluster}} {{state}}": "max by (pool, cluster, state) "
@@ -261,8 +263,8 @@ def _jobs() -> list[Panel]:
             unit="none",
         ),
         Panel(
-            "Runners that do not come up",
-            "Assigned minus running. Grows while the scale set takes jobs but starts no runners.",
+            "Missing runners",
+            "Requested runners minus running runners. Rises when jobs are assigned but runners aren't starting.",
             "timeseries",
             {WHERE: member("arc_monitor_unfilled_runners")},
             unit="none",

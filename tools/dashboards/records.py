@@ -19,7 +19,7 @@ def problems() -> list[Panel]:
     return [
         Panel(
             "Open incidents",
-            "Times in which jobs are held up or fail, over time.",
+            "An incident is a period in which jobs are delayed or failing.",
             "timeseries",
             {"{{severity}}": "max by (severity) (arc_monitor_incidents_open)"},
             unit="none",
@@ -28,7 +28,7 @@ def problems() -> list[Panel]:
         ),
         Panel(
             "Jobs delayed by open incidents",
-            "A lower bound, by incident and cause.",
+            "Delayed jobs by incident and cause. The real number may be higher.",
             "table",
             {"jobs": "max by (incident, code) (arc_monitor_incident_jobs_delayed)"},
             height=6,
@@ -36,7 +36,7 @@ def problems() -> list[Panel]:
         ),
         Panel(
             "Checklist",
-            "What needs doing while no job waits for it, with the number of pools, clusters or members.",
+            "Problems that aren't delaying jobs yet, with the number of pools, clusters or scale sets affected.",
             "table",
             {"subjects": "max by (code, severity) (arc_monitor_checklist_subjects)"},
             height=6,
@@ -49,8 +49,8 @@ def queue_time() -> list[Panel]:
     """Return queue time, the objective, and jobs against the limit."""
     return [
         Panel(
-            "Objective achieved, 7 days",
-            "Share of the jobs that started within the objective's queue time, next to the target.",
+            "Queue time objective (7 days)",
+            "Percentage of jobs that met the queue time objective, compared with the target.",
             "stat",
             {"{{pool}}": _of_pool("objective_achieved_ratio"), "{{pool}}, target": _of_pool("objective_target_ratio")},
             unit="percentunit",
@@ -58,14 +58,14 @@ def queue_time() -> list[Panel]:
         ),
         Panel(
             "Queue time",
-            "Time from creation within which half and 95 % of the jobs started, hour by hour.",
+            "Hourly p50 and p95 of the time from job creation to job start.",
             "timeseries",
             {"{{pool}} p{{percentile}}": _of_pool("pool_queue_time_seconds", "pool, percentile")},
             unit="s",
         ),
         Panel(
             "Queued and running jobs",
-            "Against the sum of maxRunners of the open members. Queued jobs are a lower bound.",
+            "The limit is the sum of maxRunners across open scale sets. The number of queued jobs is a lower bound.",
             "timeseries",
             {
                 "{{pool}} queued": _of_pool("pool_queued_jobs"),
@@ -80,14 +80,14 @@ def queue_time() -> list[Panel]:
 def runner_hours() -> list[Panel]:
     """Return runner hours, idle hours, overflow and cost in the selected time range."""
     figures = (
-        ("Runner hours", "Hours for which runners were up.", "runner_seconds_total", "region"),
+        ("Runner hours", "Total runner uptime", "runner_seconds_total", "region"),
         (
             "Idle runner hours",
-            "Hours of runners without a job, such as warm ones.",
+            "Time that runners, such as warm runners, spent idle",
             "runner_idle_seconds_total",
             "region",
         ),
-        ("Overflow hours", "Hours for which a standby was open as an overflow.", "overflow_seconds_total", "pool"),
+        ("Overflow hours", "Time that a standby was open for overflow", "overflow_seconds_total", "pool"),
     )
     return [
         *(
@@ -96,7 +96,7 @@ def runner_hours() -> list[Panel]:
         ),
         _figure(
             "Estimated cost",
-            "Runner hours at the configured price.",
+            "Runner cost at the configured hourly price",
             {"{{region}}": _in_range("runner_cost_total", "region")},
             needs="runner_hour_price in the configuration",
         ),
@@ -104,6 +104,6 @@ def runner_hours() -> list[Panel]:
 
 
 def _figure(title: str, text: str, queries: dict[str, str], *, needs: str) -> Panel:
-    text = f"{text} In the selected time range."
+    text = f"{text} in the selected time range."
     options = {"colorMode": "none"}
     return Panel(title, text, "stat", queries, unit="none", width=6, height=5, options=options, decimals=1, needs=needs)

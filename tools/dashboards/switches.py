@@ -11,24 +11,24 @@ def switches() -> dict[str, Any]:
     return dashboard(
         "arc-monitor: switches",
         "arc-monitor-switches",
-        "What runs and what was done, how long it took and how it ended; pauses, cool-downs and proposals.",
-        {"Now": _now(), "What was done": _done(), "What holds automation back": _held(), "Drills": _rehearsed()},
+        "Current and past switches, blocks, pauses, cool-downs and drills.",
+        {"Current": _current(), "History": _history(), "Blocks and pauses": _blocks(), "Drills": _drills()},
         asks=("pool",),
     )
 
 
-def _now() -> list[Panel]:
+def _current() -> list[Panel]:
     return [
         Panel(
-            "Running",
-            "Pools that a switch is moving.",
+            "In progress",
+            "Pools with a switch in progress.",
             "state-timeline",
             {"{{kind}} of {{pool}}": 'max by (pool, kind) (arc_monitor_switch_running{pool=~"$pool"})'},
             mapping=RUNNING,
         ),
         Panel(
-            "Running for",
-            "How long the running switch has been at it.",
+            "Elapsed time",
+            "Time since the current switch started.",
             "timeseries",
             {
                 "{{kind}} of {{pool}}": "time() - max by (pool, kind) "
@@ -39,14 +39,14 @@ def _now() -> list[Panel]:
         ),
         Panel(
             "Decision",
-            "What is decided for each pool, over time.",
+            "arc-monitor's decision for each pool over time.",
             "state-timeline",
             {"{{pool}}": leaders_of_pool("arc_monitor_decision")},
             mapping=DECISION,
         ),
         Panel(
             "Overflow and load shedding",
-            "Standbys that are open next to the active member, and active members that are closed to shed load.",
+            "Standbys that are open for overflow, and active scale sets that are closed to shed load.",
             "state-timeline",
             {"{{pool}}@{{cluster}}: {{role}}": f"{_in_role('overflow')} or {_in_role('shed')}"},
             mapping=RUNNING,
@@ -60,11 +60,11 @@ def _in_role(role: str) -> str:
     return f'label_replace({members}, "role", "{role}", "", "")'
 
 
-def _done() -> list[Panel]:
+def _history() -> list[Panel]:
     return [
         Panel(
             "Switches by outcome",
-            "Ended switches in the range of the dashboard.",
+            "Switches that ended in the selected time range.",
             "stat",
             {"{{kind}} {{outcome}}": "max by (kind, outcome) (increase(arc_monitor_switches_total[$__range])) > 0"},
             unit="none",
@@ -73,18 +73,18 @@ def _done() -> list[Panel]:
             decimals=0,
         ),
         Panel(
-            "How long switches take",
-            "Median and slowest tenth of the remembered switches, from intent to end.",
+            "Switch duration",
+            "Median and 90th percentile of the duration of switches since the daemon started.",
             "timeseries",
             {
                 "median": "histogram_quantile(0.5, max by (le) (arc_monitor_switch_duration_seconds_bucket))",
-                "slowest tenth": "histogram_quantile(0.9, max by (le) (arc_monitor_switch_duration_seconds_bucket))",
+                "p90": "histogram_quantile(0.9, max by (le) (arc_monitor_switch_duration_seconds_bucket))",
             },
             unit="s",
         ),
         Panel(
-            "Since the last switch",
-            "Age of each pool's newest ended switch, by kind and outcome.",
+            "Time since last switch",
+            "Time since each pool's last switch ended, by kind and outcome.",
             "timeseries",
             {
                 "{{kind}} of {{pool}}: {{outcome}}": "time() - max by (pool, kind, outcome) "
@@ -95,39 +95,39 @@ def _done() -> list[Panel]:
     ]
 
 
-def _held() -> list[Panel]:
+def _blocks() -> list[Panel]:
     return [
         Panel(
             "Blocks",
-            "The conditions that are missing while a switch is wanted.",
+            "Conditions that are blocking a needed switch.",
             "table",
             {"block": 'pool_code:arc_monitor_block:max{pool=~"$pool"}'},
             instant=True,
         ),
         Panel(
             "Pauses",
-            "Who froze automation, and for how much longer; pool * is every pool.",
+            "Time remaining until each pause expires. * means all pools.",
             "timeseries",
             {"{{pool}}": 'max by (pool) (arc_monitor_pause_end_timestamp_seconds{pool=~"$pool|[*]"}) - time()'},
             unit="s",
         ),
         Panel(
-            "Cool-down left",
-            "For how much longer no automatic switch of the pool begins after the last one.",
+            "Cool-down remaining",
+            "Time until the pool can fail over automatically again.",
             "timeseries",
             {"{{pool}}": f"{pool('arc_monitor_cooldown_end_timestamp_seconds')} - time()"},
             unit="s",
         ),
         Panel(
             "Kill switch",
-            "While it is on nothing acts, by itself or by command.",
+            "While the kill switch is on, all automatic and manual switches are disabled.",
             "state-timeline",
             {"kill switch": "max(arc_monitor_kill_switch)"},
             mapping=ON_OFF,
         ),
         Panel(
-            "Drains and fences end",
-            "For how much longer members are kept shut that are let in again by themselves; below zero is overdue.",
+            "Time until drains and fences expire",
+            "Time until each disabled scale set reopens automatically. A negative value means that it is overdue.",
             "timeseries",
             {
                 "{{kind}} of {{pool}} in {{cluster}}": "max by (pool, cluster, kind) "
@@ -136,8 +136,8 @@ def _held() -> list[Panel]:
             unit="s",
         ),
         Panel(
-            "Scheduled",
-            "Time until the next request of an operator that waits for its time, by verb.",
+            "Scheduled requests",
+            "Time until the next scheduled request, by command.",
             "timeseries",
             {"{{verb}}": "max by (verb) (arc_monitor_scheduled_request_timestamp_seconds) - time()"},
             unit="s",
@@ -145,25 +145,25 @@ def _held() -> list[Panel]:
     ]
 
 
-def _rehearsed() -> list[Panel]:
+def _drills() -> list[Panel]:
     return [
         Panel(
-            "Since the last drill that succeeded",
-            "How long ago each pool's standby was last seen to run a job in a drill.",
+            "Time since last successful drill",
+            "Time since each pool's standby last ran a job in a drill.",
             "timeseries",
             {"{{pool}}": f"time() - {pool('arc_monitor_drill_last_success_timestamp_seconds')}"},
             unit="s",
         ),
         Panel(
-            "Since the last drill",
-            "How long ago a drill last ended, well or not.",
+            "Time since last drill",
+            "Time since the last drill ended, whatever its outcome.",
             "timeseries",
             {"{{pool}}": f"time() - {pool('arc_monitor_drill_last_attempt_timestamp_seconds')}"},
             unit="s",
         ),
         Panel(
-            "Time since success, of the interval",
-            "A drill is due at 100 %; the alert comes at 150 %. Only pools whose drills are scheduled.",
+            "Drill interval elapsed",
+            "For pools with scheduled drills. A drill is due at 100%, and the alert fires at 150%.",
             "timeseries",
             {
                 "{{pool}}": f"(time() - {pool('arc_monitor_drill_last_success_timestamp_seconds')}) "

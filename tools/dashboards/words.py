@@ -1,10 +1,10 @@
-"""Words and colours of enum values, and queries that several dashboards use."""
+"""Labels and colours of enum values, and queries that several dashboards use."""
 
 from monitor.model.github import ServiceStatus
 from monitor.model.verdict import DecisionKind, Health
 
 _COLOURS = {Health.FAILED: "red", Health.BLIND: "purple", Health.DEGRADED: "yellow", Health.HEALTHY: "green"}
-"""From worst to best, as the verdicts rank them: a known failure comes before what can't be seen."""
+"""From worst to best, as the verdicts rank them: a known failure outranks missing data."""
 _DECISIONS = {
     DecisionKind.NONE: "green",
     DecisionKind.ALERT: "yellow",
@@ -12,16 +12,18 @@ _DECISIONS = {
     DecisionKind.PROPOSE: "blue",
     DecisionKind.SWITCH: "purple",
 }
-HEALTH = {health.value: (health.word, colour) for health, colour in _COLOURS.items()}
+HEALTH = {
+    health.value: ("no data" if health is Health.BLIND else health.word, colour) for health, colour in _COLOURS.items()
+}
 DECISION = {kind.value: (kind.word, colour) for kind, colour in _DECISIONS.items()}
-CALM = "#8a8f98"
+GREY = "#8a8f98"
 """Grey that is inconspicuous in light and dark mode; Grafana's own ``text`` colour stands out in bars."""
-GATE = {0: ("shut", CALM), 1: ("open", "green")}
-WANTED = {0: ("shut", CALM), 1: ("open", "blue")}
+GATE = {0: ("closed", GREY), 1: ("open", "green")}
+WANTED = {0: ("closed", GREY), 1: ("open", "blue")}
 YES_NO = {0: ("no", "red"), 1: ("yes", "green")}
-LEADS = {0: ("follows", CALM), 1: ("leads", "green")}
-ON_OFF = {0: ("off", CALM), 1: ("on", "red")}
-RUNNING = {0: ("no", CALM), 1: ("yes", "purple")}
+LEADER = {0: ("follower", GREY), 1: ("leader", "green")}
+ON_OFF = {0: ("off", GREY), 1: ("on", "red")}
+RUNNING = {0: ("no", GREY), 1: ("yes", "purple")}
 _STATUS = {
     ServiceStatus.OPERATIONAL: "green",
     ServiceStatus.DEGRADED: "yellow",
@@ -39,7 +41,7 @@ WHERE = "{{pool}} in {{cluster}}"
 
 QUEUE = "sentinel_repositories or webhooks"
 ENDS = "webhooks or listener_metrics"
-"""What has to be configured for panels of waiting jobs, and of started and ended ones."""
+"""Settings required by the panels for queued jobs, and for started and completed jobs."""
 
 READABLE = 30
 """Maximum number of members in a timeline; with more, it shows only pools that were not healthy."""
@@ -75,14 +77,14 @@ def pool(metric: str) -> str:
 def readable(expr: str) -> str:
     """Limit a query to pools that were not healthy if more than ``READABLE`` members are selected."""
     health = 'pool_cluster:arc_monitor_member_health:max{pool=~"$pool", cluster=~"$cluster"}'
-    sick = f"max by (pool) (max_over_time({health}[$__range])) > 0"
-    return f"{expr} and on (pool) ({sick} or max by (pool) ({health}) and on () count({health}) <= {READABLE})"
+    unhealthy = f"max by (pool) (max_over_time({health}[$__range])) > 0"
+    return f"{expr} and on (pool) ({unhealthy} or max by (pool) ({health}) and on () count({health}) <= {READABLE})"
 
 
 def findings(labels: str, selector: str) -> str:
     """Return the query for findings with their sentences and runbooks, the most urgent first.
 
-    A table keeps the order of the answer. By the name of the severity it would put tickets before pages.
+    A table keeps the order of the query result. Sorting by severity name would put tickets before pages.
     """
     text = "topk by (code, subject) (1, arc_monitor_finding_text)"
     found = " or ".join(

@@ -11,8 +11,8 @@ from monitor.report.metrics import github, health, members, pools, process, reco
 from monitor.report.metrics.exposition import Kind, Metric, Rendered, Samples, rendered
 
 FAMILIES = {
-    "The daemon itself": process,
-    "Verdicts and findings": health,
+    "Daemon": process,
+    "Health and findings": health,
     "Pools and decisions": pools,
     "Queue time, runner hours and incidents": records,
     "Members": members,

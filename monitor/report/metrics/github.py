@@ -6,49 +6,53 @@ from monitor.report.metrics.exposition import Samples, counter, gauge
 
 COMPONENTS = tuple(ServiceStatus)
 VALUES = ", ".join(f"{number} {state}" for number, state in enumerate(COMPONENTS))
-LIMIT = gauge("github_rate_limit", "Requests that GitHub allows per hour.", "connection")
-REMAINING = gauge("github_rate_limit_remaining", "Requests that are left until the limit is reset.", "connection")
-RESET = gauge("github_rate_limit_reset_timestamp_seconds", "When the limit is reset, epoch seconds.", "connection")
-SKEW = gauge("clock_skew_seconds", "Our clock minus GitHub's, seconds; absent when not known.", "connection")
+LIMIT = gauge("github_rate_limit", "GitHub API rate limit, in requests per hour.", "connection")
+REMAINING = gauge("github_rate_limit_remaining", "Requests remaining until the rate limit resets.", "connection")
+RESET = gauge("github_rate_limit_reset_timestamp_seconds", "Unix time at which the rate limit resets.", "connection")
+SKEW = gauge("clock_skew_seconds", "Local clock minus GitHub's clock, in seconds. Absent if unknown.", "connection")
 RUNNERS = gauge(
     "runners",
-    "Runners of a runner group as GitHub lists them, by status: busy, idle, offline; absent when not counted.",
+    "Runners that GitHub lists in a runner group, by status (busy, idle, offline). Absent if not counted.",
     "connection",
     "group",
     "status",
 )
 REPOSITORIES = gauge(
-    "runner_group_repositories", "Repositories on the group's access list; absent when not read.", "connection", "group"
+    "runner_group_repositories",
+    "Repositories on the runner group's access list. Absent if unknown.",
+    "connection",
+    "group",
 )
 QUEUED = gauge(
     "queued_jobs",
-    "Waiting jobs that the scale set of this name may take, in sentinel repositories or by webhooks; one that several "
-    "may take counts for each; absent when not known.",
+    "Queued jobs that match this scale set name, from sentinel repositories or webhooks. A job that matches several "
+    "scale sets is counted for each. Absent if unknown.",
     "connection",
     "label",
 )
 QUEUE_AGE = gauge(
-    "oldest_queued_job_age_seconds", "How long the oldest of them waits, 0 when none does.", "connection", "label"
+    "oldest_queued_job_age_seconds", "Age of the oldest queued job, or 0 if none is queued.", "connection", "label"
 )
 QUEUE_AGE_LIMIT = gauge(
     "queue_age_limit_seconds",
-    "Age from which a waiting job counts as user impact: `thresholds.queue_age`, or more where runners start slowly.",
+    "Queue time above which users are considered affected. This is `thresholds.queue_age`, or higher if runners "
+    "start slowly.",
     "connection",
     "label",
 )
 DELIVERIES = counter(
     "webhook_deliveries_total",
-    "Deliveries of GitHub's workflow_job webhook, by result: taken, or refused for their signature or their form.",
+    "workflow_job webhook deliveries, by result: taken (accepted) or refused (bad signature or payload).",
     "connection",
     "result",
 )
 LAST_DELIVERY = gauge(
     "webhook_last_delivery_timestamp_seconds",
-    "When the newest delivery was taken in, epoch seconds; absent before the first.",
+    "Unix time of the last accepted webhook delivery. Absent before the first one.",
     "connection",
 )
-COMPONENT = gauge("github_status", f"A component's state on GitHub's status page: {VALUES}.", "component")
-INCIDENTS = gauge("github_incidents", "Unresolved incidents on GitHub's status page; absent when not read.")
+COMPONENT = gauge("github_status", f"Status of a component on GitHub's status page: {VALUES}.", "component")
+INCIDENTS = gauge("github_incidents", "Unresolved incidents on GitHub's status page. Absent if unknown.")
 
 
 def samples(status: Status) -> Samples:

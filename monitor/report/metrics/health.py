@@ -7,22 +7,22 @@ from monitor.model.verdict import Assessment, Finding, Health, SubjectKind
 from monitor.report.alerts import headline, severity_of, slug_of, title_of
 from monitor.report.metrics.exposition import Samples, gauge
 
-VALUES = ", ".join(f"{health.value} {health.word}" for health in Health)
-OBSERVER = gauge("observer_health", f"Verdict of the daemon itself: {VALUES}.")
-GITHUB = gauge("github_health", f"Verdict of GitHub behind a connection: {VALUES}.", "connection")
-CLUSTER = gauge("cluster_health", f"Verdict of a cluster: {VALUES}.", "cluster", "region")
-POOL = gauge("pool_health", f"Verdict of a pool as a whole: {VALUES}.", "pool")
-MEMBER = gauge("member_health", f"Verdict of a pool in a cluster: {VALUES}.", "pool", "cluster", "region")
+VALUES = ", ".join(f"{health.value} {'no data' if health is Health.BLIND else health.word}" for health in Health)
+OBSERVER = gauge("observer_health", f"Health of the daemon itself: {VALUES}.")
+GITHUB = gauge("github_health", f"Health of GitHub, per connection: {VALUES}.", "connection")
+CLUSTER = gauge("cluster_health", f"Health of a cluster: {VALUES}.", "cluster", "region")
+POOL = gauge("pool_health", f"Overall health of a pool: {VALUES}.", "pool")
+MEMBER = gauge("member_health", f"Health of a pool in one cluster: {VALUES}.", "pool", "cluster", "region")
 MEMBER_SEEN = gauge(
     "member_health_seen",
-    f"What the newest reading of a member alone shows, before it has lasted: {VALUES}.",
+    f"Unconfirmed health of a pool in one cluster, from the latest poll alone: {VALUES}.",
     "pool",
     "cluster",
     "region",
 )
 FINDING = gauge(
     "finding",
-    "1 for each named fault that the evidence supports now; rank is chosen for the one that explains a verdict.",
+    "1 for each active finding. The primary finding for a subject has rank=chosen.",
     "code",
     "kind",
     "subject",
@@ -34,7 +34,7 @@ FINDING = gauge(
 )
 TEXT = gauge(
     "finding_text",
-    "1 for each finding, with its summary, the sentence that it had when it was first made, and its runbook's name.",
+    "1 for each active finding. Labels hold its summary, its original description and its runbook name.",
     "code",
     "kind",
     "subject",
@@ -44,7 +44,7 @@ TEXT = gauge(
 )
 DRIFT = gauge(
     "drift",
-    "1 for each drift check of a cluster that fails in the newest reading; one with an unknown result has none.",
+    "1 for each drift check that is currently failing in a cluster. Absent for passed or unknown checks.",
     "cluster",
     "check",
 )

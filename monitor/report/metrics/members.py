@@ -12,31 +12,34 @@ from monitor.report.document.pools import Capacity, runner_set, wanted_gate
 from monitor.report.metrics.exposition import Metric, Samples, counter, gauge
 
 GATE_WANTED = gauge(
-    "gate_wanted", "1 if the gate should be open, 0 if shut; absent while nothing is desired.", "pool", "cluster"
+    "gate_wanted",
+    "Desired state of the gate (1 open, 0 closed). Absent if there is no desired state.",
+    "pool",
+    "cluster",
 )
 GATE_OPEN = gauge(
     "gate_open",
-    "1 if the gate lets jobs through (all or some), 0 if it is shut; absent when it could not be read.",
+    "Actual state of the gate (1 fully or partly open, 0 closed). Absent if unknown.",
     "pool",
     "cluster",
 )
 GATE_DIFFERS = gauge(
     "gate_differs",
-    "1 if the gate is not as desired, else 0; absent when either is not known.",
+    "Whether the gate differs from its desired state (1) or not (0). Absent if either state is unknown.",
     "pool",
     "cluster",
 )
-FENCED = gauge("fenced", "1 for a member kept shut since a switch, until an operator resumes it.", "pool", "cluster")
+FENCED = gauge("fenced", "1 for each member that a switch has disabled until it is resumed.", "pool", "cluster")
 FENCE_START = gauge(
     "fence_start_timestamp_seconds",
-    "Since when the member is kept shut, epoch seconds; kind is that of the switch that shut it.",
+    "Unix time at which the member was fenced. The kind label is the type of switch that fenced it.",
     "pool",
     "cluster",
     "kind",
 )
 FENCE_END = gauge(
     "fence_end_timestamp_seconds",
-    "When the fence ends by itself, epoch seconds; absent when it does not.",
+    "Unix time at which the fence expires. Absent if it has no expiry.",
     "pool",
     "cluster",
     "kind",
@@ -44,93 +47,98 @@ FENCE_END = gauge(
 LISTENER_STARTS = gauge(
     "listener_starts", "Listener starts within the churn window, counted by pod UID.", "pool", "cluster"
 )
-READY = gauge("member_ready", "1 if the member could take over now, else 0; not known counts as 0.", "pool", "cluster")
+READY = gauge(
+    "member_ready", "Whether the member is ready to take over (1) or not (0). Unknown counts as 0.", "pool", "cluster"
+)
 READY_CHECK = gauge(
     "member_ready_check",
-    "1 if the readiness check passed, 0 if not; absent when not known.",
+    "Result of a readiness check (1 passed, 0 failed). Absent if unknown.",
     "pool",
     "cluster",
     "check",
 )
 READY_AT = gauge(
-    "member_ready_timestamp_seconds", "Time of the oldest evidence behind readiness, epoch seconds.", "pool", "cluster"
+    "member_ready_timestamp_seconds",
+    "Unix time of the oldest evidence used by the readiness checks.",
+    "pool",
+    "cluster",
 )
 LAST_JOB = gauge(
     "last_job_timestamp_seconds",
-    "When a job was last seen to start in the member, epoch seconds; absent if none was.",
+    "Unix time at which a job last started on the member. Absent if none has been observed.",
     "pool",
     "cluster",
 )
 JOBS = counter(
     "jobs_total",
-    "Jobs that ended since the daemon started, by result: succeeded, failed; needs webhooks or listener_metrics.",
+    "Jobs completed since the daemon started, by result (succeeded, failed). Requires webhooks or listener_metrics.",
     "pool",
     "cluster",
     "result",
 )
 STARTED = counter(
     "jobs_started_total",
-    "Jobs that started since the daemon started; needs webhooks or listener_metrics.",
+    "Jobs started since the daemon started. Requires webhooks or listener_metrics.",
     "pool",
     "cluster",
 )
 FLOW = gauge(
     "member_flow",
-    "1 for the state of a member's jobs: serves, partly, stopped, idle, unknown.",
+    "1 for the member's current job flow state (serves, partly, stopped, idle, unknown).",
     "pool",
     "cluster",
     "state",
 )
 OLDEST = gauge(
     "member_oldest_job_seconds",
-    "Seconds for which the oldest job has waited for the member; absent when none waits or it is not known.",
+    "Age of the oldest job queued for the member. Absent if none is queued or the age is unknown.",
     "pool",
     "cluster",
 )
 EPHEMERAL = gauge(
     "ephemeral_runners",
-    "ARC's own count of a member's ephemeral runners by state: desired, pending, running, failed; absent if not read.",
+    "Ephemeral runners as reported by ARC, by state (desired, pending, running, failed). Absent if unknown.",
     "pool",
     "cluster",
     "state",
 )
 UNFILLED = gauge(
     "unfilled_runners",
-    "Runners that the listener asked for less those that run (assigned minus running); absent if not read.",
+    "Runners requested by the listener minus runners that are running. Absent if unknown.",
     "pool",
     "cluster",
 )
 SERVICE_JOBS = gauge(
     "service_jobs",
-    "Jobs of a scale set by the Actions service's count: available, acquired, assigned, running; absent if not read.",
+    "Jobs as reported by the Actions service, by state (available, acquired, assigned, running). Absent if unknown.",
     "pool",
     "cluster",
     "state",
 )
 SERVICE_RUNNERS = gauge(
     "service_runners",
-    "Runners of a scale set by the Actions service's count: registered, busy, idle; absent if not read.",
+    "Runners as reported by the Actions service, by state (registered, busy, idle). Absent if unknown.",
     "pool",
     "cluster",
     "state",
 )
 LISTENER_JOBS = gauge(
     "listener_jobs",
-    "Jobs by the listener's own count: assigned, running; absent where it is not read or has no count.",
+    "Jobs as reported by the listener, by state (assigned, running). Absent if unknown.",
     "pool",
     "cluster",
     "state",
 )
 LISTENER_RUNNERS = gauge(
     "listener_runners",
-    "Runners by the listener's own count: registered, busy, idle; absent where it is not read or has no count.",
+    "Runners as reported by the listener, by state (registered, busy, idle). Absent if unknown.",
     "pool",
     "cluster",
     "state",
 )
 TROUBLES = gauge(
     "runner_troubles",
-    "Ephemeral runners that do not run, by phase and reason (uncommon reasons count as other).",
+    "Ephemeral runners that are not running, by phase and reason. Uncommon reasons are grouped as other.",
     "pool",
     "cluster",
     "phase",

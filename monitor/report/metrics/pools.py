@@ -9,75 +9,72 @@ from monitor.report.document.pools import cooldown_until, pool_flow_doc
 from monitor.report.metrics.exposition import Samples, gauge
 
 VALUES = ", ".join(f"{kind.value} {kind.word}" for kind in DecisionKind)
-POOL_INFO = gauge("pool_info", "Always 1; the labels say what the pool's policy is.", "pool", "mode", "serve", "order")
-POOL_PHASE = gauge("pool_phase", "1 for the phase of a switch's life that the pool is in.", "pool", "phase")
-EPOCH = gauge("epoch", "Grows by one with every change of what is desired of the pool.", "pool")
-REVERTS = gauge("reverts", "How often another user or program undid a fence since the last switch.", "pool")
+POOL_INFO = gauge("pool_info", "Always 1. Labels describe the pool's policy.", "pool", "mode", "serve", "order")
+POOL_PHASE = gauge("pool_phase", "1 for the pool's current switch phase.", "pool", "phase")
+EPOCH = gauge("epoch", "Sequence number of the pool's desired state. Increases by one on every change.", "pool")
+REVERTS = gauge("reverts", "Number of times another user or tool has reverted a fence since the last switch.", "pool")
 LAST_RESORT = gauge(
     "last_resort",
-    "1 while the pool's new jobs go to GitHub-hosted runners, else 0; absent where no last resort is configured.",
+    "Whether the pool's new jobs go to GitHub-hosted runners (1) or not (0). Absent if no last resort is configured.",
     "pool",
 )
-OVERFLOW = gauge("overflow", "1 for each standby that is open next to the active member.", "pool", "cluster")
-SHED = gauge("shed", "1 for each active member that is closed while it works off its backlog.", "pool", "cluster")
+OVERFLOW = gauge("overflow", "1 for each standby that is open for overflow.", "pool", "cluster")
+SHED = gauge("shed", "1 for each active member that is temporarily closed to clear its backlog.", "pool", "cluster")
 OVERFLOW_BLOCK = gauge(
     "overflow_block",
-    "1 for each condition that keeps an overflow or load shedding from starting or ending.",
+    "1 for each condition that is blocking the start or end of overflow or load shedding.",
     "pool",
     "code",
 )
-DECISION = gauge("decision", f"What is decided for the pool now: {VALUES}.", "pool")
+DECISION = gauge("decision", f"Current decision for the pool: {VALUES}.", "pool")
 WANTED = gauge(
     "switch_wanted",
-    "1 while a switch of the pool is wanted, begun or not, else 0; cluster is the one that it would leave.",
+    "Whether the pool needs a switch (1) or not (0), including one in progress. The cluster label is the source.",
     "pool",
     "cluster",
 )
-BLOCK = gauge("block", "1 for each condition that keeps a wanted switch from beginning.", "pool", "code")
+BLOCK = gauge("block", "1 for each condition that is blocking a needed switch.", "pool", "code")
 TAKEOVER = gauge(
     "takeover",
-    "Always 1. What happens to the pool's jobs if the region or cluster that runs them fails now: the label fails "
-    "names it, and outcome is automatic, approval, others, manual, alone, none or unknown. Absent during an "
-    "outage or a switch.",
+    "Always 1. Predicts what happens to the pool if the region or cluster in the fails label goes down. The outcome "
+    "label is automatic, approval, others, manual, alone, none or unknown. Absent during an outage or a switch.",
     "pool",
     "fails",
     "outcome",
 )
 START = gauge(
     "job_start_seconds",
-    "Seconds within which most of the pool's jobs started in the last 15 minutes (recent) and weeks (usual); its "
-    "runners where GitHub's times are not known; see also pool_queue_time_seconds. Absent if not known.",
+    "Time within which most of the pool's jobs started, over the last 15 minutes (recent) or weeks (usual). Uses "
+    "runner start times if GitHub's are unavailable. Absent if unknown. See also pool_queue_time_seconds.",
     "pool",
     "period",
 )
 COOLDOWN = gauge(
-    "cooldown_end_timestamp_seconds", "Until when the cool-down lasts, epoch seconds; absent when none runs.", "pool"
+    "cooldown_end_timestamp_seconds", "Unix time at which the cool-down ends. Absent outside a cool-down.", "pool"
 )
 PAUSE_START = gauge(
-    "pause_start_timestamp_seconds", "Since when automation is paused, epoch seconds; pool * is every pool.", "pool"
+    "pause_start_timestamp_seconds", "Unix time at which automation was paused. pool=* means all pools.", "pool"
 )
 PAUSE_END = gauge(
-    "pause_end_timestamp_seconds", "When the pause ends by itself, epoch seconds; pool * is every pool.", "pool"
+    "pause_end_timestamp_seconds", "Unix time at which the pause expires. pool=* means all pools.", "pool"
 )
-PROPOSAL_END = gauge(
-    "proposal_end_timestamp_seconds", "When a switch that waits for an operator expires, epoch seconds.", "pool"
-)
+PROPOSAL_END = gauge("proposal_end_timestamp_seconds", "Unix time at which the pending proposal expires.", "pool")
 DRILL_INTERVAL = gauge(
-    "drill_interval_seconds", "Interval of the standby drills, seconds; absent where not scheduled.", "pool"
+    "drill_interval_seconds", "Interval between scheduled drills. Absent if drills are not scheduled.", "pool"
 )
 DRILL_ATTEMPT = gauge(
     "drill_last_attempt_timestamp_seconds",
-    "When the last drill ended, well or not, epoch seconds; absent before the first.",
+    "Unix time at which the last drill ended, whatever its outcome. Absent before the first drill.",
     "pool",
 )
 DRILL_SUCCESS = gauge(
     "drill_last_success_timestamp_seconds",
-    "When the last drill that succeeded ended, epoch seconds; absent before the first.",
+    "Unix time of the last successful drill. Absent before the first one.",
     "pool",
 )
-SCHEDULED = gauge("scheduled_requests", "Requests of operators that are scheduled for later.", "verb")
+SCHEDULED = gauge("scheduled_requests", "Operator requests that are scheduled to run later.", "verb")
 SCHEDULED_NEXT = gauge(
-    "scheduled_request_timestamp_seconds", "When the next of them is carried out, epoch seconds.", "verb"
+    "scheduled_request_timestamp_seconds", "Unix time at which the next scheduled request runs.", "verb"
 )
 
 EVERY_POOL = "*"

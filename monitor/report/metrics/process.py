@@ -5,74 +5,75 @@ import platform
 from monitor.model.status import Status
 from monitor.report.metrics.exposition import Samples, counter, gauge
 
-BUILD_INFO = gauge("build_info", "Always 1; the labels say what runs.", "version", "python")
-LEADER = gauge("leader", "1 while this process may act, else 0.")
+BUILD_INFO = gauge("build_info", "Always 1. Labels hold the arc-monitor and Python versions.", "version", "python")
+LEADER = gauge("leader", "Whether this replica is the leader (1) or not (0).")
 LEASED = gauge(
     "lease_last_success_timestamp_seconds",
-    "When the lease was last renewed, or found to be held by another replica, epoch seconds; absent if the lease "
-    "could never be read.",
+    "Unix time at which this replica last renewed or read the leader lease. Absent if it never has.",
 )
-START = gauge("start_timestamp_seconds", "When this process began to observe, epoch seconds.")
-CYCLE = gauge("cycle_timestamp_seconds", "The instant of the newest cycle, epoch seconds.")
-CYCLE_LATE = gauge("cycle_late_seconds", "Seconds by which the newest cycle was late.")
-CLOCK_JUMP = gauge("clock_jump_seconds", "Size of a jump of the wall clock since the cycle before, 0 for none.")
-QUIET_UNTIL = gauge("quiet_until_timestamp_seconds", "No switch begins before this instant, epoch seconds.")
-STORE_WRITABLE = gauge("store_writable", "1 if the last write to the store succeeded, else 0.")
+START = gauge("start_timestamp_seconds", "Unix time at which this process started monitoring.")
+CYCLE = gauge("cycle_timestamp_seconds", "Unix time of the latest cycle.")
+CYCLE_LATE = gauge("cycle_late_seconds", "Delay of the latest cycle, in seconds.")
+CLOCK_JUMP = gauge(
+    "clock_jump_seconds", "Size of the wall clock jump since the previous cycle, or 0 if there was none."
+)
+QUIET_UNTIL = gauge("quiet_until_timestamp_seconds", "Unix time until which automatic switches are on hold.")
+STORE_WRITABLE = gauge("store_writable", "Whether the last write to the store succeeded (1) or not (0).")
 CONFIG_RELOAD = gauge(
-    "config_last_reload_successful", "1 if the configuration file, as it was last read, is in force, else 0."
+    "config_last_reload_successful", "Whether the last configuration reload succeeded (1) or not (0)."
 )
 CONFIG_RELOADED = gauge(
-    "config_last_reload_success_timestamp_seconds", "When the configuration in force was read, epoch seconds."
+    "config_last_reload_success_timestamp_seconds", "Unix time of the last successful configuration load."
 )
 CONFIG_DIFFERS = gauge(
     "config_differences",
-    "Differences between this replica's configuration and the leader's, and running switches whose pool it lacks.",
+    "Number of differences from the leader's configuration. Includes running switches for pools that this replica "
+    "lacks.",
 )
-KILL_SWITCH = gauge("kill_switch", "1 while the kill switch is on and nothing acts, else 0.")
-GAP = gauge("gap", "1 for each part of an observation that could not be read; it counts as unknown.", "source", "part")
+KILL_SWITCH = gauge("kill_switch", "Whether the kill switch is on (1) or off (0).")
+GAP = gauge(
+    "gap", "1 for each part of a data source that could not be read. Its state is treated as unknown.", "source", "part"
+)
 
 CREDENTIAL_START = gauge(
     "credential_start_timestamp_seconds",
-    "Since when the daemon's credential for a cluster is valid, epoch seconds; absent like its end.",
+    "Unix time at which the cluster credential became valid. Absent if it has no known expiry.",
     "cluster",
 )
 CREDENTIAL_EXPIRY = gauge(
     "credential_expiry_timestamp_seconds",
-    "When the daemon's credential for a cluster ends, epoch seconds; absent for one that renews itself or has no "
-    "known end.",
+    "Unix time at which the cluster credential expires. Absent if it renews automatically or has no known expiry.",
     "cluster",
 )
 
-POLLS = counter("polls_total", "Polls of a target since start.", "target")
-POLL_FAILURES = counter("poll_failures_total", "Polls whose signal was not OK.", "target")
+POLLS = counter("polls_total", "Total polls of the target.", "target")
+POLL_FAILURES = counter("poll_failures_total", "Total failed polls of the target.", "target")
 POLL_SKIPPED = counter(
-    "poll_skipped_total", "Polls that were skipped because the one before was still running.", "target"
+    "poll_skipped_total", "Total polls skipped because the previous one was still running.", "target"
 )
 POLL_SUCCESS = gauge(
     "poll_last_success_timestamp_seconds",
-    "When a poll of the target last succeeded, epoch seconds; absent if none has.",
+    "Unix time of the last successful poll. Absent before the first one.",
     "target",
 )
-POLL_DURATION = gauge("poll_duration_seconds", "How long the newest poll took, seconds.", "target")
-POLL_LATE = gauge("poll_late_seconds", "Seconds by which the newest poll began late.", "target")
+POLL_DURATION = gauge("poll_duration_seconds", "Duration of the latest poll, in seconds.", "target")
+POLL_LATE = gauge("poll_late_seconds", "Start delay of the latest poll, in seconds.", "target")
 
-NOTIFY_PENDING = gauge(
-    "notify_pending", "Alerts whose newest state has not been delivered to a receiver yet.", "receiver"
-)
-NOTIFY_FAILURES = counter("notify_failures_total", "Failed attempts to deliver to a receiver, since start.", "receiver")
+NOTIFY_PENDING = gauge("notify_pending", "Alerts waiting to be delivered to the receiver.", "receiver")
+NOTIFY_FAILURES = counter("notify_failures_total", "Total failed deliveries to the receiver.", "receiver")
 NOTIFY_SUCCESS = gauge(
     "notify_last_success_timestamp_seconds",
-    "When a delivery to a receiver last succeeded, epoch seconds; absent if none has.",
+    "Unix time of the last successful delivery to the receiver. Absent before the first one.",
     "receiver",
 )
 
 RECORDING_FAILURES = counter(
     "recording_failures_total",
-    "Cycles that could not be written to the flight recording, since start; absent where none is kept.",
+    "Total cycles that could not be written to the flight recording. Absent if recording is off.",
 )
 RECORDED = gauge(
     "recording_last_success_timestamp_seconds",
-    "The newest cycle that was written to the flight recording, epoch seconds; absent if none was.",
+    "Unix time of the last cycle written to the flight recording. Absent before the first one.",
 )
 
 

@@ -11,33 +11,49 @@ from monitor.report.records.overview import current_trend, open_incidents, pool_
 from monitor.report.records.trends import recent_queue_time
 
 STATE = gauge(
-    "pool_state", "1 for the pool's state: down, stalled, slow, full, serving, idle, unknown.", "pool", "state"
+    "pool_state", "1 for the pool's current state (down, stalled, slow, full, serving, idle, unknown).", "pool", "state"
 )
-QUEUED = gauge("pool_queued_jobs", "Queued jobs of the pool, each once; a lower bound. Absent if unknown.", "pool")
-RUNNING = gauge("pool_running_jobs", "Running jobs of the pool. Absent if unknown.", "pool")
-LIMIT = gauge("pool_runner_limit", "Sum of maxRunners of the pool's open members. Absent without a limit.", "pool")
+QUEUED = gauge("pool_queued_jobs", "Distinct jobs queued for the pool (a lower bound). Absent if unknown.", "pool")
+RUNNING = gauge("pool_running_jobs", "Jobs running in the pool. Absent if unknown.", "pool")
+LIMIT = gauge("pool_runner_limit", "Sum of maxRunners across the pool's open members. Absent if unlimited.", "pool")
 QUEUE_TIME = gauge(
     "pool_queue_time_seconds",
-    "Seconds from creation within which half (percentile 50) or 95 % of the jobs started in the current hour, or else "
-    "in the one before. Absent without jobs.",
+    "50th and 95th percentile of queue time in the current hour, falling back to the previous hour. Absent if no "
+    "jobs started.",
     "pool",
     "percentile",
 )
-WITHIN = gauge("objective_queue_time_seconds", "Queue time of the pool's objective, seconds.", "pool")
-TARGET = gauge("objective_target_ratio", "Share of the jobs that should start within that time.", "pool")
-ACHIEVED = gauge("objective_achieved_ratio", "Share that did in the last 7 days. Absent without jobs.", "pool")
-JOBS = counter("objective_jobs_total", "Started jobs whose queue time is known or estimated.", "pool")
-ON_TIME = counter("objective_jobs_on_time_total", "Those of them that met the objective.", "pool")
-RUNNER_TIME = counter("runner_seconds_total", "Time for which runners were up, seconds.", "pool", "region")
-IDLE_TIME = counter("runner_idle_seconds_total", "The part of it without a job, seconds.", "pool", "region")
-COST = counter("runner_cost_total", "Runner time at runner_hour_price. Absent without a price.", "pool", "region")
-OVERFLOW_TIME = counter("overflow_seconds_total", "Time for which a standby was open as an overflow, seconds.", "pool")
-INCIDENTS = gauge("incidents_open", "Open incidents: times in which jobs are held up or fail.", "severity")
-DELAYED = gauge("incident_jobs_delayed", "Jobs that an open incident has delayed; a lower bound.", "incident", "code")
-LONGEST = gauge("incident_longest_wait_seconds", "The longest wait in it, seconds.", "incident", "code")
-WAITED = gauge("incident_job_wait_seconds", "The time that its jobs were queued, added up.", "incident", "code")
-PROPOSAL = gauge("proposal_info", "Always 1; the id to approve for the pool's proposed switch.", "pool", "proposal")
-CHORES = gauge("checklist_subjects", "Pools, clusters or members on each line of the checklist.", "code", "severity")
+WITHIN = gauge("objective_queue_time_seconds", "Queue time objective of the pool, in seconds.", "pool")
+TARGET = gauge("objective_target_ratio", "Fraction of jobs that should meet the queue time objective.", "pool")
+ACHIEVED = gauge(
+    "objective_achieved_ratio",
+    "Fraction of jobs that met the objective in the last 7 days. Absent if no jobs started.",
+    "pool",
+)
+JOBS = counter("objective_jobs_total", "Total started jobs with a known or estimated queue time.", "pool")
+ON_TIME = counter("objective_jobs_on_time_total", "Total started jobs that met the queue time objective.", "pool")
+RUNNER_TIME = counter("runner_seconds_total", "Total runner uptime, in seconds.", "pool", "region")
+IDLE_TIME = counter("runner_idle_seconds_total", "Total time that runners spent idle, in seconds.", "pool", "region")
+COST = counter(
+    "runner_cost_total", "Total runner cost, based on runner_hour_price. Absent if no price is set.", "pool", "region"
+)
+OVERFLOW_TIME = counter(
+    "overflow_seconds_total", "Total time that a standby was open for overflow, in seconds.", "pool"
+)
+INCIDENTS = gauge(
+    "incidents_open", "Open incidents. An incident is a period in which jobs are delayed or failing.", "severity"
+)
+DELAYED = gauge("incident_jobs_delayed", "Jobs delayed by an open incident (a lower bound).", "incident", "code")
+LONGEST = gauge(
+    "incident_longest_wait_seconds", "Longest queue time during an open incident, in seconds.", "incident", "code"
+)
+WAITED = gauge(
+    "incident_job_wait_seconds", "Combined queue time of all jobs in an open incident, in seconds.", "incident", "code"
+)
+PROPOSAL = gauge("proposal_info", "Always 1. The proposal label is the ID to approve.", "pool", "proposal")
+CHORES = gauge(
+    "checklist_subjects", "Number of pools, clusters or members affected by each checklist item.", "code", "severity"
+)
 
 
 def samples(status: Status) -> Samples:

@@ -7,21 +7,24 @@ from monitor.model.switch import Outcome, SwitchKind
 from monitor.report.metrics.exposition import Samples, counter, gauge, histogram
 
 TOTAL = counter(
-    "switches_total", "Switches that ended since this process started, by kind and outcome.", "kind", "outcome"
+    "switches_total",
+    "Total switches that have ended since this process started, by kind and outcome.",
+    "kind",
+    "outcome",
 )
 DURATION = histogram(
     "switch_duration_seconds",
-    "How long switches that ended since this process started took from intent to end, seconds.",
+    "Duration of switches that have ended since this process started, in seconds.",
     "kind",
     buckets=(5.0, 10.0, 30.0, 60.0, 120.0, 300.0, 600.0, 1800.0),
 )
-RUNNING = gauge("switch_running", "1 for each pool that a switch is moving now.", "pool", "kind")
+RUNNING = gauge("switch_running", "1 for each pool with a switch in progress.", "pool", "kind")
 RUNNING_SINCE = gauge(
-    "switch_start_timestamp_seconds", "When the running switch was stored, epoch seconds.", "pool", "kind"
+    "switch_start_timestamp_seconds", "Unix time at which the current switch started.", "pool", "kind"
 )
 LAST_END = gauge(
     "last_switch_end_timestamp_seconds",
-    "When the pool's newest ended switch ended, epoch seconds; the labels say how.",
+    "Unix time at which the pool's last switch ended. Labels hold its kind and outcome.",
     "pool",
     "kind",
     "outcome",
