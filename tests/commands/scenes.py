@@ -257,7 +257,7 @@ async def scene_of(rule: Rule, release: str, folder: Path, monkeypatch: pytest.M
         pass
     assert rig.status is not None
     found = look(rig.status)
-    assert found is not None, f"{rule.code} was not found:\n{rig.told()}"
+    assert found is not None, f"{rule.code} was not found:\n{rig.describe()}"
     runbook = filled(rule.hints, names[found.subject.name])
     commands = tuple(filter(is_command, found.hints))
     return Scene(rig, found, commands, tuple(one for one in runbook if is_command(one) and one not in commands))

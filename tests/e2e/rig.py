@@ -225,7 +225,7 @@ class Rig:
             self.clock.advance(max(0.0, min(self._next_cycle, self._next_poll) - self.clock.now()))
             self.world.step()
         assert self.status is not None
-        assert until is None or until(self.status), self.told()
+        assert until is None or until(self.status), self.describe()
         return self.status
 
     async def look(self) -> None:
@@ -264,8 +264,8 @@ class Rig:
         groups = {name: self.world.github.groups.named(group_name(name, self.layout)) for name in clusters}
         return {name for name, group in groups.items() if group and any(map(group.serves, repositories))}
 
-    def told(self) -> str:
-        """What the daemon would tell, for a failing test."""
+    def describe(self) -> str:
+        """Return findings, decisions and verdicts, for a failure message."""
         if self.status is None:
             return "no cycle has run"
         lines = [f"{finding.code} {finding.subject}: {finding.sentence}" for finding in self.status.assessment.findings]

@@ -63,7 +63,7 @@ async def test_a_pool_is_moved_when_it_has_to_be_and_only_then(release: str, war
     options = {"arc_version": release, "min_runners": warm}
     rig = Rig(tmp_path, interval=300.0, duration=900.0, options=options)
     status = await rig.run(1200.0)
-    assert (rig.codes(), rig.switches()) == (set(), ()), rig.told()
+    assert (rig.codes(), rig.switches()) == (set(), ()), rig.describe()
     assert all(one.ready for one in status.assessment.readiness.values())
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(400.0, until=lambda _: rig.serving() == {AWAY})

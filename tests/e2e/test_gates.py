@@ -47,7 +47,7 @@ async def ask(rig: Rig, verb: Verb, target: str = "linux", *, dry_run: bool = Fa
 
 async def test_at_rest_nothing_is_found_and_nothing_is_written(rig: GateRig) -> None:
     await rig.run(SETTLED)
-    assert rig.codes() == set(), rig.told()
+    assert rig.codes() == set(), rig.describe()
     assert rig.serving() == {HOME}
     assert rig.world.github.landed == []
     assert rig.status is not None
@@ -60,7 +60,7 @@ async def test_a_sick_region_is_left_and_one_goes_back_by_hand(rig: GateRig) -> 
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(LONG_ENOUGH, ended)
     (switch,) = rig.switches()
-    assert (switch.kind, switch.outcome) == (SwitchKind.FAILOVER, Outcome.DONE), rig.told()
+    assert (switch.kind, switch.outcome) == (SwitchKind.FAILOVER, Outcome.DONE), rig.describe()
     assert rig.serving() == {AWAY}
     rig.world.faults.clear("runners_pending", cluster=HOME)
     await rig.run(LONG_ENOUGH)
@@ -93,7 +93,7 @@ async def test_a_fence_undone_by_others_is_restored_three_times(rig: GateRig) ->
     await rig.run(120.0)
     assert HOME in rig.serving(), "the fourth time it is theirs"
     assert rig.status is not None
-    assert rig.status.pools["linux"].phase is Phase.NEEDS_HUMAN, rig.told()
+    assert rig.status.pools["linux"].phase is Phase.NEEDS_HUMAN, rig.describe()
 
 
 @pytest.mark.parametrize("kind", [MovingRig, VariableRig])
@@ -106,7 +106,7 @@ async def test_a_scale_set_moved_to_an_unknown_group_alerts_and_blocks(tmp_path:
     else:
         rig.world.github.home.variables.set("LINUX_RUNNER", "ubuntu-latest")
     await rig.run(120.0)
-    assert rig.codes() & {"ScaleSetMoved", "GateOutOfPlace"}, rig.told()
+    assert rig.codes() & {"ScaleSetMoved", "GateOutOfPlace"}, rig.describe()
     answer = await ask(rig, Verb.SWITCHOVER, to=AWAY)
     assert (answer.state, answer.code) == (RequestState.REFUSED, "gate-unknown"), answer
 
@@ -146,7 +146,7 @@ async def test_a_variable_hidden_by_a_repository_is_reported(tmp_path: Path) -> 
     assert web is not None
     rig.world.github.home.of_repository(web.id).set("LINUX_RUNNER", "linux-eu")
     await rig.run(SETTLED)
-    assert "GateOutOfPlace" in rig.codes(), rig.told()
+    assert "GateOutOfPlace" in rig.codes(), rig.describe()
     answer = await ask(rig, Verb.SWITCHOVER, to=AWAY)
     assert (answer.code, "hidden in acme/web" in answer.answer) == ("no-ready-target", True), answer
 
@@ -162,7 +162,7 @@ async def test_a_member_whose_scale_set_is_gone_at_github_is_left(tmp_path: Path
         answer = await ask(rig, Verb.FAILOVER, to=AWAY)
         assert answer.state is RequestState.DONE, answer.answer
     await rig.run(LONG_ENOUGH, until=ended)
-    assert [one.outcome for one in rig.switches()] == [Outcome.DONE], rig.told()
+    assert [one.outcome for one in rig.switches()] == [Outcome.DONE], rig.describe()
     rig.world.faults.clear("scale_set_deleted")
     await rig.run(120.0)
     assert rig.serving() == {AWAY}

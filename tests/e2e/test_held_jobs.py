@@ -25,7 +25,7 @@ async def test_a_held_job_confirms_no_dark_region(tmp_path: Path, *, by_webhooks
     rig.world.faults.start("api_unreachable", cluster=HOME)
     kinds = set()
     await rig.run(600, watch=lambda status: kinds.add(status.decisions["linux"].kind))
-    assert "ClusterUnreachable" in rig.codes(), rig.told()
-    assert "RegionDark" not in rig.codes(), rig.told()
+    assert "ClusterUnreachable" in rig.codes(), rig.describe()
+    assert "RegionDark" not in rig.codes(), rig.describe()
     assert kinds.isdisjoint({DecisionKind.SWITCH, DecisionKind.PROPOSE}), kinds
     assert (HOME in rig.serving(), rig.switches()) == (True, ())

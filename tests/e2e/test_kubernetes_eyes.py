@@ -70,7 +70,7 @@ async def test_a_dark_region_is_left_although_a_load_balancer_still_answers_for_
     await rig.run(SETTLED)
     rig.world.faults.start("region_dark", cluster=HOME)
     status = await rig.run(1200.0, lambda status: rig.serving() == {AWAY} and not status.running)
-    assert rig.serving() == {AWAY}, rig.told()
+    assert rig.serving() == {AWAY}, rig.describe()
     assert any("503" in text for text in evidence(status, "RegionDark"))
 
 

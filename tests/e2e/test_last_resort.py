@@ -67,7 +67,7 @@ async def test_in_mode_observe_the_named_command_brings_the_jobs_there_and_anoth
     lose(rig, HOME, AWAY)
     status = await rig.run(LONG_ENOUGH, waits)
     way_out = f"{COST} can run the jobs: `arc-monitor failover linux`"
-    assert (document(status).headline.remedy, there(rig)) == (way_out, {HOME}), rig.told()
+    assert (document(status).headline.remedy, there(rig)) == (way_out, {HOME}), rig.describe()
     assert way_out in told(status)
 
     answered = await ask(rig, Verb.FAILOVER)

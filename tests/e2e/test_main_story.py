@@ -22,7 +22,7 @@ def started(rig: Rig, cluster: str, since: float) -> int:
 async def test_the_main_story(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
-    assert (rig.codes(), rig.serving()) == (set(), {HOME}), rig.told()
+    assert (rig.codes(), rig.serving()) == (set(), {HOME}), rig.describe()
 
     rig.world.faults.start("session_conflict", cluster=AWAY, scale_set="linux", victim=HOME)
     status = await rig.run(60.0, rig.found("DuplicateScaleSet"))
@@ -32,7 +32,7 @@ async def test_the_main_story(tmp_path: Path) -> None:
     assert AWAY in conflict.sentence
     rig.world.faults.clear("session_conflict")
     await rig.run(600.0)
-    assert (rig.codes(), rig.switches(), rig.world.github.landed) == (set(), (), []), rig.told()
+    assert (rig.codes(), rig.switches(), rig.world.github.landed) == (set(), (), []), rig.describe()
 
     rig.world.faults.start("runners_pending", cluster=HOME)
     half_dead = rig.clock.now()

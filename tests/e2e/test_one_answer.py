@@ -92,4 +92,4 @@ async def check_agrees(rig):
         if not missing or "DuplicateScaleSet" in codes:
             return
         rig.clock.advance(20.0)
-    pytest.fail(f"check does not report {missing}:\n{rig.told()}")
+    pytest.fail(f"check does not report {missing}:\n{rig.describe()}")

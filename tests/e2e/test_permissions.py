@@ -99,7 +99,7 @@ async def test_it_works_with_exactly_what_the_table_names(name: str, app: bool, 
     case = CASES[name]
     rig = case.set_up(tmp_path, app=app)
     status = await rig.run(SETTLED)
-    assert rig.codes() == set(), rig.told()
+    assert rig.codes() == set(), rig.describe()
     assert [gap for seen in status.snapshot.github.values() for gap in seen.gaps] == []
     assert not [row for row in await rows(rig) if row.area == "github acme" and row.result is Result.FAIL]
     if case.mode == "auto":

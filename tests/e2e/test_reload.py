@@ -45,7 +45,7 @@ def without(rig: Rig, cluster: str) -> dict[str, Any]:
 async def settled(tmp_path: Path, **more: Any) -> Rig:
     rig = Rig(tmp_path, **more)
     await rig.run(SETTLED)
-    assert not rig.codes(), rig.told()
+    assert not rig.codes(), rig.describe()
     return rig
 
 
@@ -231,7 +231,7 @@ async def test_any_course_of_configurations_moves_nothing(tmp_path: Path, seed: 
     assert {name: (state.epoch, state.open) for name, state in kept.items()} == {
         name: (state.epoch, state.open) for name, state in desired.items()
     }
-    assert not rig.switches(), rig.told()
+    assert not rig.switches(), rig.describe()
     assert (await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)).code == "ok", "it still switches when told to"
 
 
@@ -246,7 +246,7 @@ async def test_a_cluster_that_gets_another_name_goes_on_being_protected(tmp_path
     assert (newest.what, newest.sentence) == ("adopted", f"open in {HOME}, as it no longer has a member in eu-old")
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(600.0)
-    assert rig.serving() == {AWAY}, rig.told()
+    assert rig.serving() == {AWAY}, rig.describe()
 
 
 async def test_a_fence_outlives_the_old_name_of_the_cluster_that_took_over(tmp_path: Path) -> None:

@@ -37,7 +37,7 @@ def flown(tmp_path_factory: pytest.TempPathFactory) -> Flight:
     """A daemon that has recorded a half-dead region, the failover away from it, and the quiet after."""
     rig = Rig(tmp_path_factory.mktemp("flown"), recorded=True)
     statuses = asyncio.run(half_dead(rig))
-    assert [intent.outcome for intent in rig.switches()] == ["done"], rig.told()
+    assert [intent.outcome for intent in rig.switches()] == ["done"], rig.describe()
     return rig, statuses
 
 

@@ -36,7 +36,7 @@ async def test_idle_runners_at_the_limit_are_not_called_busy(site):
     job = site.job("linux")
     alerts = await site.watch(8 * MINUTE)
     pages = [finding for finding in alerts.values() if finding.severity == "page"]
-    assert any("patch ephemeralrunnerset" in hint for finding in pages for hint in finding.hints), site.rig.told()
+    assert any("patch ephemeralrunnerset" in hint for finding in pages for hint in finding.hints), site.rig.describe()
     place = await site.explain(job)
     assert place.stuck
     assert "5 idle runners" in place.sentence

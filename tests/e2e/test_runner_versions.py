@@ -36,7 +36,7 @@ async def test_the_end_of_a_version_is_announced_and_never_left_for_a_standby_wi
         watched.append(check.passed if check else None)
 
     status = await rig.run(480.0, watch=watch)
-    assert rig.found(code)(status), rig.told()
+    assert rig.found(code)(status), rig.describe()
     assert {True, False} == set(watched)
     assert (rig.serving(), rig.world.github.landed) == ({HOME}, [])
 

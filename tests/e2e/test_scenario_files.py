@@ -36,7 +36,7 @@ async def test_scenario(name: str, tmp_path: Path) -> None:
             await play(scenario, tmp_path)
         return
     wrong, rig = await play(scenario, tmp_path)
-    assert wrong == [], rig.told()
+    assert wrong == [], rig.describe()
 
 
 def test_every_id_of_the_catalogue_has_a_file_of_its_own() -> None:

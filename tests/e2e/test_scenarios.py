@@ -71,4 +71,4 @@ async def test_restarted_daemon_does_not_take_a_fenced_failed_member_for_healthy
     rig.crash()
     watch = Watch(rig)
     await rig.run(600, watch=watch)
-    assert "ReturnedMember" not in watch.first, rig.told()
+    assert "ReturnedMember" not in watch.first, rig.describe()

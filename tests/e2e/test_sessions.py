@@ -61,7 +61,7 @@ async def test_one_cluster_alone_gets_no_advice_that_harms_another(
 
     status = await rig.run(700.0, watch=watch)
     finding = rig.found(code)(status)
-    assert finding is not None, rig.told()
+    assert finding is not None, rig.describe()
     assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
     assert rig.codes() == {code}
     assert not [hint for hint in advice if is_command(hint) and "autoscalingrunnerset" in hint]

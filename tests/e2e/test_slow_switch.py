@@ -42,7 +42,7 @@ async def test_a_long_cycle_of_our_own_making_is_no_lateness(tmp_path: Path) -> 
     await rig.run(900, done)
     await rig.run(60, done)
     assert rig.serving() == {AWAY}
-    assert healths == {Health.HEALTHY}, rig.told()
+    assert healths == {Health.HEALTHY}, rig.describe()
 
 
 async def test_a_cycle_that_comes_late_for_no_such_reason_is(tmp_path: Path) -> None:

@@ -48,7 +48,7 @@ async def test_a_fault_of_45_seconds_moves_no_pool_however_quick_its_runners_are
     await rig.run(45.0)
     rig.world.faults.clear(fault, cluster=HOME)
     await rig.run(300.0)
-    assert not rig.switches(), rig.told()
+    assert not rig.switches(), rig.describe()
 
 
 @pytest.mark.parametrize("known", [True, False])
@@ -57,7 +57,7 @@ async def test_a_region_is_not_left_because_its_nodes_take_eight_minutes(tmp_pat
     await experienced(rig, *(480,) * (3 if known else 0))
     rig.world.faults.start("runners_slow", cluster=HOME, seconds=480.0, count=10_000)
     status = await rig.run(1500.0)
-    assert bool(rig.switches()) is not known, rig.told()
+    assert bool(rig.switches()) is not known, rig.describe()
     # A start that counted as an outage is not learned as normal.
     assert (480 <= status.assessment.starts[f"linux@{HOME}"].slowest[-1] <= 500) is known
 
@@ -69,7 +69,7 @@ async def test_a_new_pool_whose_first_node_takes_seven_minutes_is_not_left_witho
     status = await rig.run(1200.0, lambda status: status.decisions["linux"].kind is DecisionKind.PROPOSE)
     assert [block.code for block in status.decisions["linux"].blocks] == [BlockCode.ASK_FIRST]
     await rig.run(300.0)
-    assert not rig.switches(), rig.told()
+    assert not rig.switches(), rig.describe()
 
 
 @pytest.mark.parametrize("node", [False, True])
@@ -80,7 +80,7 @@ async def test_a_node_that_is_on_its_way_is_awaited(tmp_path: Path, *, node: boo
     status = await rig.run(200.0)
     assert (status.assessment.flows[f"linux@{HOME}"].service is Service.SLOW) is node
     await rig.run(300.0)
-    assert bool(rig.switches()) is not node, rig.told()
+    assert bool(rig.switches()) is not node, rig.describe()
 
 
 @pytest.mark.parametrize("both", [True, False])
@@ -92,8 +92,8 @@ async def test_runners_that_do_not_start_are_certain_once_github_agrees(tmp_path
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(115.0)
     blocks = {block.code for block in status.decisions["linux"].blocks}
-    assert status.assessment.member(f"linux@{HOME}").health is Health.FAILED, rig.told()
-    assert (blocks == {BlockCode.MODE_OBSERVE}) is both, rig.told()
+    assert status.assessment.member(f"linux@{HOME}").health is Health.FAILED, rig.describe()
+    assert (blocks == {BlockCode.MODE_OBSERVE}) is both, rig.describe()
 
 
 async def test_learned_start_times_survive_a_failed_read_of_the_store(tmp_path: Path, monkeypatch) -> None:

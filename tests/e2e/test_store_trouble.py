@@ -47,7 +47,7 @@ async def test_a_full_disk_blocks_a_switch_by_name_until_there_is_room(
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(900)
     assert rig.serving() == {HOME}
-    assert BlockCode.STORE_UNWRITABLE in {block.code for block in status.decisions["linux"].blocks}, rig.told()
+    assert BlockCode.STORE_UNWRITABLE in {block.code for block in status.decisions["linux"].blocks}, rig.describe()
     assert "StoreUnwritable" in rig.codes()
     disk.full = False
     await rig.run(900, lambda _: rig.serving() == {AWAY})
@@ -85,7 +85,7 @@ async def test_a_store_with_room_for_small_writes_alone_blocks_a_switch_by_name(
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(900)
     assert rig.serving() == {HOME}
-    assert BlockCode.STORE_UNWRITABLE in {block.code for block in status.decisions["linux"].blocks}, rig.told()
+    assert BlockCode.STORE_UNWRITABLE in {block.code for block in status.decisions["linux"].blocks}, rig.describe()
     rig.store._connection.execute(f"PRAGMA max_page_count = {pages + 1000}")
     await rig.run(900, lambda _: rig.serving() == {AWAY})
 

@@ -52,7 +52,7 @@ async def test_a_new_file_with_a_fault_that_no_rule_knows_is_judged_rightly(
     path = tmp_path / "X9-gremlins.yaml"
     path.write_text(FILE)
     wrong, rig = await play(read(path), tmp_path)
-    assert wrong == [], rig.told()
+    assert wrong == [], rig.describe()
 
 
 async def test_the_same_fault_everywhere_moves_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -67,4 +67,4 @@ async def test_the_same_fault_everywhere_moves_nothing(tmp_path: Path, monkeypat
     path = tmp_path / "X9-gremlins.yaml"
     path.write_text(FILE[:begin] + both + expected + FILE[end:].replace("never:\n", "never:\n  switch: true\n"))
     wrong, rig = await play(read(path), tmp_path)
-    assert wrong == [], rig.told()
+    assert wrong == [], rig.describe()

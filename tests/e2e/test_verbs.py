@@ -25,7 +25,7 @@ async def ready(tmp_path: Path, **changes: object) -> Rig:
     layout = "active-active" if changes.get("serve") == "all" else "group-per-cluster"
     rig = Rig(tmp_path, changes={"defaults": changes}, layout=layout)
     await rig.run(SETTLED)
-    assert rig.codes() <= {"UnevenLoad"}, rig.told()
+    assert rig.codes() <= {"UnevenLoad"}, rig.describe()
     return rig
 
 
@@ -118,7 +118,7 @@ async def test_a_drained_standby_is_no_target_until_its_time_is_over(tmp_path: P
     assert landed(rig) == []
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(600)
-    assert BlockCode.NO_READY_TARGET in {block.code for block in status.decisions["linux"].blocks}, rig.told()
+    assert BlockCode.NO_READY_TARGET in {block.code for block in status.decisions["linux"].blocks}, rig.describe()
     await rig.run(1500, lambda _: rig.serving() == {AWAY})
     assert rig.clock.now() > float(until)
 
@@ -289,7 +289,7 @@ async def test_a_drill_tries_the_standby_and_never_shuts_the_active_member(tmp_p
     found = await rig.store.request(name)
     (drill,) = rig.switches()
     assert found is not None
-    assert (drill.kind, drill.outcome, lists(rig)) == (SwitchKind.DRILL, Outcome.DONE, before), rig.told()
+    assert (drill.kind, drill.outcome, lists(rig)) == (SwitchKind.DRILL, Outcome.DONE, before), rig.describe()
     assert rig.status is not None
     state = rig.status.pools["linux"]
     assert (state.open, state.drill_passed_at) == ((HOME,), drill.finished_at)
@@ -314,7 +314,7 @@ async def test_a_scheduled_drill_comes_round_and_not_while_anything_is_unwell(tm
     rig.world.faults.clear("status_incident")
     await rig.run(2400)
     drills = [one for one in rig.switches() if one.kind is SwitchKind.DRILL]
-    assert len(drills) == 2, rig.told()
+    assert len(drills) == 2, rig.describe()
     assert {one.automatic for one in drills} == {True}
     assert rig.serving() == {HOME}
 

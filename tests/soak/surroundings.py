@@ -106,7 +106,7 @@ class SlowRig(SoakRig):
                 return self.status
             await asyncio.sleep(max(0.1, min(began + cycle, end) - self.clock.now()))
         assert self.status is not None
-        assert until is None or until(self.status), self.told()
+        assert until is None or until(self.status), self.describe()
         return self.status
 
     async def _poll(self, target: str) -> None:
