@@ -35,7 +35,7 @@ class GateRig(Rig):
         return {"runner_group": f"arc-{cluster}"}
 
     def undo_fence(self) -> None:
-        """What somebody else does to a fence."""
+        """Change the fence externally."""
 
     def let_in(self, cluster: str) -> None:
         """Somebody opens a member's gate by hand."""
@@ -54,7 +54,7 @@ class MovingRig(GateRig):
         self.move(AWAY, f"parked-{SHORT[AWAY]}")
 
     def move(self, cluster: str, group: str, pool: str = "linux") -> None:
-        """What somebody does by hand."""
+        """Make the change manually."""
         found = self.world.github.groups.named(group)
         assert found is not None
         self.world.github.update_scale_set(self.world.scale_set(cluster, pool).id, found.id, None)

@@ -22,7 +22,7 @@ from monitor.store.kubernetes.store import KubernetesStore
 
 
 class Way(Door):
-    """One replica's way to GitHub; it tells what is written there. Only a cycle's requests count for ``last``.
+    """One replica's connection to GitHub, which reports its writes. Only a cycle's requests count for ``last``.
 
     Attributes:
         cycling: a cycle runs, and not a poll.
@@ -103,7 +103,7 @@ class Replicas:
         return next(replica for replica in self.all if replica.alive and not replica.leads)
 
     def _wrote(self, name: str, call: str) -> None:
-        """Nobody else may believe in leadership when somebody writes."""
+        """Assert that no other replica holds leadership during a write."""
         self.writes.append((self.clock.now(), name, call))
         (writer,) = (replica for replica in self.all if replica.name == name)
         assert writer.lease.remaining() >= self.rig.settings.fleet.timing.request_timeout
@@ -145,7 +145,7 @@ class Replicas:
         assert until is None, "it did not become so"
 
     async def healthy(self) -> None:
-        """Everything is well and somebody leads; long enough that a fault may lead to a switch."""
+        """Run until there is a leader and an outage could trigger a switch."""
         await self.run(120)
         assert self.leader.status is not None
 

@@ -32,7 +32,7 @@ START = 1_800_000_000.0
 HOME, AWAY = "eu-west", "us-east"
 CLUSTERS = frozenset({HOME, AWAY})
 SETTLED = 120.0
-"""Seconds after which a new daemon has adopted its pools, and finds a world without a fault to be well."""
+"""Seconds after which a new daemon has adopted its pools, and finds a world without a fault healthy."""
 
 ONE_STEP = {"defaults": {"overflow": "never"}}
 """Configuration for tests of a failover that opens its target itself."""
@@ -43,7 +43,7 @@ GITHUB_API = "https://github.example/api/v3"
 
 
 class HeldLease:
-    """Leadership that nobody contests."""
+    """An uncontested lease."""
 
     async def acquire(self) -> bool:
         return True
@@ -85,7 +85,7 @@ class Door:
         await self._app(scope, receive, send)
 
     async def _nowhere(self, message: Any) -> None:
-        """The answer reaches nobody."""
+        """Discard the response."""
 
 
 @dataclass
@@ -113,7 +113,7 @@ class Rig:
     options: Mapping[str, Any] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        if not structlog.is_configured():  # hours of debugging lines cost more than what they tell of
+        if not structlog.is_configured():  # hours of debug logs are too expensive
             structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.WARNING))
         self.clock = self.make_clock()
         self.world: World = build_world(

@@ -94,7 +94,7 @@ async def test_a_link_in_a_notification_ends_the_outage(tmp_path: Path, mode: st
 
 
 @pytest.mark.full
-async def test_the_page_of_a_follower_takes_it_and_the_leader_carries_it_out(tmp_path: Path) -> None:
+async def test_action_confirmed_on_a_follower_is_run_by_the_leader(tmp_path: Path) -> None:
     replicas = Replicas(tmp_path)
     await replicas.healthy()
     follower, clock = replicas.follower, replicas.clock

@@ -29,7 +29,7 @@ def switch(rig: Rig) -> Intent:
     return found
 
 
-async def test_the_jobs_that_a_failover_left_are_kept_with_it_until_they_run_elsewhere(tmp_path: Path) -> None:
+async def test_stranded_jobs_stay_on_the_failover_until_they_run_elsewhere(tmp_path: Path) -> None:
     rig = await left(tmp_path)
     await rig.run(2 * rig.settings.fleet.thresholds.queue_age + 60)
     behind = switch(rig).stranded
@@ -37,9 +37,9 @@ async def test_the_jobs_that_a_failover_left_are_kept_with_it_until_they_run_els
     assert {job.member for job in behind.standing} == {f"linux@{HOME}"}
     assert f"`arc-monitor stranded linux@{HOME}`" in incident(switch(rig))
     assert rig.status is not None
-    (told,) = (one for one in document(rig.status).switches if one.kind == "failover")
-    assert told.stranded is not None
-    assert [job.job for job in told.stranded.jobs] == [job.id for job in behind.jobs]
+    (reported,) = (one for one in document(rig.status).switches if one.kind == "failover")
+    assert reported.stranded is not None
+    assert [job.job for job in reported.stranded.jobs] == [job.id for job in behind.jobs]
     assert (await ask(rig, Verb.STRANDED, "", rescue="true")).code == "ok"
     await rig.run(rig.settings.fleet.thresholds.queue_age + 60)
     after = switch(rig).stranded
@@ -47,7 +47,7 @@ async def test_the_jobs_that_a_failover_left_are_kept_with_it_until_they_run_els
     assert ([job.id for job in after.jobs], after.standing) == ([job.id for job in behind.jobs], ())
 
 
-async def test_a_github_that_does_not_answer_leaves_them_unknown_and_not_none(tmp_path: Path) -> None:
+async def test_stranded_jobs_are_unknown_while_github_is_unreachable(tmp_path: Path) -> None:
     rig = await left(tmp_path, lambda status: status.switches and shut_members(status.switches[-1]))
     rig.world.faults.start("github_errors")
     await rig.run(60)

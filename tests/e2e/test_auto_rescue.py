@@ -251,7 +251,7 @@ async def test_limits_leave_the_other_jobs_in_the_headline(tmp_path: Path, autom
 
 @pytest.mark.full
 @pytest.mark.parametrize("brake", ["pause", "kill switch"])
-async def test_nothing_is_cancelled_until_the_brake_is_released(tmp_path: Path, brake: str) -> None:
+async def test_nothing_is_cancelled_while_re_runs_are_blocked(tmp_path: Path, brake: str) -> None:
     outage = await Outage(tmp_path, {"kill_switch_file": "STOP"}).start()
     (job,) = outage.strand()
     await outage.fail_over()

@@ -19,13 +19,13 @@ class WithWorkflow(Rig):
     """Its pool names a canary workflow; no user's job comes."""
 
     def document(self) -> dict[str, object]:
-        told = json.loads(json.dumps(super().document()))
-        told["github"]["acme"]["url"] = "https://github.com/acme"  # a GHES does not tell which run it has become
-        told["pools"]["linux"]["canary_workflow"] = "canary/try-runner.yaml@main"
-        return dict(told)
+        config = json.loads(json.dumps(super().document()))
+        config["github"]["acme"]["url"] = "https://github.com/acme"  # GHES does not return the ID of the run
+        config["pools"]["linux"]["canary_workflow"] = "canary/try-runner.yaml@main"
+        return dict(config)
 
 
-async def test_a_quiet_pool_is_proven_by_a_run_that_is_asked_for_once(tmp_path: Path) -> None:
+async def test_idle_pool_is_verified_by_one_canary_run(tmp_path: Path) -> None:
     rig = WithWorkflow(tmp_path, interval=0)
     await rig.run(SETTLED)
     answer = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)
@@ -44,7 +44,7 @@ async def test_a_quiet_pool_is_proven_by_a_run_that_is_asked_for_once(tmp_path: 
     assert [one.group_name for one in rig.world.jobs.all()][-1] == f"arc-{HOME}"
 
 
-async def test_where_none_can_be_run_the_switch_is_incomplete(tmp_path: Path) -> None:
+async def test_switch_is_incomplete_if_the_canary_cannot_run(tmp_path: Path) -> None:
     rig = WithWorkflow(tmp_path, interval=0)
     await rig.run(SETTLED)
     canary = rig.world.github.repository(CANARY)
@@ -56,7 +56,7 @@ async def test_where_none_can_be_run_the_switch_is_incomplete(tmp_path: Path) ->
     assert switch.canaries == (f"linux@{AWAY}",)
 
 
-async def test_without_one_nothing_is_run(tmp_path: Path) -> None:
+async def test_nothing_is_dispatched_without_a_canary_workflow(tmp_path: Path) -> None:
     rig = Rig(tmp_path, interval=0)
     await rig.run(SETTLED)
     answer = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)

@@ -15,7 +15,7 @@ async def facts_of(rig):
 
 
 @pytest.mark.parametrize(("token", "warns"), [("github_pat_limited", True), ("ghp_classic", False)])
-async def test_check_warns_of_credentials_that_may_see_a_part_of_a_list(tmp_path, token, warns):
+async def test_check_warns_of_credentials_with_partial_visibility(tmp_path, token, warns):
     rig = Rig(tmp_path)
     github = rig.world.github
     github.tokens[token] = github.tokens[github.token]

@@ -87,7 +87,7 @@ async def test_a_cool_down_outlives_a_change_of_clocks(tmp_path: Path, off: floa
     assert blocks[BlockCode.COOL_DOWN].clears_at == pytest.approx(switch.created_at + HOUR + off, abs=1.0)
 
 
-async def test_nothing_stored_is_judged_before_github_has_told_the_time(tmp_path: Path) -> None:
+async def test_stored_times_are_not_evaluated_before_githubs_clock_is_read(tmp_path: Path) -> None:
     rig = Rig(tmp_path, changes={"defaults": {"mode": "propose", "overflow": "never"}})
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)

@@ -55,7 +55,7 @@ async def test_at_rest_nothing_is_found_and_nothing_is_written(rig: GateRig) -> 
 
 
 @pytest.mark.full
-async def test_a_sick_region_is_left_and_one_goes_back_by_hand(rig: GateRig) -> None:
+async def test_unhealthy_region_fails_over_and_fails_back_manually(rig: GateRig) -> None:
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(LONG_ENOUGH, ended)
@@ -68,7 +68,7 @@ async def test_a_sick_region_is_left_and_one_goes_back_by_hand(rig: GateRig) -> 
     assert (answer.code, rig.serving()) == ("ok", {HOME}), answer
 
 
-async def test_a_planned_switch_is_rehearsed_with_the_very_calls_that_it_makes(rig: GateRig) -> None:
+async def test_dry_run_lists_the_calls_that_the_switchover_makes(rig: GateRig) -> None:
     await rig.run(SETTLED)
     plan = await ask(rig, Verb.SWITCHOVER, dry_run=True, to=AWAY)
     assert (plan.code, rig.serving()) == ("ok", {HOME}), plan
@@ -82,7 +82,7 @@ async def test_a_planned_switch_is_rehearsed_with_the_very_calls_that_it_makes(r
     assert len(sent) == plan.answer.count("PATCH ") + plan.answer.count("PUT ")
 
 
-async def test_a_fence_undone_by_others_is_restored_three_times(rig: GateRig) -> None:
+async def test_externally_reverted_fence_is_restored_three_times(rig: GateRig) -> None:
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(LONG_ENOUGH, ended)
@@ -131,7 +131,7 @@ async def test_a_name_that_is_taken_in_the_parking_group_is_refused_before_anyth
     assert (answer.code, rig.serving()) == ("parking-taken", {HOME}), answer
 
 
-async def test_the_one_that_a_variable_names_can_not_be_drained(tmp_path: Path) -> None:
+async def test_member_named_by_the_variable_cannot_be_drained(tmp_path: Path) -> None:
     rig = VariableRig(tmp_path)
     await rig.run(SETTLED)
     answer = await ask(rig, Verb.DRAIN, AWAY)
@@ -152,7 +152,7 @@ async def test_a_variable_hidden_by_a_repository_is_reported(tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize("asked", [False, True])
-async def test_a_member_whose_scale_set_is_gone_at_github_is_left(tmp_path: Path, *, asked: bool) -> None:
+async def test_scale_set_deleted_at_github_triggers_failover(tmp_path: Path, *, asked: bool) -> None:
     """Its gate can't be read any more, and no job gets in. Once ARC has registered it again it stays fenced."""
     rig = MovingRig(tmp_path)
     await rig.run(SETTLED)

@@ -28,7 +28,7 @@ async def test_a_listener_that_restarts_every_quarter_of_an_hour_alerts_but_star
     assert rig.switches() == ()
 
 
-async def test_a_conflict_is_named_within_a_minute(tmp_path: Path) -> None:
+async def test_conflict_is_detected_within_a_minute(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(120.0)
     rig.world.faults.start("session_conflict", cluster=AWAY, scale_set="linux", victim=HOME)
@@ -54,7 +54,7 @@ async def test_evidence_quotes_the_errors_of_pending_pods(tmp_path: Path) -> Non
     assert any("Pending Unschedulable: 0/3 nodes are available" in text for text in evidence(status, "RunnersPending"))
 
 
-async def test_a_dark_region_is_left_although_a_load_balancer_still_answers_for_it(
+async def test_down_region_fails_over_although_its_load_balancer_responds(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     asked = KubeApi.get

@@ -48,7 +48,7 @@ def lose(rig: ScenarioRig, *clusters: str) -> None:
         rig.world.faults.start("region_dark", cluster=name)
 
 
-def told(status: Status) -> str:
+def rendered(status: Status) -> str:
     """Everything that ``status`` and ``explain linux`` print."""
     made = document(status)
     console = Console(width=200, record=True, file=StringIO())
@@ -60,15 +60,15 @@ def waits(status: Status) -> bool:
     return bool(status.decisions["linux"].remedy)
 
 
-async def test_in_mode_observe_the_named_command_brings_the_jobs_there_and_another_one_back(tmp_path: Path) -> None:
+async def test_observe_mode_suggests_commands_to_move_to_hosted_runners_and_back(tmp_path: Path) -> None:
     rig = rig_of(tmp_path, mode="observe")
     await rig.run(SETTLED)
-    assert COST in told(await rig.run(15.0))
+    assert COST in rendered(await rig.run(15.0))
     lose(rig, HOME, AWAY)
     status = await rig.run(LONG_ENOUGH, waits)
     way_out = f"{COST} can run the jobs: `arc-monitor failover linux`"
     assert (document(status).headline.remedy, there(rig)) == (way_out, {HOME}), rig.describe()
-    assert way_out in told(status)
+    assert way_out in rendered(status)
 
     answered = await ask(rig, Verb.FAILOVER)
     assert (answered.code, there(rig)) == ("ok", {HOSTED}), answered
@@ -79,7 +79,7 @@ async def test_in_mode_observe_the_named_command_brings_the_jobs_there_and_anoth
     assert made.headline.title.endswith(f"jobs are stranded in {HOME}"), made.headline
     assert f"linux moved to {COST}; new jobs go there" in made.headline.sentence
     assert (made.headline.attention, pool.last_day[-1].state) == ("now", "serves")
-    assert f"New jobs go to {COST}. An operator has to move them back" in told(status)
+    assert f"New jobs go to {COST}. An operator has to move them back" in rendered(status)
     ran = [job for job in rig.world.jobs.all() if job.group_name == HOSTED_GROUP]
     assert {job.label for job in ran} == {"ubuntu-latest"}
     assert any(job.conclusion == "success" for job in ran)
@@ -88,7 +88,7 @@ async def test_in_mode_observe_the_named_command_brings_the_jobs_there_and_anoth
     status = await rig.run(LONG_ENOUGH, lambda now: now.decisions["linux"].back)
     assert there(rig) == {HOSTED}, "nothing is written in mode observe"
     back = f"arc-monitor switchover linux --to {AWAY}"
-    assert f"Waits for an operator: `{back}`" in told(status)
+    assert f"Waits for an operator: `{back}`" in rendered(status)
     assert (await ask(rig, Verb.SWITCHOVER, to=AWAY)).code == "ok"
     assert there(rig) == {AWAY}
 
@@ -120,7 +120,7 @@ async def test_maintenance_of_every_region_with_a_pause(tmp_path: Path) -> None:
     await rig.run(LONG_ENOUGH, lambda _: there(rig) == {AWAY})
 
 
-async def test_a_variable_that_others_set_to_a_dead_region_is_corrected(tmp_path: Path) -> None:
+async def test_variable_set_externally_to_a_down_region_is_corrected(tmp_path: Path) -> None:
     rig = rig_of(tmp_path)
     await rig.run(SETTLED)
     lose(rig, HOME)
@@ -145,7 +145,7 @@ async def test_a_pool_with_one_region_needs_no_other(tmp_path: Path) -> None:
 
 
 @pytest.mark.full
-async def test_a_region_that_has_recovered_saves_their_cost(tmp_path: Path) -> None:
+async def test_jobs_leave_hosted_runners_when_a_region_recovers(tmp_path: Path) -> None:
     rig = rig_of(tmp_path, cooldown="10m")
     await rig.run(SETTLED)
     lose(rig, HOME)
@@ -157,7 +157,7 @@ async def test_a_region_that_has_recovered_saves_their_cost(tmp_path: Path) -> N
     assert [one.target for one in status.switches] == [(AWAY,), (HOME,)]
 
 
-async def test_an_operator_who_names_them_by_hand_is_told_what_that_means(tmp_path: Path) -> None:
+async def test_manual_switch_to_hosted_runners_explains_the_consequences(tmp_path: Path) -> None:
     rig = rig_of(tmp_path)
     await rig.run(SETTLED)
     rig.world.github.home.variables.set("LINUX_RUNNER", "ubuntu-latest")

@@ -1,4 +1,4 @@
-"""Whoever was told that automation is paused can rely on it, whatever was decided a moment before."""
+"""A confirmed pause takes effect even if a switch was decided just before."""
 
 from pathlib import Path
 
@@ -11,7 +11,7 @@ from monitor.model.verdict import DecisionKind
 pytestmark = pytest.mark.anyio
 
 
-async def test_a_pause_that_is_answered_holds_the_switch_of_the_same_cycle(tmp_path: Path) -> None:
+async def test_accepted_pause_blocks_a_switch_in_the_same_cycle(tmp_path: Path) -> None:
     rig = Rig(tmp_path, changes=ONE_STEP)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)

@@ -95,7 +95,7 @@ WAYS = [(name, app) for name in CASES for app in (False, True)]
 
 
 @pytest.mark.parametrize(("name", "app"), WAYS, ids=[f"{name}, {'App' if app else 'token'}" for name, app in WAYS])
-async def test_it_works_with_exactly_what_the_table_names(name: str, app: bool, tmp_path: Path) -> None:
+async def test_documented_permissions_are_sufficient(name: str, app: bool, tmp_path: Path) -> None:
     case = CASES[name]
     rig = case.set_up(tmp_path, app=app)
     status = await rig.run(SETTLED)
@@ -133,13 +133,13 @@ TABLE: dict[str, dict[str, str]] = {
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_the_table_is_this(name: str, tmp_path: Path) -> None:
+def test_permission_table_is_as_expected(name: str, tmp_path: Path) -> None:
     case = CASES[name]
     assert case.needs(case.set_up(tmp_path, app=False)) == TABLE[name]
 
 
 UNSHOWN = ("set a variable", False, "organization_actions_variables", "read")
-"""What a fine-grained token may write, GitHub tells nobody, and only writing would show."""
+"""GitHub doesn't expose a fine-grained token's write permissions; only a write would reveal them."""
 
 
 @pytest.mark.parametrize(

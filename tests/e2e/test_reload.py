@@ -53,7 +53,7 @@ def health(status: Status) -> dict[str, Health]:
     return {str(subject): verdict.health for subject, verdict in status.assessment.verdicts.items()}
 
 
-async def test_a_policy_and_a_pace_change_and_nothing_is_forgotten(tmp_path: Path) -> None:
+async def test_changing_policy_and_timing_keeps_state(tmp_path: Path) -> None:
     rig = await settled(tmp_path)
     before = await rig.daemon.cycle()
     writes, ours = len(landed(rig)), lists(rig)
@@ -71,7 +71,7 @@ async def test_a_policy_and_a_pace_change_and_nothing_is_forgotten(tmp_path: Pat
     assert (len(landed(rig)), lists(rig)) == (writes, ours)
 
 
-async def test_a_fault_that_is_being_confirmed_goes_on_being_confirmed(tmp_path: Path) -> None:
+async def test_confirmation_continues_across_a_reload(tmp_path: Path) -> None:
     rig = await settled(tmp_path)
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(60.0)
@@ -102,7 +102,7 @@ def replaced(rig: Rig, **sections: Any) -> None:
     rig.daemon.apply_settings(parse(json.dumps(document), str(rig.folder / "config.yaml")))
 
 
-async def test_a_switch_that_runs_ends_before_its_pool_may_leave(tmp_path: Path) -> None:
+async def test_pool_is_removed_only_after_its_switch_ends(tmp_path: Path) -> None:
     rig = await settled(tmp_path)
     name = await submit(rig, Verb.SWITCHOVER, "linux", to=AWAY)
     while not (await rig.run(rig.settings.fleet.timing.cycle)).running:
@@ -134,8 +134,8 @@ async def test_a_refused_configuration_is_reported_until_a_valid_one_is_in_force
     assert status.snapshot.observer.config == ConfigReading(rig.clock.now(), "")
 
 
-async def test_what_can_not_be_made_is_refused_and_nothing_of_it_is_in_force(tmp_path: Path) -> None:
-    """A CA file is opened only now; its text is wrong, or somebody forgot to mount it."""
+async def test_configuration_that_fails_to_build_is_rejected_entirely(tmp_path: Path) -> None:
+    """A CA file is opened only now; it is invalid or not mounted."""
     rig = await settled(tmp_path)
     base = rig.daemon._base
 
@@ -152,7 +152,7 @@ async def test_what_can_not_be_made_is_refused_and_nothing_of_it_is_in_force(tmp
     assert rig.daemon.settings is before
 
 
-async def test_what_is_wanted_while_another_one_is_looked_at_is_not_lost(
+async def test_reload_requested_during_another_reload_is_not_lost(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     rig = await settled(tmp_path)
@@ -169,7 +169,7 @@ async def test_what_is_wanted_while_another_one_is_looked_at_is_not_lost(
     assert {pool.policy.cooldown for pool in rig.daemon.fleet.pools.values()} == {3 * 3600.0}
 
 
-async def test_a_sick_cluster_may_leave(tmp_path: Path) -> None:
+async def test_unhealthy_cluster_can_be_removed(tmp_path: Path) -> None:
     rig = await settled(tmp_path)
     rig.world.faults.start("api_unreachable", cluster=AWAY)
     await rig.run(200.0)
@@ -178,7 +178,7 @@ async def test_a_sick_cluster_may_leave(tmp_path: Path) -> None:
     assert set((await rig.daemon.cycle()).snapshot.clusters) == {HOME}
 
 
-async def test_a_poll_of_what_has_left_is_not_pinned(tmp_path: Path) -> None:
+async def test_poll_of_a_removed_target_is_discarded(tmp_path: Path) -> None:
     rig = await settled(tmp_path)
     probe = rig.daemon._components.probes.clusters[AWAY]
     poll = probe.poll
@@ -197,7 +197,7 @@ async def test_a_poll_of_what_has_left_is_not_pinned(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("seed", range(3))
-async def test_any_course_of_configurations_moves_nothing(tmp_path: Path, seed: int) -> None:
+async def test_no_sequence_of_reloads_triggers_a_switch(tmp_path: Path, seed: int) -> None:
     """S22: a new configuration changes nothing that is desired."""
     dice = random.Random(seed)  # noqa: S311 - a course to repeat
     rig = await settled(tmp_path, pools=("linux", "gpu"))
@@ -232,10 +232,10 @@ async def test_any_course_of_configurations_moves_nothing(tmp_path: Path, seed: 
         name: (state.epoch, state.open) for name, state in desired.items()
     }
     assert not rig.switches(), rig.describe()
-    assert (await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)).code == "ok", "it still switches when told to"
+    assert (await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)).code == "ok", "it still switches on request"
 
 
-async def test_a_cluster_that_gets_another_name_goes_on_being_protected(tmp_path: Path) -> None:
+async def test_renamed_cluster_stays_protected(tmp_path: Path) -> None:
     rig = await settled(tmp_path)
     state = (await rig.store.pools())["linux"]
     await rig.store.save_pool(replace(state, epoch=1, open=("eu-old",)), expected_epoch=state.epoch)

@@ -51,8 +51,8 @@ def gist(decision: Decision) -> tuple[object, ...]:
     return decision.kind, decision.code, decision.source, decision.target, [block.code for block in decision.blocks]
 
 
-def test_what_was_recorded_is_what_was_seen(flown: Flight) -> None:
-    """Every observation comes back whole; only what tells nothing (how long an answer took) is left out."""
+def test_recording_matches_the_observations(flown: Flight) -> None:
+    """Every observation comes back whole; only response times are left out."""
     rig, statuses = flown
     # While a switch gets on, cycles follow each other at once; a watch is shown the last of them.
     newest = {frame.at: frame for frame in frames(rig.settings.recording.path)}
@@ -71,7 +71,7 @@ def test_what_was_recorded_is_what_was_seen(flown: Flight) -> None:
         }
 
 
-def test_the_same_policy_decides_the_same_again(flown: Flight) -> None:
+def test_same_policy_gives_the_same_decisions(flown: Flight) -> None:
     rig, _ = flown
     walked = list(replay_frames(frames(rig.settings.recording.path), rig.settings.fleet))
     for each in walked:
@@ -85,29 +85,31 @@ def test_the_same_policy_decides_the_same_again(flown: Flight) -> None:
     assert brief(changes(sparing)) == brief(changes(walked))
 
 
-def brief(told: Iterable[DecisionChange]) -> list[tuple[object, ...]]:
-    return [(change.at, change.pool, gist(change.decided)) for change in told]
+def brief(replayed: Iterable[DecisionChange]) -> list[tuple[object, ...]]:
+    return [(change.at, change.pool, gist(change.decided)) for change in replayed]
 
 
 def test_another_policy_differs_where_it_should(flown: Flight) -> None:
-    """Under ``observe`` the recorded switch is only told; nothing is imagined to have moved."""
+    """Under ``observe`` the recorded switch is only reported; no move is assumed."""
     rig, _ = flown
-    told = list(changes(replay_frames(frames(rig.settings.recording.path), under(rig.settings.fleet, Mode.OBSERVE))))
-    switch = next(change for change in told if change.recorded and change.recorded.kind is DecisionKind.SWITCH)
+    replayed = list(
+        changes(replay_frames(frames(rig.settings.recording.path), under(rig.settings.fleet, Mode.OBSERVE)))
+    )
+    switch = next(change for change in replayed if change.recorded and change.recorded.kind is DecisionKind.SWITCH)
     assert switch.differs
     assert switch.decided.kind is DecisionKind.ALERT
     assert switch.decided.source == (HOME,)
-    assert all(change.decided.kind is not DecisionKind.SWITCH for change in told)
+    assert all(change.decided.kind is not DecisionKind.SWITCH for change in replayed)
 
 
 def test_a_switch_that_only_the_replay_makes_counts_for_its_cool_down(tmp_path: Path) -> None:
     rig = Rig(tmp_path, recorded=True, changes={"defaults": {"mode": "observe"}})
     asyncio.run(half_dead(rig))
     assert not rig.switches()
-    told = list(changes(replay_frames(frames(rig.settings.recording.path), under(rig.settings.fleet, Mode.AUTO))))
-    begun = [change for change in told if change.decided.kind is DecisionKind.SWITCH]
+    replayed = list(changes(replay_frames(frames(rig.settings.recording.path), under(rig.settings.fleet, Mode.AUTO))))
+    begun = [change for change in replayed if change.decided.kind is DecisionKind.SWITCH]
     assert len(begun) == 1, [(change.at - START, change.decided.sentence) for change in begun]
-    later = [change.decided for change in told if change.at > begun[0].at]
+    later = [change.decided for change in replayed if change.at > begun[0].at]
     assert BlockCode.COOL_DOWN in {block.code for decision in later for block in decision.blocks}
 
 
@@ -116,7 +118,7 @@ def plain(signal: Signal, at: float) -> Signal:
     return replace(signal, at=at, took=0.0, detail="" if signal.answer is Answer.OK else signal.detail)
 
 
-def test_a_reading_may_begin_in_the_middle(flown: Flight) -> None:
+def test_replay_can_start_mid_recording(flown: Flight) -> None:
     rig, statuses = flown
     whole = list(frames(rig.settings.recording.path))
     part = list(frames(rig.settings.recording.path, since=START + 700.0, until=START + 1000.0))
@@ -128,17 +130,17 @@ def test_the_report_has_the_evidence_and_plots(flown: Flight) -> None:
     rig, _ = flown
     (intent,) = rig.switches()
     begin, end = span_of(intent)
-    told = course(frames(rig.settings.recording.path, since=begin, until=end), rig.settings.fleet, intent)
-    assert told.finding is not None
-    assert told.finding.code == intent.code
-    assert {item.path for item in told.evidence} == {"kubernetes", "github"}
-    last = told.samples[-1]
+    replayed = course(frames(rig.settings.recording.path, since=begin, until=end), rig.settings.fleet, intent)
+    assert replayed.finding is not None
+    assert replayed.finding.code == intent.code
+    assert {item.path for item in replayed.evidence} == {"kubernetes", "github"}
+    last = replayed.samples[-1]
     assert (last.gates["linux@eu-west"], last.gates["linux@us-east"]) == (GateState.SHUT, GateState.OPEN)
-    assert max(sample.waiting["linux"] or 0.0 for sample in told.samples) > 60.0
-    report = incident(intent, (), told)
-    (_, _, before), (_, _, after) = told.jobs
+    assert max(sample.waiting["linux"] or 0.0 for sample in replayed.samples) > 60.0
+    report = incident(intent, (), replayed)
+    (_, _, before), (_, _, after) = replayed.jobs
     assert " wait (oldest " in before
     assert before.startswith("Jobs start within "), "the overflow runs new jobs already"
     assert after.startswith("Jobs usually start within "), "the stranded jobs are still queued"
     assert f": {before}\n" in report
-    assert all(item.text in report for item in told.evidence)
+    assert all(item.text in report for item in replayed.evidence)

@@ -1,4 +1,4 @@
-"""Several replicas: one acts, the others watch; whoever dies or is cut off at whatever moment, another finishes it."""
+"""Several replicas: one acts, the others watch; if the leader crashes or is cut off, another finishes."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -32,7 +32,7 @@ async def about_to_fail_over(folder: Path) -> tuple[Replicas, Replica]:
 
 
 async def is_finished_once(replicas: Replicas) -> None:
-    """One switch, done, told once; and GitHub is as it should be."""
+    """Assert one completed switch, one notification, and the expected state at GitHub."""
     assert replicas.rig.serving() == {AWAY}
     store = management_store(replicas.api, replicas.clock)
     (switch,) = await store.intents(since=0.0)
@@ -55,7 +55,7 @@ def other_leads(replicas: Replicas, gone: Replica) -> bool:
     return any(replica.leads for replica in replicas.all if replica is not gone)
 
 
-async def test_a_follower_watches_and_shows_what_is_wanted(tmp_path: Path) -> None:
+async def test_follower_observes_and_shows_the_desired_state(tmp_path: Path) -> None:
     replicas = Replicas(tmp_path, "abc")
     await replicas.healthy()
     followers = [replica for replica in replicas.all if not replica.leads]
@@ -91,12 +91,12 @@ async def test_a_command_is_answered_by_the_leader_whichever_it_is(tmp_path: Pat
     assert {name for _, name, _ in replicas.writes} <= {"a", "b"}
 
 
-async def test_a_leader_that_leaves_hands_over_within_one_look(tmp_path: Path) -> None:
+async def test_stopping_leader_hands_over_within_one_poll(tmp_path: Path) -> None:
     replicas = Replicas(tmp_path)
     await replicas.healthy()
     leader = replicas.leader
     await leader.daemon.stop()
-    # Its schedule may have had a turn and a renewal due in the moment in which it was told.
+    # Its schedule may have had a turn and a renewal due at the moment of the signal.
     await leader.daemon.take_turn()
     await leader.daemon.renew()
     leader.alive, left = False, replicas.clock.now()
@@ -169,7 +169,7 @@ async def test_a_flapping_api_costs_no_leadership_and_no_switch(tmp_path: Path) 
 
 
 async def test_a_hanging_management_cluster_does_not_affect_observations(tmp_path: Path) -> None:
-    """Who waits for its answers keeps time all the same, and people are told what is wrong elsewhere."""
+    """Cycles stay on time while the store hangs, and other problems are still reported."""
     replicas = Replicas(tmp_path, "a")
     await replicas.healthy()
     (alone,) = replicas.all
@@ -207,7 +207,7 @@ async def test_every_replica_exports_its_last_answer_about_the_lease(tmp_path: P
             assert replica.status.at - RETRY <= answered <= replica.status.at
 
 
-async def test_replicas_with_different_configurations_say_so_and_keep_each_others_switches(tmp_path: Path) -> None:
+async def test_replicas_report_different_configurations_and_keep_each_others_switches(tmp_path: Path) -> None:
     replicas = Replicas(tmp_path, pools=("gpu", "linux"), lacks={"b": "linux"})
     await replicas.healthy()
     knows, lacks = replicas.all

@@ -102,7 +102,7 @@ async def test_jobs_go_on_after_the_wall_clock_was_set_back(monkeypatch) -> None
     assert round(moved.total_seconds()) == 7200
 
 
-def test_jobs_are_spread_over_their_interval_and_always_alike() -> None:
+def test_jobs_are_spread_deterministically_over_their_interval() -> None:
     phases = [phase(f"cluster/{number}", 15.0) for number in range(1000)]
     assert phases == [phase(f"cluster/{number}", 15.0) for number in range(1000)]
     assert all(0 <= item < 15 for item in phases)

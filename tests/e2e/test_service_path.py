@@ -1,4 +1,4 @@
-"""The third path through the whole daemon: what the Actions service tells of scale sets, in simulated time."""
+"""The third path through the whole daemon: what the Actions service reports about scale sets, in simulated time."""
 
 from pathlib import Path
 
@@ -36,14 +36,14 @@ async def test_actions_service_confirms_that_runners_do_not_start(tmp_path: Path
     rig.world.faults.start("runners_pending", cluster=HOME)
     paths: set[Way] = set()
 
-    def told(_: object) -> bool:
+    def confirmed(_: object) -> bool:
         assert rig.status is not None
         for finding in rig.status.assessment.findings:
             if finding.code == "RunnersPending" and finding.subject.name == f"linux@{HOME}":
                 paths.update(finding.paths)
         return {Way.KUBERNETES, Way.SERVICE} <= paths
 
-    await rig.run(1200.0, told)
+    await rig.run(1200.0, confirmed)
 
 
 async def test_a_moved_scale_set_is_found_in_its_new_group(tmp_path: Path) -> None:
@@ -63,7 +63,7 @@ async def test_a_moved_scale_set_is_found_in_its_new_group(tmp_path: Path) -> No
     assert "parked" in moved.sentence
 
 
-async def test_a_dark_region_is_confirmed_by_the_jobs_that_are_bound_to_it(tmp_path: Path) -> None:
+async def test_down_region_is_confirmed_by_its_assigned_jobs(tmp_path: Path) -> None:
     rig = started(tmp_path)
     await rig.run(SETTLED)
     rig.world.faults.start("region_dark", cluster=HOME)

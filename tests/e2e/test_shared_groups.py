@@ -24,7 +24,7 @@ async def ready(folder: Path) -> SharedRig:
     return rig
 
 
-async def test_a_failover_waits_for_an_operator_who_is_told_the_name(tmp_path: Path) -> None:
+async def test_blocked_failover_names_the_affected_scale_set(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     rig.world.faults.start("runners_pending", cluster=HOME, reason="Unschedulable")
     status = await rig.run(600.0, until=lambda status: len(status.decisions["linux"].blocks) == 1)
@@ -40,19 +40,19 @@ async def test_a_failover_waits_for_an_operator_who_is_told_the_name(tmp_path: P
     assert (forced.code, rig.serving()) == ("ok", {AWAY})
 
 
-async def test_users_who_wait_for_a_switch_that_can_not_come_need_attention_at_once(tmp_path: Path) -> None:
+async def test_queued_jobs_with_a_blocked_failover_are_urgent(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     assert rig.status is not None
     assert BUILDS in rig.status.takeovers["linux"].sentence
     rig.world.faults.start("region_dark", cluster=HOME)
-    told: list[tuple[bool, str]] = []
+    headlines: list[tuple[bool, str]] = []
 
     def watch(status: Status) -> None:
         waits = status.assessment.flows[f"linux@{HOME}"].state is FlowState.STOPPED
-        told.append((waits, headline(status).attention))
+        headlines.append((waits, headline(status).attention))
 
     await rig.run(600.0, lambda status: len(status.decisions["linux"].blocks) == 1, watch=watch)
-    assert {attention for waits, attention in told if waits} == {"now"}
+    assert {attention for waits, attention in headlines if waits} == {"now"}
 
 
 class Unnamed(SharedRig):
@@ -109,17 +109,17 @@ async def test_with_force_the_gate_reads_shut_and_undo_opens_it(tmp_path: Path) 
     assert (back.code, status.assessment.gates[BUILDS], lists(rig)) == ("ok", GateState.OPEN, before)
 
 
-async def test_a_dark_cluster_shows_though_others_run_jobs_in_its_group(tmp_path: Path) -> None:
+async def test_down_cluster_is_detected_while_its_group_runs_other_jobs(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(420.0, until=rig.found("RegionDark"))
     rig.world.faults.clear_all()
 
 
-async def test_a_silent_api_alone_is_no_dark_cluster(tmp_path: Path) -> None:
+async def test_unreachable_api_alone_does_not_mark_a_cluster_down(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     await rig.run(300.0)
     rig.world.faults.start("api_unreachable", cluster=HOME)
-    assert headline(await rig.run(60.0)).attention == "none", "it may be down: nobody is told that it can wait"
+    assert headline(await rig.run(60.0)).attention == "none", "it may be down: it must not be reported as low urgency"
     assert headline(await rig.run(360.0)).attention == "working hours"
     assert "RegionDark" not in rig.codes()

@@ -43,6 +43,8 @@ async def left_after(folder: Path, latency: float) -> float:
     return site.writes[-1][0] - began
 
 
-async def test_a_dark_region_is_left_at_most_a_minute_later(tmp_path_factory: pytest.TempPathFactory) -> None:
+async def test_failover_from_a_down_region_is_delayed_by_at_most_a_minute(
+    tmp_path_factory: pytest.TempPathFactory,
+) -> None:
     usual, slow = [await left_after(tmp_path_factory.mktemp("site"), latency) for latency in (0.0, 2.0)]
     assert usual <= slow <= usual + 60.0

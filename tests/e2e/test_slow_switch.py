@@ -27,7 +27,7 @@ class SlowToChange(Door):
         await super().__call__(scope, receive, send)
 
 
-async def test_a_long_cycle_of_our_own_making_is_no_lateness(tmp_path: Path) -> None:
+async def test_cycle_delayed_by_a_switch_is_not_late(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     rig.door = SlowToChange(rig)
     rig.crash()
@@ -45,7 +45,7 @@ async def test_a_long_cycle_of_our_own_making_is_no_lateness(tmp_path: Path) -> 
     assert healths == {Health.HEALTHY}, rig.describe()
 
 
-async def test_a_cycle_that_comes_late_for_no_such_reason_is(tmp_path: Path) -> None:
+async def test_cycle_delayed_for_another_reason_is_late(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
     rig.clock.advance(rig.settings.fleet.timing.cycle + rig.settings.fleet.timing.late)

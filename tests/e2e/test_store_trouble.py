@@ -90,7 +90,7 @@ async def test_a_store_with_room_for_small_writes_alone_blocks_a_switch_by_name(
     await rig.run(900, lambda _: rig.serving() == {AWAY})
 
 
-async def test_a_pool_that_can_not_be_written_down_is_not_adopted_and_is_tried_once_a_cycle(
+async def test_pool_that_cannot_be_stored_is_not_adopted_and_is_retried_each_cycle(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     rig, tried = Rig(tmp_path, pools=("linux", "gpu")), list[str]()
@@ -133,9 +133,9 @@ async def test_a_stopped_recording_shows_in_its_metrics(tmp_path: Path) -> None:
         recording.execute("CREATE TRIGGER full BEFORE INSERT ON frame BEGIN SELECT RAISE(ABORT, 'disk is full'); END")
     full_at = rig.clock.now()
     await rig.run(60)
-    told = _recording(rig)
-    assert told["failures_total"] > 0.0
-    assert told["last_success_timestamp_seconds"] <= full_at
+    metrics = _recording(rig)
+    assert metrics["failures_total"] > 0.0
+    assert metrics["last_success_timestamp_seconds"] <= full_at
 
 
 def _recording(rig: Rig) -> dict[str, float]:

@@ -52,9 +52,9 @@ async def test_repository_that_only_webhooks_have_shown_is_searched(tmp_path: Pa
     rig.daemon.webhooks["acme"].take("one", delivery("queued", about, "acme/rare"))
     answer = await ask(rig, Verb.STRANDED, "linux")
     assert RARE in found(answer), answer.answer
-    told = json.loads(answer.arguments["sources"])
-    assert "GitHub, for the jobs of the repositories known from webhooks: acme/rare" in told["asked"]
-    assert any("whose delivery was lost" in line for line in told["not_known"])
+    sources = json.loads(answer.arguments["sources"])
+    assert "GitHub, for the jobs of the repositories known from webhooks: acme/rare" in sources["asked"]
+    assert any("whose delivery was lost" in line for line in sources["not_known"])
 
 
 @pytest.mark.parametrize("used_before", [True, False])
@@ -78,17 +78,17 @@ async def test_short_access_list_is_searched_completely(tmp_path: Path) -> None:
     assert "any other repository" not in answer.answer
 
 
-async def test_what_the_runners_of_a_sick_cluster_have_begun_is_looked_up(tmp_path: Path) -> None:
+async def test_jobs_running_in_an_unhealthy_cluster_are_looked_up(tmp_path: Path) -> None:
     rig = blind_to_repositories(tmp_path)
     await rig.run(SETTLED)
     rig.world.faults.start("api_unreachable", cluster=AWAY)
     await rig.run(120)
     answer = await ask(rig, Verb.STRANDED, AWAY)
-    told = json.loads(answer.arguments["sources"])
-    assert any(line.startswith(f"the jobs that runners of {AWAY} had begun:") for line in told["not_known"]), (
+    sources = json.loads(answer.arguments["sources"])
+    assert any(line.startswith(f"the jobs that runners of {AWAY} had begun:") for line in sources["not_known"]), (
         answer.answer
     )
     assert (await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY, force="true")).code in {"ok", "incomplete"}
     answer = await ask(rig, Verb.STRANDED, HOME)
-    told = json.loads(answer.arguments["sources"])
-    assert any(line.startswith(f"the jobs that runners of cluster {HOME} have begun:") for line in told["asked"])
+    sources = json.loads(answer.arguments["sources"])
+    assert any(line.startswith(f"the jobs that runners of cluster {HOME} have begun:") for line in sources["asked"])

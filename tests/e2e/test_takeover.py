@@ -23,7 +23,7 @@ Before = Callable[[Rig], Awaitable[object]]
 
 
 async def nothing(_: Rig) -> None:
-    """All is well."""
+    """Leave the fleet healthy."""
 
 
 async def pause(rig: Rig) -> None:
@@ -108,27 +108,27 @@ TELLING = {"auto", "observe", "a shared gate"}
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=() if name in TELLING else pytest.mark.full) for name in STORIES]
 )
-async def test_the_answer_comes_true(tmp_path: Path, name: str) -> None:
+async def test_forecast_matches_the_outcome(tmp_path: Path, name: str) -> None:
     story = STORIES[name]
     rig = story.kind(tmp_path, changes={"defaults": story.defaults}, regions=story.regions, layout=story.layout)
     await rig.run(240.0)
     await story.before(rig)
     status = await rig.run(30.0)
-    told = status.takeovers["linux"]
-    assert (told.outcome, story.says in told.sentence) == (story.outcome, True), told
+    forecast = status.takeovers["linux"]
+    assert (forecast.outcome, story.says in forecast.sentence) == (story.outcome, True), forecast
     began = rig.clock.now()
-    for cluster in rig.regions.get(told.fails, (told.fails,)):
+    for cluster in rig.regions.get(forecast.fails, (forecast.fails,)):
         rig.world.faults.start("region_dark", cluster=cluster)
-    if told.outcome is TakeoverOutcome.AUTOMATIC:
-        assert told.after is not None
-        await comes_in_time(rig, told, began)
-    elif told.outcome is TakeoverOutcome.APPROVAL:
-        await approved(rig, told)
-    elif told.outcome is TakeoverOutcome.OTHERS:
+    if forecast.outcome is TakeoverOutcome.AUTOMATIC:
+        assert forecast.after is not None
+        await comes_in_time(rig, forecast, began)
+    elif forecast.outcome is TakeoverOutcome.APPROVAL:
+        await approved(rig, forecast)
+    elif forecast.outcome is TakeoverOutcome.OTHERS:
         status = await rig.run(300.0)
-        assert all((status.assessment.last_job_at[f"linux@{name}"] or 0.0) > began + 60.0 for name in told.target)
+        assert all((status.assessment.last_job_at[f"linux@{name}"] or 0.0) > began + 60.0 for name in forecast.target)
     else:
-        await stays_until_told(rig, told)
+        await stays_until_requested(rig, forecast)
 
 
 @pytest.mark.parametrize("overflow", ["on-failure", pytest.param("never", marks=pytest.mark.full)])
@@ -144,17 +144,17 @@ async def test_the_answer_comes_true(tmp_path: Path, name: str) -> None:
 )
 async def test_times_are_never_too_short(tmp_path: Path, fault: str, overflow: str) -> None:
     rig = Rig(tmp_path, changes={"defaults": {"overflow": overflow}}, interval=10.0, duration=30.0)
-    told = (await rig.run(240.0)).takeovers["linux"]
+    forecast = (await rig.run(240.0)).takeovers["linux"]
     scale_set = {"scale_set": "linux"} if fault == "listener_missing" else {}
     rig.world.faults.start(fault, cluster=HOME, **scale_set)
-    await comes_in_time(rig, told, rig.clock.now())
+    await comes_in_time(rig, forecast, rig.clock.now())
 
 
-async def comes_in_time(rig: Rig, told: Takeover, began: float) -> None:
-    await rig.run(PATIENCE, until=lambda status: {*told.target} <= {*status.pools["linux"].open})
-    assert rig.clock.now() - began <= told.after
-    await rig.run(PATIENCE, until=lambda status: moved({*status.pools["linux"].open}, told))
-    assert rig.clock.now() - began <= told.failover_after
+async def comes_in_time(rig: Rig, forecast: Takeover, began: float) -> None:
+    await rig.run(PATIENCE, until=lambda status: {*forecast.target} <= {*status.pools["linux"].open})
+    assert rig.clock.now() - began <= forecast.after
+    await rig.run(PATIENCE, until=lambda status: moved({*status.pools["linux"].open}, forecast))
+    assert rig.clock.now() - began <= forecast.failover_after
 
 
 async def test_a_runner_that_was_requested_a_moment_ago_raises_no_doubt(tmp_path: Path) -> None:
@@ -165,19 +165,19 @@ async def test_a_runner_that_was_requested_a_moment_ago_raises_no_doubt(tmp_path
     assert answers == {TakeoverOutcome.OTHERS}
 
 
-def moved(opened: set[str], told: Takeover) -> bool:
+def moved(opened: set[str], forecast: Takeover) -> bool:
     """Whether jobs get to the target, and no more to the cluster that was left first."""
-    return {*told.target} <= opened and HOME not in opened
+    return {*forecast.target} <= opened and HOME not in opened
 
 
-async def approved(rig: Rig, told: Takeover) -> None:
+async def approved(rig: Rig, forecast: Takeover) -> None:
     status = await rig.run(PATIENCE, until=lambda status: status.decisions["linux"].proposal)
-    assert status.decisions["linux"].target == told.target
+    assert status.decisions["linux"].target == forecast.target
     assert (await ask(rig, Verb.APPROVE, status.decisions["linux"].proposal)).code == "ok"
-    assert rig.serving() == {*told.target}
+    assert rig.serving() == {*forecast.target}
 
 
-async def stays_until_told(rig: Rig, told: Takeover) -> None:
+async def stays_until_requested(rig: Rig, forecast: Takeover) -> None:
     """No switch begins by itself; the command that is named moves the jobs, and without one there is none."""
 
     def watch(status: Status) -> None:
@@ -187,10 +187,10 @@ async def stays_until_told(rig: Rig, told: Takeover) -> None:
     await rig.run(PATIENCE, watch=watch)
     command = re.search(
         "`arc-monitor (failover|switchover --back|switchover) ([^ `]+)(?: --to ([^ `]+))?(?: --from ([^`]+))?`",
-        told.remedy,
+        forecast.remedy,
     )
     if command is None:
-        assert not told.target
+        assert not forecast.target
         assert (await ask(rig, Verb.FAILOVER, "linux")).code != "ok"
         return
     verb = {"failover": Verb.FAILOVER, "switchover": Verb.SWITCHOVER}.get(command[1], Verb.FAILBACK)
@@ -200,5 +200,5 @@ async def stays_until_told(rig: Rig, told: Takeover) -> None:
         command[2],
         **{key: value for key, value in zip(("to", "from"), command.groups()[2:], strict=True) if value},
     )
-    lost = {*rig.regions.get(told.fails, (told.fails,))}
-    assert (answer.code, rig.serving() - lost) == ("ok", {*told.target}), answer.answer
+    lost = {*rig.regions.get(forecast.fails, (forecast.fails,))}
+    assert (answer.code, rig.serving() - lost) == ("ok", {*forecast.target}), answer.answer

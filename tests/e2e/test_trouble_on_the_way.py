@@ -46,7 +46,7 @@ def deleted(rig: Rig, name: str) -> None:
 
 
 @pytest.mark.parametrize("skew", [-1200.0, 600.0])
-async def test_the_clock_of_who_asks_need_not_agree(tmp_path: Path, skew: float) -> None:
+async def test_request_tolerates_a_skewed_client_clock(tmp_path: Path, skew: float) -> None:
     rig = await ready(tmp_path)
     asked = [
         Request("r-search", Verb.STRANDED, "ann", rig.clock.now() + skew, ""),
@@ -76,7 +76,7 @@ async def test_a_member_that_takes_no_part_blocks_no_switch(tmp_path: Path) -> N
     assert (answer.code, rig.serving()) == ("ok", {AWAY}), answer.answer
 
 
-async def test_who_left_for_a_bad_target_can_leave_it_before_its_proof_is_over(tmp_path: Path) -> None:
+async def test_pool_can_leave_a_bad_target_before_verification_ends(tmp_path: Path) -> None:
     rig = Rig(tmp_path, regions={"eu": (HOME,), "us": (AWAY,), "ap": (THIRD,)}, interval=0)
     await rig.run(SETTLED)
     await submit(rig, Verb.FAILOVER, "linux", to=AWAY)
@@ -88,7 +88,7 @@ async def test_who_left_for_a_bad_target_can_leave_it_before_its_proof_is_over(t
     assert (second.source, rig.serving()) == ((AWAY,), {THIRD})
 
 
-async def test_a_drain_that_was_taken_back_is_no_answer_to_the_next_one(tmp_path: Path) -> None:
+async def test_reverted_drain_does_not_satisfy_the_next_drain(tmp_path: Path) -> None:
     """The first one still waits for its jobs when its member serves again."""
     rig = Rig(tmp_path, changes={"defaults": {"serve": "all"}}, layout="active-active", duration=1500.0)
     await rig.run(SETTLED)
@@ -117,7 +117,7 @@ async def test_a_repository_that_was_deleted_meanwhile_keeps_no_member_shut(
 
 
 @pytest.mark.parametrize("status", [403, 422])
-async def test_one_refusal_is_no_proof_that_anybody_is_gone(tmp_path: Path, status: int) -> None:
+async def test_one_rejection_does_not_prove_a_deletion(tmp_path: Path, status: int) -> None:
     """The way back is refused once; whom it would let in again is on no list then, and must not be dropped."""
     rig = await ready(tmp_path, order="fence-first")
     there = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)
@@ -135,7 +135,7 @@ async def test_one_refusal_is_no_proof_that_anybody_is_gone(tmp_path: Path, stat
     assert rig.serving() in ({HOME}, {AWAY})
 
 
-async def test_a_switch_that_can_not_end_is_over_when_its_member_leaves(tmp_path: Path) -> None:
+async def test_stuck_switch_ends_when_its_member_is_removed(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     renamed_after(rig, AWAY, HOME)
     await submit(rig, Verb.FAILOVER, "linux", to=AWAY)
@@ -147,7 +147,7 @@ async def test_a_switch_that_can_not_end_is_over_when_its_member_leaves(tmp_path
     assert set(rig.daemon.fleet.clusters) == {AWAY}
 
 
-async def test_a_switch_that_the_store_took_is_not_called_refused(tmp_path: Path) -> None:
+async def test_stored_switch_is_not_reported_as_refused(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     begin = rig.store.begin
 
@@ -161,7 +161,7 @@ async def test_a_switch_that_the_store_took_is_not_called_refused(tmp_path: Path
     assert rig.serving() == {AWAY}
 
 
-async def test_what_was_asked_for_before_a_restart_waits_for_the_first_readings(tmp_path: Path) -> None:
+async def test_request_from_before_a_restart_waits_for_the_first_polls(tmp_path: Path) -> None:
     rig = await ready(tmp_path, serve="all")
     await submit(rig, Verb.DRAIN, f"linux@{HOME}", reason="upgrade", at=str(rig.clock.now() + 5.0))
     await rig.run(2.0)

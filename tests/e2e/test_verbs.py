@@ -72,7 +72,7 @@ def let_in(rig: Rig, cluster: str, name: str) -> int:
     return new.id
 
 
-async def test_a_drain_shuts_and_fences_and_a_resume_puts_it_back_exactly(tmp_path: Path) -> None:
+async def test_drain_closes_and_fences_and_resume_restores_exactly(tmp_path: Path) -> None:
     rig = await ready(tmp_path, serve="all")
     before = lists(rig)
     answer = await ask(rig, Verb.DRAIN, f"linux@{HOME}", reason="upgrade")
@@ -150,7 +150,7 @@ async def test_a_drained_standby_is_restored_with_changes_made_by_others(tmp_pat
 
 
 @pytest.mark.full
-async def test_a_drain_with_an_end_is_resumed_by_itself_and_not_while_the_member_is_sick(tmp_path: Path) -> None:
+async def test_timed_drain_resumes_automatically_only_when_healthy(tmp_path: Path) -> None:
     rig = await ready(tmp_path, serve="all")
     await ask(rig, Verb.DRAIN, HOME, reason="upgrade", until=str(rig.clock.now() + 300))
     rig.world.faults.start("controller_down", cluster=HOME)
@@ -175,7 +175,7 @@ async def test_changes_to_a_drained_gate_are_reported_and_kept(tmp_path: Path) -
     assert rig.serving() == {HOME, AWAY}
 
 
-async def test_a_forced_failover_says_what_it_overrules_and_fences(tmp_path: Path) -> None:
+async def test_forced_failover_lists_its_overrides_and_fences(tmp_path: Path) -> None:
     rig = await ready(tmp_path, mode="observe")
     plan = await ask(rig, Verb.FAILOVER, "linux", dry_run=True)
     assert "overrides: linux@eu-west is healthy" in plan.answer
@@ -205,7 +205,7 @@ async def test_a_forced_failover_needs_a_name_for_a_target_that_is_not_ready(tmp
     assert rig.serving() == {AWAY}
 
 
-async def test_undo_puts_everything_back_and_says_what_differs(tmp_path: Path) -> None:
+async def test_undo_restores_everything_and_reports_differences(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     before = lists(rig)
     there = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)
@@ -224,7 +224,7 @@ async def test_undo_puts_everything_back_and_says_what_differs(tmp_path: Path) -
     assert (await ask(rig, Verb.UNDO, there.intent)).code == "changed-since"
 
 
-async def test_undo_turns_a_running_switch_round(tmp_path: Path) -> None:
+async def test_undo_reverses_a_running_switch(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     rig.world.faults.start("runners_pending", cluster=AWAY)
     name = await submit(rig, Verb.SWITCHOVER, "linux", to=AWAY)
@@ -260,7 +260,7 @@ async def test_a_scheduled_switchover_waits_for_its_time_and_can_be_withdrawn(tm
     assert rig.serving() == {AWAY}
 
 
-async def test_the_same_question_gets_the_same_switch_and_another_is_refused_with_its_id(tmp_path: Path) -> None:
+async def test_repeated_request_joins_the_switch_and_a_different_one_is_refused(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     rig.world.faults.start("runners_pending", cluster=AWAY)
     one = await submit(rig, Verb.SWITCHOVER, "linux", to=AWAY, reason="one", force="true")
@@ -295,7 +295,7 @@ async def test_a_drill_tries_the_standby_and_never_shuts_the_active_member(tmp_p
     assert (state.open, state.drill_passed_at) == ((HOME,), drill.finished_at)
 
 
-async def test_a_drill_gives_way_to_the_real_thing(tmp_path: Path) -> None:
+async def test_drill_yields_to_a_failover(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
     rig.world.faults.start("runners_pending", cluster=AWAY)
     await submit(rig, Verb.DRILL, "linux")
@@ -306,7 +306,7 @@ async def test_a_drill_gives_way_to_the_real_thing(tmp_path: Path) -> None:
 
 
 @pytest.mark.full
-async def test_a_scheduled_drill_comes_round_and_not_while_anything_is_unwell(tmp_path: Path) -> None:
+async def test_scheduled_drill_runs_only_while_everything_is_healthy(tmp_path: Path) -> None:
     rig = Rig(tmp_path, changes={"defaults": {"drill_every": "20m"}})
     rig.world.faults.start("status_incident")
     await rig.run(600)
@@ -320,7 +320,7 @@ async def test_a_scheduled_drill_comes_round_and_not_while_anything_is_unwell(tm
 
 
 @pytest.mark.full
-async def test_failback_by_itself_waits_until_the_member_was_well_for_long_enough(tmp_path: Path) -> None:
+async def test_automatic_failback_waits_for_a_stable_recovery(tmp_path: Path) -> None:
     rig = await ready(tmp_path, failback="auto", failback_after="30m", cooldown="10m")
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(900, lambda _: rig.serving() == {AWAY})
@@ -396,8 +396,10 @@ async def test_the_status_shows_the_progress_of_a_switch(tmp_path: Path) -> None
     await rig.run(SETTLED)
     await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)
     await rig.daemon.stop()
-    told = [(one.phase, len(one.records)) for frame in frames(rig.settings.recording.path) for one in frame.switches]
-    assert list(dict.fromkeys(told)) == [(Phase.SHUTTING, 1), (Phase.VERIFYING, 2), (Phase.STABLE, 3)]
+    recorded_phases = [
+        (one.phase, len(one.records)) for frame in frames(rig.settings.recording.path) for one in frame.switches
+    ]
+    assert list(dict.fromkeys(recorded_phases)) == [(Phase.SHUTTING, 1), (Phase.VERIFYING, 2), (Phase.STABLE, 3)]
 
 
 @pytest.mark.full

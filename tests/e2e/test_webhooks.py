@@ -1,4 +1,4 @@
-"""The daemon with webhooks: what GitHub tells of a job's start and of jobs that wait is evidence like any other."""
+"""The daemon with webhooks: deliveries about started and queued jobs count as evidence."""
 
 import json
 from pathlib import Path

@@ -30,7 +30,7 @@ def past(tmp_path_factory: pytest.TempPathFactory) -> Past:
     return rig.settings.fleet, list(frames(rig.settings.recording.path))
 
 
-def told(past: Past, *faults: str, horizon: float = 900.0) -> list[Decision]:
+def predicted(past: Past, *faults: str, horizon: float = 900.0) -> list[Decision]:
     fleet, found = past
     imagined = [parse(fault, fleet) for fault in faults]
     return [walked.decided["linux"] for walked in imagine(found, fleet, imagined, horizon)]
@@ -39,9 +39,9 @@ def told(past: Past, *faults: str, horizon: float = 900.0) -> list[Decision]:
 @pytest.mark.parametrize(
     "fault", [f"cluster={HOME}:dark", "region=eu:dark", f"cluster={HOME}:half-dead", f"member=linux@{HOME}:pending"]
 )
-def test_what_would_be_switched_is_said_to_be(past: Past, fault: str) -> None:
+def test_expected_switch_is_reported(past: Past, fault: str) -> None:
     """And in earnest it is: the scenarios hold the daemon to the same faults in the simulated world."""
-    decisions = told(past, fault)
+    decisions = predicted(past, fault)
     switch = next(decision for decision in decisions if decision.kind is DecisionKind.SWITCH)
     assert (switch.source, switch.target) == ((HOME,), (AWAY,))
     assert switch.at - past[1][-1].at >= past[0].pools["linux"].policy.confirm_after
@@ -54,40 +54,40 @@ def test_what_would_be_switched_is_said_to_be(past: Past, fault: str) -> None:
         ((f"cluster={HOME}:half-dead", "status-page=github:incident"), BlockCode.GITHUB_UNWELL),
     ],
 )
-def test_what_would_block_it_is_named(past: Past, faults: tuple[str, ...], block: BlockCode) -> None:
-    decisions = told(past, *faults)
+def test_blocks_are_reported(past: Past, faults: tuple[str, ...], block: BlockCode) -> None:
+    decisions = predicted(past, *faults)
     assert all(decision.kind is not DecisionKind.SWITCH for decision in decisions)
     assert block in {found.code for decision in decisions for found in decision.blocks} or not any(
         decision.wanted for decision in decisions
     )
 
 
-def test_what_asks_first_is_said_to(past: Past) -> None:
-    decisions = told(past, f"cluster={HOME}:overloaded")
+def test_required_approval_is_reported(past: Past) -> None:
+    decisions = predicted(past, f"cluster={HOME}:overloaded")
     asked = next(decision for decision in decisions if decision.kind is DecisionKind.PROPOSE)
     assert (asked.code, [block.code for block in asked.blocks]) == ("ControlPlaneOverloaded", [BlockCode.ASK_FIRST])
     assert all(decision.kind is not DecisionKind.SWITCH for decision in decisions)
 
 
 @pytest.mark.parametrize("fault", [f"cluster={HOME}:unreachable", f"cluster={AWAY}:dark", "github=acme:down"])
-def test_what_is_no_reason_to_switch_switches_nothing(past: Past, fault: str) -> None:
-    assert all(decision.kind is not DecisionKind.SWITCH for decision in told(past, fault))
+def test_harmless_fault_predicts_no_switch(past: Past, fault: str) -> None:
+    assert all(decision.kind is not DecisionKind.SWITCH for decision in predicted(past, fault))
 
 
 def test_without_a_fault_nothing_happens(past: Past) -> None:
     """Holding the world still must not look like a fault of its own."""
-    assert {decision.kind for decision in told(past)} == {DecisionKind.NONE}
+    assert {decision.kind for decision in predicted(past)} == {DecisionKind.NONE}
 
 
-def test_a_mode_that_only_looks_says_what_it_would_do(past: Past) -> None:
-    decisions = told((under(past[0], Mode.OBSERVE), past[1]), f"cluster={HOME}:dark")
+def test_observe_mode_reports_what_it_would_do(past: Past) -> None:
+    decisions = predicted((under(past[0], Mode.OBSERVE), past[1]), f"cluster={HOME}:dark")
     assert DecisionKind.ALERT in {decision.kind for decision in decisions if decision.wanted}
 
 
-def test_every_fault_can_be_laid_over_a_fleet(past: Past) -> None:
+def test_every_fault_can_be_applied_to_a_fleet(past: Past) -> None:
     names = {"cluster": HOME, "region": "eu", "member": f"linux@{HOME}", "github": "acme", "status-page": "github"}
     for kind, fault in FAULTS:
-        assert told(past, f"{kind}={names[kind]}:{fault}", horizon=60.0)
+        assert predicted(past, f"{kind}={names[kind]}:{fault}", horizon=60.0)
 
 
 @pytest.mark.parametrize(
@@ -100,6 +100,6 @@ def test_every_fault_can_be_laid_over_a_fleet(past: Past) -> None:
         ("member=linux:pending", "there is no member 'linux'"),
     ],
 )
-def test_what_can_not_be_imagined_is_one_line(past: Past, text: str, line: str) -> None:
+def test_invalid_fault_gives_a_one_line_error(past: Past, text: str, line: str) -> None:
     with pytest.raises(ValueError, match=line.replace("(", "[(]")):
         parse(text, past[0])

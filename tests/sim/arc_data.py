@@ -90,10 +90,10 @@ def unlike(ours: Any, theirs: Any, on_purpose: Mapping[str, str]) -> list[str]:
     """
     mine, real = dict(leaves(ours)), dict(leaves(theirs))
     different = [path for path in {**mine, **real} if mine.get(path) != real.get(path)]
-    told = [
+    unexpected = [
         f"{path}: {mine.get(path, 'nothing')!r} is {real.get(path, 'nothing')!r} in ARC"
         for path in different
         if not any(fnmatchcase(path, pattern) for pattern in on_purpose)
     ]
     idle = [one for one in on_purpose if not any(fnmatchcase(path, one) for path in different)]
-    return told + [f"{one}: differs on purpose, and does not" for one in idle]
+    return unexpected + [f"{one}: differs on purpose, and does not" for one in idle]

@@ -187,20 +187,20 @@ def test_a_runner_has_what_arc_hands_down_to_it() -> None:
 
 @pytest.mark.real("arc-recorded")
 def test_recorded_objects_are_read_whole() -> None:
-    def told(decoder: decode.Decoder[Any], plural: str) -> Any:
+    def decoded_one(decoder: decode.Decoder[Any], plural: str) -> Any:
         page = decoder.page(json.dumps(recorded_list(plural)).encode(), 0.0)
         assert page.odd == ()
         [found] = page.items
         return found
 
-    scale_set = told(decode.SCALE_SETS, "autoscalingrunnersets")
+    scale_set = decoded_one(decode.SCALE_SETS, "autoscalingrunnersets")
     assert (scale_set.name, scale_set.scale_set_id, scale_set.registered_group) == ("linux", 1, "arc-eu")
     assert (scale_set.phase, scale_set.version, scale_set.release) == ("Running", "0.14.2", "linux")
-    listener = told(decode.LISTENERS, "autoscalinglisteners")
+    listener = decoded_one(decode.LISTENERS, "autoscalinglisteners")
     assert (listener.scale_set_name, listener.runner_set, listener.max_runners) == ("linux", "linux", 5)
-    assert told(decode.RUNNER_SETS, "ephemeralrunnersets").scale_set == "linux"
-    assert told(decode.CONTROLLERS, "deployments").ready == 1
-    pod = told(decode.PODS, "pods")
+    assert decoded_one(decode.RUNNER_SETS, "ephemeralrunnersets").scale_set == "linux"
+    assert decoded_one(decode.CONTROLLERS, "deployments").ready == 1
+    pod = decoded_one(decode.PODS, "pods")
     assert (pod.listener, pod.scale_set_name, pod.runs) == (listener.name, "linux", True)
     assert selection({"labelSelector": LISTENER_SELECTOR})(recorded("pods"))
     assert selection({"labelSelector": CONTROLLER_SELECTOR})(recorded("deployments"))

@@ -41,7 +41,7 @@ def recorded(log: str) -> list[str]:
         ("metrics", TEXTS.shutdown()),
     ],
 )
-def test_last_words_are_arcs(log: str, chain: str) -> None:
+def test_exit_messages_match_arc(log: str, chain: str) -> None:
     last = recorded(log)[-1]
     assert lasting(TEXTS.fatal(0.0, chain)).split(" ", 2)[2] == lasting(last).split(" ", 2)[2]
 

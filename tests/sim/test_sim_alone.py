@@ -152,14 +152,14 @@ def alone(*arguments: str) -> Iterator[tuple[subprocess.Popen[str], dict[str, st
     command = ["sh", "-c", FEW, "sh", sys.executable, "-m", "monitor.sim", *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
         assert process.stdout is not None
-        told: dict[str, str] = {}
+        printed: dict[str, str] = {}
         try:
             for line in process.stdout:
                 name, _, value = line.strip().partition(": ")
-                told[name] = value
+                printed[name] = value
                 if name == "Remote control":
                     break
-            yield process, told
+            yield process, printed
         finally:
             process.kill()
 
@@ -175,13 +175,13 @@ def ask(method: str, url: str, body: object = None) -> Any:
             return refused.code, json.loads(refused.read())
 
 
-def test_it_runs_alone_and_is_controlled_from_afar(tmp_path: Path) -> None:
-    with alone(str(described(tmp_path)), "--port", "0", "--folder", str(tmp_path / "files")) as (process, told):
-        far = told["Remote control"]
+def test_runs_standalone_with_remote_control(tmp_path: Path) -> None:
+    with alone(str(described(tmp_path)), "--port", "0", "--folder", str(tmp_path / "files")) as (process, printed):
+        far = printed["Remote control"]
         port = urlsplit(far).port
         assert port
         assert far == f"http://127.0.0.1:{port}/_simulated"
-        assert re.match(rf"http://127.0.0.1:{port}/api/v3 ", told["GitHub"])
+        assert re.match(rf"http://127.0.0.1:{port}/api/v3 ", printed["GitHub"])
         soft, hard = resource.prlimit(process.pid, resource.RLIMIT_NOFILE)
         assert soft == hard, "every listener that waits holds a connection"
         found = json.loads((tmp_path / "files" / "connections.json").read_text())
@@ -214,7 +214,7 @@ def test_it_runs_alone_and_is_controlled_from_afar(tmp_path: Path) -> None:
         assert process.wait(30) == 0
 
 
-def test_a_file_that_is_wrong_ends_it_with_one_line(tmp_path: Path) -> None:
+def test_invalid_file_gives_a_one_line_error(tmp_path: Path) -> None:
     path = described(tmp_path, "organizations: {}")
     ended = subprocess.run(
         [sys.executable, "-m", "monitor.sim", str(path)], capture_output=True, text=True, check=False, timeout=60

@@ -281,7 +281,7 @@ def test_paths(path: str, target: Target | None) -> None:
     assert parse(path) == target
 
 
-async def test_those_who_wait_for_a_change_wake_in_the_order_in_which_they_came() -> None:
+async def test_waiters_wake_in_arrival_order() -> None:
     bell, woken = Bell(), list[int]()
 
     async def wait(number: int) -> None:

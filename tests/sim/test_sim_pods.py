@@ -80,7 +80,7 @@ def test_a_listener_whose_node_died_goes_on_running_and_is_not_ready() -> None:
     assert listener(world, "eu").session is not None
 
 
-def test_a_listener_that_hangs_looks_well_and_says_nothing() -> None:
+def test_hung_listener_looks_healthy_and_logs_nothing() -> None:
     world, clock = started()
     uid = listener(world, "eu").uid
     world.faults.start("listener_hang", cluster="eu", scale_set=NAME)
@@ -119,7 +119,9 @@ def test_a_scale_set_that_github_has_lost() -> None:
         ("conflict_everywhere", {}, CONFLICT_EXCEPTION, "0.14.2"),
     ],
 )
-def test_other_deaths_have_other_words(fault: str, args: dict[str, str], words: re.Pattern[str], version: str) -> None:
+def test_each_exit_cause_has_its_own_log_line(
+    fault: str, args: dict[str, str], words: re.Pattern[str], version: str
+) -> None:
     world, clock = started(arc_version=version)
     world.faults.start(fault, **args)
     for _ in range(2):
@@ -295,7 +297,7 @@ def test_a_flapping_listener_comes_back_each_time() -> None:
     assert world.jobs.counts("eu").completed > 30
 
 
-def test_a_cluster_that_does_not_get_out() -> None:
+def test_cluster_without_egress() -> None:
     world, clock = started()
     world.faults.start("egress_lost", cluster="eu")
     said = exit_evidence(world, clock, "eu", listener(world, "eu").name)

@@ -293,7 +293,7 @@ def exchange(**changes: Any) -> Exchange:
         ({"path": f"{GROUPS}/2/repositories", "method": "PUT", "sent": {"selected_repository_ids": []}}, "answers 200"),
     ],
 )
-def test_the_witness_sees_what_is_wrong(changes: dict[str, Any], word: str) -> None:
+def test_validator_reports_violations(changes: dict[str, Any], word: str) -> None:
     witness = Witness()
     witness(exchange(**changes))
     assert word in "\n".join(witness.take())
@@ -308,7 +308,7 @@ def test_the_witness_sees_what_is_wrong(changes: dict[str, Any], word: str) -> N
         {"method": "PATCH", "sent": {"visibility": 3}, "status": 422, "answered": {"message": "no"}},
     ],
 )
-def test_the_witness_lets_what_is_right_pass(changes: dict[str, Any]) -> None:
+def test_validator_accepts_valid_traffic(changes: dict[str, Any]) -> None:
     witness = Witness()
     witness(exchange(**changes))
     assert witness.take() == []

@@ -253,8 +253,8 @@ async def test_an_app_mints_tokens_that_expire() -> None:
     clock.advance(3601)
     assert (await installation.ask("GET", GROUPS)).status == 401
 
-    stranger, _ = pem_pair()
-    assert (await GitHub(world, jwt.encode(claims, stranger, "RS256")).ask("POST", path)).status == 401
+    other_key, _ = pem_pair()
+    assert (await GitHub(world, jwt.encode(claims, other_key, "RS256")).ask("POST", path)).status == 401
     greedy = jwt.encode({**claims, "exp": int(clock.now()) + 900}, private, "RS256")
     assert (await GitHub(world, greedy).ask("POST", path)).status == 401
     assert world.github.landed == []

@@ -79,7 +79,7 @@ def test_webhooks_report_an_approval_in_any_order() -> None:
         run(world, clock, 60)
         world.faults.clear("job_held")
         run(world, clock, 300)
-        (told,) = seen.values()
-        assert sorted(told) == ["completed", "in_progress", "queued", "queued", "waiting"]
-        orders.add(tuple(told[:2]))
+        (statuses,) = seen.values()
+        assert sorted(statuses) == ["completed", "in_progress", "queued", "queued", "waiting"]
+        orders.add(tuple(statuses[:2]))
     assert orders == {("queued", "waiting"), ("waiting", "queued")}

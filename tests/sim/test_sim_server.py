@@ -76,7 +76,7 @@ async def test_everything_answers_on_a_port_of_its_own() -> None:
             assert world.clusters[name].writes == ["DELETE /api/v1/namespaces/a/pods/b"]
 
 
-async def test_a_dark_region_refuses_and_comes_back_on_the_same_port() -> None:
+async def test_down_region_refuses_connections_and_returns_on_the_same_port() -> None:
     async with served() as (world, places), client(places.clusters["eu"], "kube-token-eu", 2) as kube:
         assert (await kube("GET", "/version")).status == 200
         world.faults.start("region_dark", cluster="eu")
@@ -217,9 +217,9 @@ async def test_two_hundred_listeners_wait_at_once_and_each_gets_its_job() -> Non
         answers = await asyncio.gather(*polls)
         for one in clients:
             await one.close()
-    told = [read(one) for one in answers]
-    assert {one["statistics"]["totalAvailableJobs"] for one in told} == {1}
-    assert [json.loads(one["body"])[0]["requestLabels"] for one in told] == [[f"set-{n}"] for n in range(count)]
+    messages = [read(one) for one in answers]
+    assert {one["statistics"]["totalAvailableJobs"] for one in messages} == {1}
+    assert [json.loads(one["body"])[0]["requestLabels"] for one in messages] == [[f"set-{n}"] for n in range(count)]
 
 
 async def test_a_session_lives_for_as_long_as_its_listener_waits() -> None:
@@ -240,7 +240,7 @@ async def test_a_session_lives_for_as_long_as_its_listener_waits() -> None:
         await queue.close()
 
 
-async def test_a_runner_is_stood_in_for_by_one_request() -> None:
+async def test_one_request_simulates_a_runner() -> None:
     port = held_port()
     world = build_world(time.time, pace=200.0, url=organization_url(port), interval=0)
     github, web = world.github, world.github.repository("web")
@@ -274,7 +274,7 @@ IPV6 = pytest.mark.skipif(not Path("/proc/net/if_inet6").exists(), reason="this 
         pytest.param("::1", "[::1]", marks=IPV6),
     ],
 )
-async def test_a_port_listens_on_any_address_and_tells_one_that_answers(host: str, shown: str) -> None:
+async def test_wildcard_listener_reports_a_reachable_address(host: str, shown: str) -> None:
     world = build_world(time.time, interval=0)
     async with serve(world, 0, host=host) as places, client(places.api, world.github.token) as github:
         assert places.api.startswith(f"http://{shown}:")

@@ -255,7 +255,7 @@ async def test_no_job_is_acquired_with_a_queue_token_that_has_expired() -> None:
 
 
 @pytest.mark.parametrize("token", ["nonsense", "eyJhbGciOiJub25lIn0.e30."])
-async def test_strangers_are_refused(token: str) -> None:
+async def test_unauthenticated_clients_are_rejected(token: str) -> None:
     world, _ = started(interval=0)
     service = await Service.registered(world)
     assert (await service.ask("GET", f"{SETS}/1", token=token)).status == 401

@@ -102,7 +102,7 @@ def test_a_dead_pod_shows_for_a_moment_only() -> None:
 
 
 @pytest.mark.parametrize(("version", "modern"), [("0.14.2", True), ("0.13.1", False), ("0.9.3", False)])
-def test_the_words_of_a_conflict(version: str, modern: bool) -> None:
+def test_conflict_log_lines(version: str, modern: bool) -> None:
     world, clock = started(layout="shared-group", arc_version=version)
     _, loser = shared(world)
     words = exit_evidence(world, clock, loser.arc.cluster.name, loser.name)

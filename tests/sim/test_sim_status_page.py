@@ -16,7 +16,7 @@ async def ask(world: World, name: str, **headers: str) -> HttpResponse:
     return await http.request("GET", f"/api/v2/{name}.json", headers=headers)
 
 
-async def test_all_is_well() -> None:
+async def test_all_systems_operational() -> None:
     world, _ = started(interval=0)
     assert read(await ask(world, "status"))["status"] == {"indicator": "none", "description": "All Systems Operational"}
     components = {one["id"]: one for one in read(await ask(world, "components"))["components"]}

@@ -241,7 +241,7 @@ def test_every_fault_comes_by_name_and_goes_without_a_trace(name: FaultName) -> 
     assert all(not cluster.doors.refusing for cluster in world.clusters.values())
 
 
-def test_faults_are_cleared_by_what_is_known_of_them() -> None:
+def test_faults_are_cleared_by_matching_arguments() -> None:
     world, _ = started()
     for cluster in ("eu", "us"):
         world.faults.start("api_slow", cluster=cluster, seconds=20.0)
@@ -259,7 +259,7 @@ def test_faults_are_cleared_by_what_is_known_of_them() -> None:
     assert len(world.faults.active) == 0
 
 
-def test_a_whole_region_goes_dark_by_its_name() -> None:
+def test_region_can_be_taken_down_by_name() -> None:
     world, clock = started(regions={"eu": ("eu-1", "eu-2"), "us": ("us-1",)})
     world.faults.start("api_unreachable", cluster="eu-1")
     world.faults.start("region_dark", cluster="eu")
@@ -283,7 +283,7 @@ def test_faults_can_be_planned() -> None:
 
 
 @pytest.mark.parametrize("layout", ["group-per-cluster", "active-active", "shared-group"])
-def test_a_world_of_any_layout_starts_well(layout: str) -> None:
+def test_every_layout_starts_healthy(layout: str) -> None:
     regions = {"eu": ("eu-1", "eu-2"), "us": ("us-1",)}
     world, clock = started(120, regions=regions, pools=("arc-linux", "arc-arm"), layout=layout)
     check(world)
@@ -340,7 +340,7 @@ async def test_the_same_seed_lands_the_same() -> None:
     ("copied_for", "patched_for"),
     [((0, 300), (60, 660)), ((60, 660), (0, 300)), ((0, 600), (60, 360)), ((60, 360), (0, 600))],
 )
-def test_a_copied_id_and_a_patched_group_end_well_in_any_order(
+def test_copied_id_and_patched_group_recover_in_any_order(
     patched: str, copied_for: tuple[int, int], patched_for: tuple[int, int]
 ) -> None:
     world, clock = started()
@@ -368,7 +368,7 @@ def test_a_copied_id_and_a_patched_group_end_well_in_any_order(
     ],
     ids=lambda plan: " and ".join(name for name, *_ in plan),
 )
-def test_two_mistakes_with_one_scale_set_end_well(plan: list[tuple[str, str, int, int]]) -> None:
+def test_scale_set_recovers_from_two_mistakes(plan: list[tuple[str, str, int, int]]) -> None:
     world, clock = started()
     for name, cluster, at, lasts in plan:
         fault = FaultName(name)
@@ -378,7 +378,7 @@ def test_two_mistakes_with_one_scale_set_end_well(plan: list[tuple[str, str, int
     assert well(world)
 
 
-def test_a_scale_set_that_is_mended_mends_no_other_one() -> None:
+def test_fixing_one_scale_set_does_not_fix_another() -> None:
     world, clock = started()
     for cluster, lasts in (("eu", 300.0), ("us", 900.0)):
         args = {**ARGS[FaultName.SCALE_SET_DELETED], "cluster": cluster}
@@ -396,7 +396,7 @@ CLUSTERS = st.sampled_from(["eu", "us"])
 
 @settings(max_examples=12, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.lists(st.tuples(FAULTS, CLUSTERS, st.integers(0, 600), st.integers(15, 900)), max_size=5))
-def test_any_faults_end_well(plan: list[tuple[FaultName, str, int, int]]) -> None:
+def test_world_recovers_from_any_faults(plan: list[tuple[FaultName, str, int, int]]) -> None:
     world, clock = started_for(*(name for name, *_ in plan))
     taken = set()
     for name, cluster, at, lasts in plan:

@@ -1,4 +1,4 @@
-"""A certificate of our own for 127.0.0.1, and its key, as somebody who renews them writes them."""
+"""A certificate of our own for 127.0.0.1, and its key, written as a renewal would write them."""
 
 from datetime import UTC, datetime, timedelta
 from ipaddress import IPv4Address

@@ -46,7 +46,7 @@ class Phone:
     """One browser with one page open.
 
     Attributes:
-        headers: sent with each request, such as those of somebody who is signed in.
+        headers: sent with each request, such as those of a signed-in user.
         app: what it talks to; None for a real server at ``url``.
         address: of the client; a local one is treated differently.
         sent: the last form.

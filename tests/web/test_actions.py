@@ -130,7 +130,7 @@ async def test_looking_at_a_link_changes_nothing_and_does_not_use_it_up(desk: De
     assert "Started" in await phone.press()
 
 
-async def test_a_used_link_says_who_used_it_and_acts_no_more(desk: Desk) -> None:
+async def test_used_link_names_its_user_and_cannot_be_reused(desk: Desk) -> None:
     link, first, second = await desk.link(), Phone(desk.app), Phone(desk.app)
     for phone, name in ((first, "Ann"), (second, "Bob")):
         await phone.open(link)
@@ -143,7 +143,7 @@ async def test_a_used_link_says_who_used_it_and_acts_no_more(desk: Desk) -> None
     assert len(desk.stage.groups.landed) == landed
 
 
-async def test_an_expired_link_acts_no_more_and_leads_on(desk: Desk) -> None:
+async def test_expired_link_does_nothing_and_offers_alternatives(desk: Desk) -> None:
     link, phone, late = await desk.link(), Phone(desk.app), Phone(desk.app)
     await late.open(link)
     await late.press(by="Ann")
@@ -192,14 +192,14 @@ async def test_a_plan_that_has_changed_is_shown_again_before_it_is_carried_out(d
     assert WEB in images[TARGET].repositories
 
 
-async def test_without_a_leader_the_page_says_so(desk: Desk) -> None:
-    async def nobody() -> None:
+async def test_missing_leader_is_reported(desk: Desk) -> None:
+    async def no_leader() -> None:
         """No leader takes its turn."""
 
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     plan = await phone.press(by="Ann")
-    desk.turn = nobody
+    desk.turn = no_leader
     assert "Steps and API calls" in plan
     assert "hasn't started. No replica seems to be the leader" in await phone.press()
     assert phone.url.endswith(phone.content.links[0])
@@ -210,7 +210,7 @@ async def test_without_a_leader_the_page_says_so(desk: Desk) -> None:
     assert "Started" in await desk.ended(phone)
 
 
-async def test_a_store_that_does_not_answer_is_named(desk: Desk) -> None:
+async def test_unreachable_store_is_reported(desk: Desk) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     await phone.press(by="Ann")
@@ -284,7 +284,7 @@ async def test_links_that_were_not_signed_here_are_refused(desk: Desk) -> None:
     assert await desk.asked() == []
 
 
-async def test_a_link_does_not_open_the_page_to_a_name_that_is_not_ours(desk: Desk) -> None:
+async def test_link_does_not_bypass_the_host_check(desk: Desk) -> None:
     link = await desk.link()
     for host, status in (("rebound.example:9630", 421), ("localhost:9630", 200), (HOST, 200)):
         phone = Phone(desk.app, address="127.0.0.1")
@@ -304,9 +304,9 @@ async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: Desk) -> 
     status = samples.conflict()
     pause = Pause("linux-x64", "bob", "upgrade", status.at, status.at + 60)
     publish(desk.publisher, replace(status, pauses=(pause,)))
-    stranger, operator = Phone(desk.app), Phone(desk.app, {"Authorization": basic(f"ann:{TOKEN}")})
-    await stranger.open("/act")
-    assert stranger.answer.status_code == 401
+    anonymous, operator = Phone(desk.app), Phone(desk.app, {"Authorization": basic(f"ann:{TOKEN}")})
+    await anonymous.open("/act")
+    assert anonymous.answer.status_code == 401
     assert "paused by bob: upgrade End the pause" in await operator.open("/act")
     await operator.open(operator.content.links[0])
     assert operator.content.fields["by"] == "ann"
@@ -383,9 +383,9 @@ async def test_link_from_the_page_lasts_as_long_as_its_proposal(desk: Desk) -> N
 
 async def test_button_of_a_proposal_needs_a_token_and_a_waiting_proposal(desk: Desk) -> None:
     publish(desk.publisher, one_switch_for_two_pools(desk.stage.clock.now()))
-    stranger, operator = Phone(desk.app), Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
-    await stranger.open("/act?proposal=p-arm")
-    assert stranger.answer.status_code == 401
+    anonymous, operator = Phone(desk.app), Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
+    await anonymous.open("/act?proposal=p-arm")
+    assert anonymous.answer.status_code == 401
     assert "no longer proposed" in await operator.open("/act?proposal=p-gone")
     assert operator.answer.status_code == 410
 
@@ -467,6 +467,6 @@ async def test_without_the_setting_there_is_no_such_page(desk: Desk) -> None:
         await phone.open("/act")
         assert phone.answer.status_code == status
         assert words in await phone.open("/")
-    stranger = Phone(off)
-    await stranger.open(await desk.link())
-    assert stranger.answer.status_code == 401
+    anonymous = Phone(off)
+    await anonymous.open(await desk.link())
+    assert anonymous.answer.status_code == 401

@@ -36,7 +36,7 @@ BOUNDED = settings(
 @pytest.mark.parametrize("operation", operations(OPEN))
 @BOUNDED
 @given(some.data())
-def test_every_answer_is_as_described_whatever_is_asked(operation, data):
+def test_any_request_gets_a_documented_response(operation, data):
     data.draw(operation.as_strategy()).call_and_validate()
 
 

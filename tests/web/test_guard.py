@@ -67,7 +67,7 @@ PRESENTED = {
 
 @pytest.mark.anyio
 @pytest.mark.parametrize(("header", "status"), PRESENTED.items())
-async def test_a_token_as_bearer_or_as_the_password_lets_in(file: Path, header: str, status: int) -> None:
+async def test_token_is_accepted_as_bearer_or_password(file: Path, header: str, status: int) -> None:
     async with guarded(file) as http:
         answer = await http.request(
             "GET", "/api/v1/status", headers={"Authorization": header.encode().decode("latin-1")}
@@ -80,7 +80,7 @@ async def test_a_token_as_bearer_or_as_the_password_lets_in(file: Path, header: 
 
 
 @pytest.mark.anyio
-async def test_everything_asks_for_it_but_what_is_open(file: Path) -> None:
+async def test_only_open_paths_need_no_token(file: Path) -> None:
     async with guarded(file, "/healthz", "/readyz") as http:
         for path in [*PATHS, "/events", "/static/", "/healthz/"]:
             wanted = 200 if path in {"/healthz", "/readyz"} else 401
@@ -91,7 +91,7 @@ async def test_everything_asks_for_it_but_what_is_open(file: Path) -> None:
 
 
 @pytest.mark.anyio
-async def test_a_new_token_is_good_at_once_and_the_old_one_for_as_long_as_it_is_there(file: Path) -> None:
+async def test_token_rotation_applies_immediately(file: Path) -> None:
     async with guarded(file) as http:
         for lines, good in (((TOKEN, OTHER), {TOKEN, OTHER}), ((OTHER,), {OTHER}), ((TOKEN,), {TOKEN})):
             new = file.with_suffix(".new")
@@ -141,14 +141,14 @@ UNUSABLE = {"empty": "", "short": "hunter2", "spaces": "a token with spaces in i
 
 
 @pytest.mark.parametrize("text", UNUSABLE.values(), ids=list(UNUSABLE))
-def test_a_file_without_a_usable_token_is_said(file: Path, text: str) -> None:
+def test_invalid_token_file_is_reported(file: Path, text: str) -> None:
     file.write_text(text)
     with pytest.raises(Unauthorised, match="expected one token a line, 1 to 8 of them, each of 16 or more"):
         tokens(str(file))()
 
 
 @pytest.mark.anyio
-async def test_metrics_apart_answer_there_and_no_longer_on_the_page() -> None:
+async def test_metrics_move_to_their_own_address() -> None:
     publisher = Publisher()
     publish(publisher, samples.well())
     for served, expected in (
@@ -161,7 +161,7 @@ async def test_metrics_apart_answer_there_and_no_longer_on_the_page() -> None:
 
 
 @pytest.mark.anyio
-async def test_metrics_apart_ask_for_the_token_too(file: Path) -> None:
+async def test_separate_metrics_address_requires_the_token(file: Path) -> None:
     async with guarded(file, "/healthz", apart=True) as http:
         assert (await http.request("GET", "/metrics")).status == 401
         assert (await http.request("GET", "/metrics", headers={"Authorization": f"Bearer {TOKEN}"})).status == 200
@@ -203,7 +203,7 @@ def test_a_website_whose_name_resolves_to_this_machine_is_refused(host: str, ref
     assert is_rebound(host, 9630, "page.example.com") is refused
 
 
-def test_on_the_usual_port_a_browser_names_none() -> None:
+def test_host_without_a_port_is_checked_on_default_ports() -> None:
     assert is_rebound("evil.example", 80)
     assert not is_rebound("localhost", 80)
 
@@ -214,7 +214,7 @@ CLIENTS = {"127.0.0.1": True, "::1": True, "::ffff:127.0.0.1": True, "127.0.0.6"
 @pytest.mark.anyio
 @pytest.mark.parametrize(("client", "local"), CLIENTS.items())
 @pytest.mark.parametrize("local_only", [True, False])
-async def test_without_a_token_others_see_what_they_may(client: str, local: bool, local_only: bool) -> None:
+async def test_remote_access_without_a_token_follows_the_rules(client: str, local: bool, local_only: bool) -> None:
     publisher = Publisher()
     publish(publisher, samples.well())
     served = app(publisher, Clock(), access=AccessRules(local_only=local_only))
@@ -254,5 +254,5 @@ async def test_a_token_is_enough_under_any_name(file: Path) -> None:
 
 
 @pytest.mark.parametrize("header", ["", "Basic", "Basic é", "Basic Og", "Digest x", "Bearer"])
-def test_what_is_no_token_is_none(header: str) -> None:
+def test_malformed_authorization_yields_no_token(header: str) -> None:
     assert presented(header) == b""

@@ -98,7 +98,7 @@ async def test_no_answer_has_a_field_that_is_not_described() -> None:
     ("status", "path", "code"),
     [(None, "/api/v1/status", 503), (None, "/api/v1/history", 503), (samples.well(), "/api/v1/history?limit=x", 400)],
 )
-async def test_what_can_go_wrong_is_described(status: Status | None, path: str, code: int) -> None:
+async def test_error_responses_are_described(status: Status | None, path: str, code: int) -> None:
     answer = await get(status, path)
     assert answer.status == code
     content = DESCRIPTION["paths"][path.partition("?")[0]]["get"]["responses"][str(code)]["content"]

@@ -291,10 +291,10 @@ def test_overview_and_incident_page_lead_to_the_approval_behind_a_token(browser:
     with serving(AccessRules(lambda: (TOKEN.encode(),), actions=True), store=store) as site:
         status = fleets.small(time.time())
         site.show(status)
-        stranger = browser.new_page()
+        anonymous = browser.new_page()
         with pytest.raises(Error, match="ERR_INVALID_AUTH_CREDENTIALS"):  # no operator answers the browser's prompt
-            stranger.goto(site.url)
-        stranger.close()
+            anonymous.goto(site.url)
+        anonymous.close()
         page = visit(browser, site, http_credentials={"username": "ann", "password": TOKEN}, viewport=SIZES["phone"])
         for path in ("", f"incidents/{status.records.incidents[0].id}"):
             page.goto(site.url + path)

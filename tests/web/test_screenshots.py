@@ -24,7 +24,7 @@ TRUTH = {
     "dark-standby": ("Standby not known: gpu, linux in us-east; jobs run in eu-west", "", "working hours"),
     "after-github": ("Recovering: eu-west, us-east; jobs run", "", "none"),
 }
-"""What somebody must believe after five seconds: title, command, and when to act."""
+"""What a reader must understand within five seconds: title, command, and when to act."""
 
 
 @pytest.mark.full

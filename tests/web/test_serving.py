@@ -29,7 +29,7 @@ GET = b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n"
 
 
 async def until(condition: Callable[[], object]) -> None:
-    while not condition():  # noqa: ASYNC110 - the server tells nobody
+    while not condition():  # noqa: ASYNC110 - the server has no event for this
         await asyncio.sleep(0)
 
 
@@ -61,7 +61,7 @@ class Scene:
         return sum(one.transport.get_write_buffer_size() for one in connected if isinstance(one, Connection))
 
     async def quiet(self) -> None:
-        """Until nobody is connected any more."""
+        """Wait until no client is connected."""
         await until(lambda: not self.server.connections)
 
 
@@ -107,11 +107,11 @@ UNENDED = {
 
 
 @pytest.mark.parametrize("sent", UNENDED.values(), ids=list(UNENDED))
-async def test_a_request_that_does_not_come_in_whole_is_dropped(sent: bytes) -> None:
+async def test_incomplete_request_is_dropped(sent: bytes) -> None:
     async with serving(SOON) as scene:
         reader, writer = await scene.connect()
         writer.write(sent)
-        # Dropped is dropped: an end or a reset, and nobody is held any more.
+        # Either EOF or a reset counts as dropped, and no connection remains.
         with suppress(ConnectionResetError):
             await reader.read()
         await scene.quiet()
@@ -119,7 +119,7 @@ async def test_a_request_that_does_not_come_in_whole_is_dropped(sent: bytes) -> 
         assert await scene.well()
 
 
-async def test_bytes_that_drip_in_do_not_prolong_it() -> None:
+async def test_slow_bytes_do_not_extend_the_timeout() -> None:
     async with serving(replace(SOON, request=1.0)) as scene:
         reader, writer = await scene.connect()
         writer.write(b"GET /healthz HTTP/1.1\r\nX-A: ")
@@ -154,7 +154,7 @@ TOO_MUCH = {
 
 
 @pytest.mark.parametrize("sent", TOO_MUCH.values(), ids=list(TOO_MUCH))
-async def test_what_is_too_large_or_no_http_is_refused(sent: bytes) -> None:
+async def test_oversized_or_malformed_request_is_rejected(sent: bytes) -> None:
     async with serving(PATIENT) as scene:
         try:
             answer = await scene.ask(sent)
@@ -217,7 +217,7 @@ async def test_a_client_that_disconnected_before_it_was_accepted_is_not_counted(
         assert not scene.server.connections
 
 
-async def test_a_reader_who_does_not_read_is_dropped() -> None:
+async def test_stalled_reader_is_dropped() -> None:
     async with serving(SOON, buffer=4096) as scene:
         publish(scene.publisher, samples.large(100, 4))
         reader, writer = await scene.connect()
@@ -234,7 +234,7 @@ async def test_a_reader_who_does_not_read_is_dropped() -> None:
 
 
 @pytest.mark.parametrize("path", ["/api/v1/status", "/metrics"])
-async def test_a_reader_who_does_not_read_holds_a_piece_of_an_answer_and_not_the_whole(path: str) -> None:
+async def test_stalled_reader_buffers_only_part_of_a_response(path: str) -> None:
     """Some hundred of them would otherwise take as many copies of a large fleet's status."""
     async with serving(PATIENT, buffer=4096) as scene:
         publish(scene.publisher, samples.large(100, 8))
@@ -251,7 +251,7 @@ async def test_a_reader_who_does_not_read_holds_a_piece_of_an_answer_and_not_the
         writer.close()
 
 
-async def test_a_stream_that_nobody_reads_is_dropped_and_frees_its_place() -> None:
+async def test_unread_stream_is_dropped_and_frees_its_slot() -> None:
     async with serving(SOON, buffer=4096) as scene:
         _, writer = await scene.connect()
         transport = writer.transport
@@ -318,7 +318,7 @@ async def test_a_handshake_that_does_not_end_is_dropped(tmp_path: Path) -> None:
         assert await scene.well(trusting(files[0]))
 
 
-def test_a_pair_that_can_not_be_used_is_one_line(tmp_path: Path) -> None:
+def test_invalid_certificate_gives_a_one_line_error(tmp_path: Path) -> None:
     files = pair.write(tmp_path)
     with pytest.raises(Permanent, match=r"can't be used: No such file or directory; set web\.tls"):
         Certificate(str(tmp_path / "nothing"), str(files[1]))

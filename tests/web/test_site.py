@@ -53,7 +53,7 @@ async def served(source: str) -> AsyncIterator[Site]:
 
 
 @pytest.mark.anyio
-async def test_each_address_answers_what_is_its_own(source: str) -> None:
+async def test_each_address_serves_only_its_own_routes(source: str) -> None:
     async with served(source) as site, httpx.AsyncClient() as http:
         at = {key: f"http://127.0.0.1:{place.getsockname()[1]}" for key, place in site._places.items()}
         assert site.url == f"{at['web.listen']}/"
@@ -63,7 +63,7 @@ async def test_each_address_answers_what_is_its_own(source: str) -> None:
             for key in at
             for path in ("/", "/act", "/metrics", "/healthz", "/webhooks/acme")
         }
-        stranger = {
+        anonymous = {
             (key, path): (await http.get(at[key] + path)).status_code
             for key in ("web.listen", "web.metrics_listen")
             for path in ("/", "/metrics", "/healthz", "/readyz")
@@ -76,7 +76,7 @@ async def test_each_address_answers_what_is_its_own(source: str) -> None:
         ("web.metrics_listen", "/healthz"),
     }
     assert answers["webhook.listen", "/webhooks/acme"] == 405, "it takes POST alone"
-    assert {pair for pair, status in stranger.items() if status == 200} == {
+    assert {pair for pair, status in anonymous.items() if status == 200} == {
         ("web.listen", "/readyz"),
         ("web.metrics_listen", "/metrics"),
         ("web.metrics_listen", "/readyz"),
@@ -84,7 +84,7 @@ async def test_each_address_answers_what_is_its_own(source: str) -> None:
 
 
 @pytest.mark.parametrize("missing", ["web-token", "tls.crt"])
-def test_what_can_not_be_read_ends_the_start_and_leaves_no_socket(source: str, missing: str) -> None:
+def test_unreadable_file_aborts_startup_and_leaks_no_socket(source: str, missing: str) -> None:
     text = (MINIMAL + WEB).replace("web-token", "web-token" if missing == "tls.crt" else "nowhere")
     if missing == "tls.crt":
         text = text.replace("  open_paths", "  tls: {cert_file: tls.crt, key_file: tls.key}\n  open_paths")
@@ -96,7 +96,7 @@ def test_what_can_not_be_read_ends_the_start_and_leaves_no_socket(source: str, m
     listen("127.0.0.1", port, "web.listen").close()
 
 
-def test_an_address_that_is_taken_lets_go_of_the_others(source: str) -> None:
+def test_address_in_use_releases_the_other_sockets(source: str) -> None:
     taken = listen("127.0.0.1", 0, "x")
     text = (MINIMAL + WEB).replace("localhost:0", f"127.0.0.1:{taken.getsockname()[1]}")
     with pytest.raises(Permanent, match=r"Address already in use; set web\.metrics_listen to a free address"):

@@ -104,7 +104,7 @@ async def test_the_status_is_the_document() -> None:
     ],
     ids=["well", "silent", "waiting jobs", "hostile", "many pools", "begins"],
 )
-async def test_the_page_has_the_truth_before_any_script_runs(
+async def test_page_shows_the_status_without_scripts(
     status: Status | None, late: float, title: str, words: str
 ) -> None:
     page = (await get(status, "/", Clock(samples.NOW + late))).body.decode()
@@ -162,7 +162,7 @@ async def test_metrics_come_in_the_format_that_is_asked_for(accept: str, kind: s
         ("/api/v1/status", 60.0, 200),
     ],
 )
-async def test_what_is_no_longer_fresh_is_not_passed_off_as_the_present(path: str, late: float, status: int) -> None:
+async def test_stale_data_is_not_served_as_current(path: str, late: float, status: int) -> None:
     answer = await get(samples.well(), path, Clock(samples.NOW + late))
     assert answer.status == status
     if status == 503:
@@ -171,7 +171,7 @@ async def test_what_is_no_longer_fresh_is_not_passed_off_as_the_present(path: st
 
 
 @pytest.mark.anyio
-async def test_a_cycle_that_lasted_is_as_fresh_as_its_end() -> None:
+async def test_freshness_counts_from_the_end_of_a_cycle() -> None:
     """It may have waited for a store that hangs; a restart would not help."""
     publisher, clock, status = Publisher(), Clock(samples.NOW + 60.0), samples.well()
     publisher.publish(status, packed(status), render(status), clock.now())
@@ -193,7 +193,7 @@ async def test_before_the_first_cycle_there_is_nothing(path: str) -> None:
 
 
 @pytest.mark.anyio
-async def test_a_store_that_takes_no_writes_is_not_ready() -> None:
+async def test_unwritable_store_fails_readiness() -> None:
     status = samples.well()
     observer = replace(status.snapshot.observer, store_writable=False, store_reason="disk full")
     answer = await get(replace(status, snapshot=replace(status.snapshot, observer=observer)), "/readyz")
@@ -214,7 +214,7 @@ async def test_history_can_be_narrowed() -> None:
 
 @pytest.mark.anyio
 @pytest.mark.parametrize("path", PATHS)
-async def test_every_answer_carries_the_headers_that_keep_it_harmless(path: str) -> None:
+async def test_every_response_has_security_headers(path: str) -> None:
     headers = (await get(samples.well(), path)).headers
     policy = headers["content-security-policy"]
     assert "default-src 'none'" in policy
@@ -226,7 +226,7 @@ async def test_every_answer_carries_the_headers_that_keep_it_harmless(path: str)
 
 @pytest.mark.anyio
 @pytest.mark.parametrize("method", ["POST", "PUT", "PATCH", "DELETE"])
-async def test_nothing_acts(method: str) -> None:
+async def test_api_is_read_only(method: str) -> None:
     async with client(samples.well()) as http:
         for path in [*PATHS[:-1], "/events"]:
             assert (await http.request(method, path)).status == 405
@@ -280,7 +280,7 @@ class Stream:
 
 
 @pytest.mark.anyio
-async def test_news_comes_as_events_and_silence_as_a_sign_of_life() -> None:
+async def test_stream_sends_updates_and_heartbeats() -> None:
     publisher = Publisher()
     publish(publisher, samples.well())
     async with Stream(app(publisher, Clock(), heartbeat=0.01)) as stream:
@@ -295,7 +295,7 @@ async def test_news_comes_as_events_and_silence_as_a_sign_of_life() -> None:
 
 
 @pytest.mark.anyio
-async def test_listeners_are_bounded_and_a_place_is_free_again_when_one_leaves() -> None:
+async def test_stream_clients_are_limited_and_slots_are_reused() -> None:
     publisher = Publisher(max_subscribers=1)
     publish(publisher, samples.well())
     served = app(publisher, Clock())
@@ -360,7 +360,7 @@ async def test_an_incident_has_a_page_in_which_foreign_text_stays_text(path: str
 
 
 @pytest.mark.anyio
-async def test_a_store_that_fails_is_a_page_that_comes_later(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_store_failure_returns_503(monkeypatch: pytest.MonkeyPatch) -> None:
     async def locked(*_: object, **__: object) -> None:
         raise Transient("store /secret/path: it is locked")
 

@@ -108,12 +108,12 @@ def scene(tmp_path: Path) -> Scene:
     return Scene(path)
 
 
-async def test_a_genuine_delivery_is_taken_in(scene: Scene) -> None:
+async def test_signed_delivery_is_accepted(scene: Scene) -> None:
     assert await scene.send() == 202
     assert (scene.waiting, scene.refused) == (1, 0)
 
 
-async def test_the_same_delivery_again_is_no_trouble(scene: Scene) -> None:
+async def test_duplicate_delivery_is_harmless(scene: Scene) -> None:
     assert [await scene.send(), await scene.send()] == [202, 202]
     assert scene.jobs.value({}).deliveries == 1
 
@@ -143,7 +143,7 @@ async def test_an_empty_line_is_no_secret(scene: Scene) -> None:
     assert await scene.send() == 202
 
 
-async def test_two_secrets_hold_while_one_takes_the_others_place(scene: Scene) -> None:
+async def test_both_secrets_work_during_rotation(scene: Scene) -> None:
     scene.secret_file.write_text(f"{SECRET}\nnext0secret\n")
     os.utime(scene.secret_file, (1, 1))
     assert await scene.send(signature=sign(BODY, "next0secret"), name="one") == 202
@@ -163,7 +163,7 @@ async def test_without_a_secret_nothing_is_taken(scene: Scene, content: bytes | 
     assert scene.waiting == 0
 
 
-async def test_other_events_are_answered_and_left(scene: Scene) -> None:
+async def test_other_events_are_ignored(scene: Scene) -> None:
     assert await scene.send(event="ping", name="one") == 200
     assert await scene.send(event="", name="two") == 200
     assert (scene.waiting, scene.refused) == (0, 0)
@@ -185,13 +185,13 @@ async def test_the_ping_of_a_webhook_that_sends_no_jobs_is_refused(
     assert await scene.send(ping, event="ping") == status
 
 
-async def test_a_signed_body_that_makes_no_sense_is_said_to_make_none(scene: Scene) -> None:
+async def test_malformed_signed_body_is_rejected(scene: Scene) -> None:
     assert await scene.send(b"{}") == 400
     assert await scene.send(name="") == 400
     assert scene.refused == 2
 
 
-async def test_an_unknown_connection_is_not_there(scene: Scene) -> None:
+async def test_unknown_connection_returns_404(scene: Scene) -> None:
     assert await scene.send(to="other") == 404
 
 
@@ -201,7 +201,7 @@ async def test_nothing_but_post_is_answered(scene: Scene, method: str) -> None:
 
 
 @pytest.mark.parametrize("length", [str(webhook.MAX_BYTES + 1), "9" * 400])
-async def test_a_body_that_says_to_be_too_long_is_not_read(scene: Scene, length: str) -> None:
+async def test_body_with_excessive_content_length_is_not_read(scene: Scene, length: str) -> None:
     assert await scene.send(content_length=length) == 413
 
 
@@ -211,7 +211,7 @@ async def test_a_body_that_turns_out_too_long_is_not_kept(scene: Scene) -> None:
     assert await ask(scene.app, "POST", "/webhooks/main", headers, parts) == 413
 
 
-async def test_a_body_that_does_not_come_is_given_up(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_missing_body_times_out(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(webhook, "BODY_WITHIN", 0.0)
     never = asyncio.Event()
     got: list[MutableMapping[str, Any]] = []
@@ -275,7 +275,7 @@ async def test_a_delivery_over_a_socket(scene: Scene) -> None:
     assert (scene.waiting, scene.refused) == (1, 1)
 
 
-async def test_a_taken_address_is_said_with_its_key() -> None:
+async def test_address_in_use_error_names_the_config_key() -> None:
     place = listen("127.0.0.1", 0, "webhook.listen")
     port = place.getsockname()[1]
     with pytest.raises(Permanent, match=f"can't listen on 127.0.0.1:{port}: .*; set webhook.listen to a free address"):
