@@ -194,7 +194,7 @@ class Cycle:
         try:
             leads = await self._lease.acquire()
         except MonitorError as error:
-            log.warning("lease not had", reason=str(error))
+            log.warning("failed to acquire lease", reason=str(error))
             self._led_since, self._following = None, False
             return
         # A held lease expires a fixed time after its last renewal; a file lock never expires.
@@ -202,11 +202,11 @@ class Cycle:
         self._leased_at = min(now, renewed)
         if not leads:
             if not self._following:
-                log.info("this process does not lead; it watches and does not act")
+                log.info("running as follower; monitoring only")
             self._led_since, self._following = None, True
         elif self._led_since is None:
             self._led_since, self._following = now, False
-            log.info("this process leads")
+            log.info("became leader")
 
     def _look_inward(self, now: float) -> ObserverObservation:
         late = max(0.0, now - self._due_at) if self._due_at is not None else 0.0
@@ -264,7 +264,7 @@ class Cycle:
             if not await self._write(self._store.save_pool(found.state, expected_epoch=found.before)):
                 break  # the other writes may take as long to fail; the next cycle tries again
             entries.append(HistoryEntry(assessment.at, found.state.pool, "adopted", found.sentence))
-            log.info("pool adopted", pool=found.state.pool, open=found.state.open)
+            log.info("started monitoring pool", pool=found.state.pool, open=found.state.open)
         if entries:
             await self._write(self._store.record(*entries))
         self._situation = await self._recall(assessment.at)
@@ -376,7 +376,7 @@ class Cycle:
         _log_findings(status.assessment.verdicts, before.findings, self._seen.findings)
         for name, block in self._seen.barred.items():
             if name not in before.barred or before.barred[name].code is not block.code:
-                log.warning("switch needs an operator", pool=name, block=block.code, sentence=block.sentence)
+                log.warning("switch blocked; needs an operator", pool=name, block=block.code, sentence=block.sentence)
         entries = changes(status, before, self._seen) if self._leads else ()
         if entries:
             await self._write(self._store.record(*entries))
@@ -392,7 +392,7 @@ class Cycle:
 
     def _store_failed(self, error: MonitorError, until: float = 0.0) -> None:
         if self._store_health.writable:
-            log.error("store failed", reason=str(error))
+            log.error("store operation failed", reason=str(error))
         self._store_health = _Store(False, str(error), max(until, self._store_health.until))
 
     def _store_pace(self) -> float:
@@ -426,7 +426,7 @@ def _log_findings(
         if code == before.get(subject):
             continue
         if code is None:
-            log.info("finding gone", subject=str(subject), code=before[subject], health=verdict.health.word)
+            log.info("finding resolved", subject=str(subject), code=before[subject], health=verdict.health.word)
         elif verdict.finding is not None:
             log.warning("finding", subject=str(subject), code=code, health=verdict.health.word,
                         sentence=verdict.finding.sentence)  # fmt: skip

@@ -112,17 +112,17 @@ class Daemon:
         """
         fit, kept = applicable(self.settings, settings)
         for key in kept:
-            log.warning("this part of the new configuration needs a restart; it stays as it is", key=key)
+            log.warning("setting requires a restart; keeping the current value", key=key)
         if fit != self.settings:
             self._wanted, self._waits_for = fit, ""
             return
         self._wanted = None
         self._cycle.config = ConfigReading(self._clock.now())
-        log.info("the configuration was read again; nothing is different")
+        log.info("configuration reloaded; no changes")
 
     def refuse(self, reason: str) -> None:
         """Report a configuration that can't be used; the previous one stays in use."""
-        log.error("the new configuration is not used; the one before stays in force", reason=reason)
+        log.error("configuration reload failed; keeping the previous configuration", reason=reason)
         self._cycle.config = replace(self._cycle.config, refused=reason)
 
     async def _refit(self) -> None:
@@ -136,7 +136,7 @@ class Daemon:
             waits_for = str(error)
         if waits_for:
             if waits_for != self._waits_for:
-                log.warning("the new configuration waits", reason=waits_for)
+                log.warning("configuration reload deferred", reason=waits_for)
             self._waits_for = waits_for
             return
         # After stop(), a new reconciler would not know that it has to stop. A newer configuration is applied next time.
@@ -155,7 +155,7 @@ class Daemon:
         self._cycle.reconfigure(wanted.fleet, self._components.reconciler)
         self._cycle.config = ConfigReading(self._clock.now())
         self.refitted()
-        log.info("a new configuration is in force", clusters=len(wanted.clusters), pools=len(wanted.fleet.pools))
+        log.info("new configuration applied", clusters=len(wanted.clusters), pools=len(wanted.fleet.pools))
         await before.close(but=self._components)
 
     async def poll(self, target: str) -> None:
@@ -226,12 +226,12 @@ class Daemon:
             return
         since, lasts = self._walking_since, self.fleet.timing.lease
         if since is not None and self._clock.now() - since > HANGS_AFTER * lasts:
-            log.error("the cycle hangs; leadership is not renewed", seconds=round(self._clock.now() - since))
+            log.error("cycle is stuck; not renewing the lease", seconds=round(self._clock.now() - since))
             return
         try:
             await self._lease.acquire()
         except MonitorError as error:
-            log.debug("lease not had", reason=str(error))
+            log.debug("failed to acquire lease", reason=str(error))
 
     async def stop(self) -> None:
         """Let a running cycle finish its current step, then close everything and release the lease last."""
@@ -280,7 +280,7 @@ class Daemon:
         try:
             found = await self._store.published()
         except MonitorError as error:
-            log.debug("configuration not compared", reason=str(error))
+            log.debug("failed to compare configuration with the leader's", reason=str(error))
             return
         leaders = await asyncio.to_thread(config_parts, found[1]) if found else {}
         before, self._differs = self._differs, differences(self.settings.parts, leaders) if leaders else ()

@@ -50,7 +50,7 @@ TIME_LIMIT = 20.0
 STALE_AFTER = 60.0
 """Age in seconds from which a cycle's results are not used."""
 
-NOT_FOUND = "there is no such job, or the daemon may not read it"
+NOT_FOUND = "job not found, or the daemon has no access to it"
 """One text for both, so that the answer does not show which repositories exist."""
 
 
@@ -101,7 +101,7 @@ class JobLookup:
             Transient: the daemon has no recent data, or GitHub does not answer.
         """
         if self._waiting >= MOST_WAITING:
-            raise Refused("busy", "too many lookups are running; try again in a minute")
+            raise Refused("busy", "too many lookups in progress; try again in a minute")
         self._waiting += 1
         try:
             async with self._turn:
@@ -132,7 +132,7 @@ class JobLookup:
             log.info("job lookup failed", connection=access.name, reason=str(error) or "timed out")
             if isinstance(error, Unauthorised):
                 raise Unauthorised(NOT_FOUND) from None
-            raise Transient("GitHub did not answer; try again in a minute") from None
+            raise Transient("the request to GitHub failed; try again in a minute") from None
         finally:
             self._allowance.charge(client.counters.counted - before)
         reading = replace(reading, groups=_groups(status, connections, reading))
@@ -146,7 +146,7 @@ class JobLookup:
         if budget is not None and budget.remaining < RESERVE * budget.limit:
             wait = max(wait, budget.reset_at - now)
         if wait > 0:
-            message = f"lookups have used their share of GitHub's rate limit; try again in {wait + 1:.0f}s"
+            message = f"job lookups have used up their share of GitHub's rate limit; try again in {wait + 1:.0f}s"
             raise Refused(UnknownCause.RATE_LIMITED, message)
 
     async def _client(self, access: GitHubAccess, settings: Settings) -> GitHubClient:
@@ -247,7 +247,7 @@ def _clusters(
             continue
         silent = seen is not None and seen.signal.answer is Answer.UNREACHABLE
         if members := list(unread_members(job, name, settings, assessment, "kubectl", silent=silent)):
-            unread[name] = "it could not be read"
+            unread[name] = "no data"
             scale_sets += members
     return ClusterReading(tuple(read), with_records(scale_sets, records), unread, trace=trace)
 

@@ -125,14 +125,14 @@ async def serve(settings: Settings) -> bool:
     serving = asyncio.create_task(site.serve(daemon.publisher, daemon.webhooks, clock, store, daemon.jobs.answer))
     turns.start(reading)
     stop = _listen(reading)
-    log.info("watching", clusters=len(settings.clusters), pools=len(settings.fleet.pools),
+    log.info("monitoring started", clusters=len(settings.clusters), pools=len(settings.fleet.pools),
              config=settings.source, page=site.url)  # fmt: skip
     restart = await _wait_for_stop(stop)
     log.info("stopping")
     turns.stop()
     site.end()
     if not await _stopped_in_time(daemon, serving):
-        log.error("shutdown timed out; recorded switches continue after the next start",
+        log.error("shutdown timed out; unfinished switches will resume on the next start",
                   seconds=STOP_WITHIN)  # fmt: skip
         os._exit(1)  # an orderly exit could hang forever, for example on the disk of the store
     exit_soon(int(restart))
@@ -274,7 +274,7 @@ async def _wait_for_stop(stop: asyncio.Event) -> bool:
                 await stop.wait()
         before, offset = offset, wall_offset()
         if not stop.is_set() and before - offset > SET_BACK:
-            log.warning("the wall clock was set back; restarting", seconds=round(before - offset))
+            log.warning("system clock jumped backwards; restarting", seconds=round(before - offset))
             stop.set()
             return True
     return False

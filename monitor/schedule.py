@@ -92,7 +92,7 @@ class Schedule:
         if event.code == EVENT_JOB_MAX_INSTANCES:
             self._skipped(event.job_id)
         elif not isinstance(event.exception, asyncio.CancelledError):  # cancelled by ``close``
-            log.error("job failed", job=event.job_id, error=repr(event.exception), traceback=event.traceback)
+            log.error("scheduled task failed", job=event.job_id, error=repr(event.exception), traceback=event.traceback)
 
 
 def phase(name: str, interval: float) -> float:

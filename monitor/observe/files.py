@@ -44,7 +44,7 @@ def _read(path: str | Path) -> bytes:
     with Path(path).open("rb") as file:
         content = file.read(MAX_BYTES + 1)
     if len(content) > MAX_BYTES:
-        raise OSError(errno.EFBIG, f"it is longer than {MAX_BYTES >> 20} MiB")
+        raise OSError(errno.EFBIG, f"file is larger than {MAX_BYTES >> 20} MiB")
     return content
 
 
@@ -63,7 +63,7 @@ def read_promptly(read: Callable[[str], T], path: str) -> T:
     Raises:
         TimeoutError: not finished within ``READ_TIMEOUT``; it is an ``OSError`` like the errors of ``read``.
     """
-    late = TimeoutError(errno.ETIMEDOUT, f"the disk did not respond within {READ_TIMEOUT:g}s")
+    late = TimeoutError(errno.ETIMEDOUT, f"disk read timed out after {READ_TIMEOUT:g}s")
     if path in _hanging:
         if not _hanging[path].done():
             raise late
@@ -139,7 +139,7 @@ class RenewedFile(Generic[T]):
             self._fresh_until = time.monotonic() + self._every
         except OSError as error:
             if self._held is None or not isinstance(error, TimeoutError):
-                raise Unauthorised(f"{self._what} {self.path} can't be read: {error.strerror}") from None
+                raise Unauthorised(f"can't read {self._what} {self.path}: {error.strerror}") from None
         return self._held
 
     def _look(self, path: str) -> tuple[Stamp, T]:
@@ -171,7 +171,7 @@ class KillSwitch:
         except (FileNotFoundError, NotADirectoryError):
             return ""
         except OSError as error:
-            return f"{self._path} exists or can't be checked ({error.strerror})"
+            return f"can't check whether {self._path} exists ({error.strerror})"
         line = "".join(one for one in text.partition("\n")[0] if one.isprintable()).strip()
         return line or f"{self._path} exists"
 

@@ -179,7 +179,7 @@ class HttpClient:
                 async with asyncio.timeout(limit):
                     return await self._exchange(method, url, headers, params, json, limit)
             except httpx.InvalidURL:
-                raise Permanent(f"{what}: not a URL that can be requested") from None
+                raise Permanent(f"{what}: invalid URL") from None
             except (httpx.HTTPError, OSError) as error:
                 causes = tuple(_causes(error, handled))
                 if not left or not _broken(causes):
@@ -194,7 +194,7 @@ class HttpClient:
         if "://" not in url_or_path:
             return f"{self._base}/{url_or_path.lstrip('/')}"
         if _origin(url_or_path) != self._origin:
-            raise Permanent(f"request to {urlsplit(url_or_path).netloc} not sent: only {self._origin[1]} is allowed")
+            raise Permanent(f"request to {urlsplit(url_or_path).netloc} blocked: only {self._origin[1]} is allowed")
         return url_or_path
 
     async def _exchange(
@@ -241,7 +241,7 @@ class HttpClient:
                 size += len(part)
                 if size > self._max_bytes:
                     raise Transient(
-                        f"{request.method} {request.url.path} at {request.url.host}: the response is larger than "
+                        f"{request.method} {request.url.path} at {request.url.host}: response exceeds "
                         f"{self._max_bytes} bytes",
                         cause=UnknownCause.UNREADABLE,
                     )
@@ -263,7 +263,7 @@ class HttpClient:
         if broken := _broken(causes):
             return Transient(f"{what}: {broken}", cause=UnknownCause.UNREADABLE)
         if self._proxied and isinstance(error, httpx.ConnectError | httpx.ConnectTimeout):
-            return Transient(f"{what}: the proxy is unreachable", cause=UnknownCause.LOCAL)
+            return Transient(f"{what}: proxy unreachable", cause=UnknownCause.LOCAL)
         if isinstance(error, httpx.ConnectTimeout):
             return Unreachable(f"{what}: connection timed out")
         if isinstance(error, httpx.TimeoutException | TimeoutError):
@@ -274,14 +274,14 @@ class HttpClient:
 def _local(error: Exception, causes: tuple[BaseException, ...]) -> str:
     """Return the problem on our own side; empty if there is none."""
     if isinstance(error, httpx.ProxyError):
-        return "the proxy refused the request"
+        return "request rejected by the proxy"
     if isinstance(error, httpx.PoolTimeout | httpx.LocalProtocolError | httpx.UnsupportedProtocol):
-        return f"error in the HTTP client ({type(error).__name__})"
+        return f"HTTP client error ({type(error).__name__})"
     for cause in causes:
         if isinstance(cause, socket.gaierror):
-            return "the name can't be resolved"
+            return "DNS lookup failed"
         if isinstance(cause, ssl.SSLError) and not isinstance(cause, ssl.SSLEOFError):
-            return f"TLS failed ({getattr(cause, 'verify_message', '') or cause.reason or 'handshake failed'})"
+            return f"TLS error ({getattr(cause, 'verify_message', '') or cause.reason or 'handshake failed'})"
     numbers = {cause.errno for cause in causes if isinstance(cause, OSError) and cause.errno is not None}
     if numbers and numbers <= _LOCAL_ERRNOS:
         return f"local network error ({', '.join(sorted(errno.errorcode[number] for number in numbers))})"
@@ -292,15 +292,15 @@ def _broken(causes: tuple[BaseException, ...]) -> str:
     """Return why a response that had started is unreadable; empty if none had started."""
     for cause in causes:
         if isinstance(cause, httpx.DecodingError):
-            return "the response can't be decoded"
+            return "can't decode the response"
         if isinstance(cause, httpx.RemoteProtocolError):
-            return "the response is truncated or not HTTP"
+            return "truncated or non-HTTP response"
         if isinstance(cause, httpx.ReadError | httpx.WriteError | httpx.CloseError):
-            return "the connection broke before the response was complete"
+            return "connection lost before the response was complete"
         if isinstance(cause, ssl.SSLEOFError):
-            return "the connection broke during the TLS handshake"
+            return "connection lost during the TLS handshake"
     if causes and isinstance(causes[0], ConnectionResetError):  # from an application in process, not wrapped by httpx
-        return "the connection broke before the response was complete"
+        return "connection lost before the response was complete"
     return ""
 
 
@@ -330,7 +330,7 @@ def _origin(url: str) -> tuple[str, str, int]:
         parts = urlsplit(url)
         port = parts.port
     except ValueError:
-        raise Permanent("a URL has an invalid host or port") from None
+        raise Permanent("invalid host or port in URL") from None
     if parts.scheme not in {"http", "https"} or not parts.hostname:
         raise Permanent(f"{parts.scheme}://{parts.hostname or ''} is not an http or https URL")
     return parts.scheme, parts.hostname.lower(), port or (443 if parts.scheme == "https" else 80)
@@ -352,7 +352,7 @@ def _trust(scheme: str, ca_file: str, certificate: tuple[str, str] | None, *, in
         try:
             context.load_cert_chain(*certificate)
         except (OSError, ssl.SSLError) as error:
-            raise Permanent(f"unusable certificate {certificate[0]}: {error.strerror or 'not PEM'}") from None
+            raise Permanent(f"can't load certificate {certificate[0]}: {error.strerror or 'invalid PEM'}") from None
     return context
 
 
@@ -363,9 +363,9 @@ def _authorities(scheme: str, ca_file: str, *, in_process: bool) -> ssl.SSLConte
             # Without any data it would trust the system's authorities.
             return ssl.create_default_context(cadata=read_certificates(ca_file) or "none")
         except ssl.SSLError:
-            raise Permanent(f"unusable CA file {ca_file}: no certificates in PEM or DER") from None
+            raise Permanent(f"can't load CA file {ca_file}: no PEM or DER certificates found") from None
         except OSError as error:
-            raise Permanent(f"unusable CA file {ca_file}: {error.strerror}") from None
+            raise Permanent(f"can't load CA file {ca_file}: {error.strerror}") from None
     if scheme == "http" or in_process:
         return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context = httpx.create_ssl_context()

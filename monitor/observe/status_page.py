@@ -76,13 +76,13 @@ class StatusPageProbe:
             return self._unknown(at, f"GET {_SUMMARY}: {error}")
         kept = number(response.headers.get("age"))
         if kept is not None and kept >= STALE_AFTER:
-            return self._unknown(at, f"GET {_SUMMARY}: the response was cached {kept:.0f}s ago", UnknownCause.STALE)
-        watched, flaws = self._find(summary)
-        components = _states(watched, flaws)
-        detail = "; ".join([*flaws, *(f"{name}: {state}" for name, state in components.items())])
+            return self._unknown(at, f"GET {_SUMMARY}: stale response, cached {kept:.0f}s ago", UnknownCause.STALE)
+        watched, problems = self._find(summary)
+        components = _states(watched, problems)
+        detail = "; ".join([*problems, *(f"{name}: {state}" for name, state in components.items())])
         took = self._clock.now() - at
         answer, cause = Answer.OK, UnknownCause.NONE
-        if flaws and all(state is ServiceStatus.OPERATIONAL for state in components.values()):
+        if problems and all(state is ServiceStatus.OPERATIONAL for state in components.values()):
             answer, cause = Answer.UNKNOWN, UnknownCause.UNREADABLE
         signal = Signal(Path.STATUS, answer, at, detail, cause, took)
         return StatusObservation(at, signal, components, _incidents(summary, watched))
@@ -99,42 +99,42 @@ class StatusPageProbe:
         if response.status == 304 and self._summary is not None:
             return self._summary
         if response.status != 200:
-            raise ValueError(f"status {response.status}")
+            raise ValueError(f"HTTP {response.status}")
         try:
             summary = msgspec.json.decode(response.body, type=_Summary)
         except (msgspec.DecodeError, UnicodeDecodeError):
-            raise ValueError("unreadable response") from None
+            raise ValueError("invalid response") from None
         self._summary, self._etag = summary, response.headers.get("etag", "")
         return summary
 
     def _find(self, summary: _Summary) -> tuple[list[_Component], list[str]]:
         """Return the watched components, and a line for each that the page does not have."""
         found: dict[str, _Component] = {}
-        flaws: list[str] = []
+        problems: list[str] = []
         for key in self._watched:
             named = [one for one in summary.components if key in _keys(one)]
             if not named and key in _NAMES:
                 named = [one for one in summary.components if one.name.casefold() == _NAMES[key]]
             if not named:
-                there = ", ".join(clean(one.name) for one in summary.components[:_SHOWN])
-                flaws.append(f"the page has no component {key}" + (f"; it has {there}" if there else ""))
+                available = ", ".join(clean(one.name) for one in summary.components[:_SHOWN])
+                problems.append(f"component {key} not found" + (f" (available: {available})" if available else ""))
             found |= {one.id: one for one in named}
-        return list(found.values()), flaws
+        return list(found.values()), problems
 
     def _unknown(self, at: float, detail: str, cause: UnknownCause = UnknownCause.UNREADABLE) -> StatusObservation:
         took = self._clock.now() - at
         return StatusObservation(at, Signal(Path.STATUS, Answer.UNKNOWN, at, detail, cause, took))
 
 
-def _states(watched: Iterable[_Component], flaws: list[str]) -> Mapping[str, ServiceStatus]:
-    """Return states by name; if two components share a name, the worse one. Unknown states are added to ``flaws``."""
+def _states(watched: Iterable[_Component], problems: list[str]) -> Mapping[str, ServiceStatus]:
+    """Return states by name; if two components share a name, the worse one. Unknown states go to ``problems``."""
     states: dict[str, ServiceStatus] = {}
     for component in watched:
         name = clean(component.name)
         try:
             state = ServiceStatus(component.status)
         except ValueError:
-            flaws.append(f"the page reports the unknown state {clean(component.status)!r} for {name}")
+            problems.append(f"unrecognised status {clean(component.status)!r} for {name}")
             continue
         states[name] = max(state, states.get(name, state), key=_SEVERITY.index)
     return states

@@ -103,7 +103,7 @@ class OpenTelemetry:
             from opentelemetry.sdk.trace.export import BatchSpanProcessor, SimpleSpanProcessor  # noqa: PLC0415
         except ImportError as error:
             raise Permanent(
-                f"tracing.endpoint needs 'pip install .[otel]' in a checkout; {error.name} is missing"
+                f"tracing.endpoint is set but {error.name} is not installed; run 'pip install .[otel]' in a checkout"
             ) from None
         # Silence its retries; it logs one line per lost batch otherwise.
         logging.getLogger("opentelemetry").setLevel(logging.ERROR)

@@ -45,7 +45,7 @@ def encode(value: Any) -> str:
         data = msgspec.json.encode(_with_older_kind(value), enc_hook=_plain)
         _decoder(kind).decode(data)
     except (TypeError, ValueError) as error:
-        raise Permanent(f"a {kind.__name__} can't be stored: {error}") from error
+        raise Permanent(f"can't store {kind.__name__}: {error}") from error
     return data.decode()
 
 
@@ -59,7 +59,7 @@ def decode(kind: type[T], text: str) -> T:
         value: T = _decoder(kind).decode(text)
     except ValueError as error:
         raise Permanent(
-            f"the store holds a {kind.__name__} that can't be read ({error}); it may come from a newer version"
+            f"can't decode a stored {kind.__name__} ({error}); a newer version may have written it"
         ) from error
     return _with_newer_kind(value)
 
@@ -90,7 +90,7 @@ def _decoder(kind: type[Any]) -> msgspec.json.Decoder[Any]:
 def _plain(value: Any) -> Any:
     if isinstance(value, Mapping):
         return dict(value)
-    raise TypeError(f"a {type(value).__name__} can't be written as JSON")
+    raise TypeError(f"{type(value).__name__} is not JSON serialisable")
 
 
 _KINDS: Mapping[str, type[Any]] = {
@@ -229,7 +229,7 @@ class FrameReader:
             for key in {*delta.changed, *delta.seen}:
                 self._values[key] = self._build(key)
         except (zlib.error, msgspec.DecodeError, KeyError, TypeError, ValueError) as error:
-            raise Permanent(f"a frame can't be read: {error}") from error
+            raise Permanent(f"can't decode frame: {error}") from error
         self._starts = delta.observer.starts or self._starts
         self._ledgers = delta.observer.ledgers or self._ledgers
         observer = replace(delta.observer, starts=self._starts, ledgers=self._ledgers)

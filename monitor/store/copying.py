@@ -15,7 +15,7 @@ from monitor.store.opening import open_lease, open_store
 
 __all__ = ["Contents", "Filed", "copy_store", "is_empty"]
 
-_LOOK_EVERY: Final = 1.0
+_RETRY_EVERY: Final = 1.0
 """Seconds between two attempts to get a lease, and between two renewals."""
 
 
@@ -79,8 +79,8 @@ async def _leading(lease: Lease, where: str, deadline: float) -> AsyncIterator[N
     """Hold the lease of a store while the block runs, so that no daemon writes to it."""
     while not await lease.acquire():
         if time.monotonic() >= deadline:
-            raise Refused("store-in-use", f"a daemon leads on {where}; stop it, or wait for its end with --wait 5m")
-        await asyncio.sleep(_LOOK_EVERY)
+            raise Refused("store-in-use", f"a running daemon is using {where}; stop it, or retry with --wait 5m")
+        await asyncio.sleep(_RETRY_EVERY)
     renewing = asyncio.create_task(_renew(lease))
     try:
         yield
@@ -93,6 +93,6 @@ async def _leading(lease: Lease, where: str, deadline: float) -> AsyncIterator[N
 
 async def _renew(lease: Lease) -> None:
     while True:
-        await asyncio.sleep(_LOOK_EVERY)
+        await asyncio.sleep(_RETRY_EVERY)
         with suppress(MonitorError):  # the lease lasts for a minute, and the next attempt follows in a second
             await lease.acquire()

@@ -12,10 +12,10 @@ def check_pool(state: PoolState, stored: int | None, expected: int | None, runni
     if stored != expected:
         raise Conflict(_other_epoch(state.pool, expected=expected, stored=stored))
     if stored is not None and state.epoch not in {stored, stored + 1}:
-        raise Conflict(f"the epoch of pool {state.pool} is {stored}; it can't become {state.epoch}")
+        raise Conflict(f"can't change the epoch of pool {state.pool} from {stored} to {state.epoch}")
     for intent in running:
         if state.pool in intent.pools and intent.id != state.intent:
-            raise Conflict(f"switch {intent.id} runs on pool {state.pool}")
+            raise Conflict(f"switch {intent.id} is in progress for pool {state.pool}")
 
 
 def check_begin(
@@ -25,9 +25,9 @@ def check_begin(
     touched = {*intent.pools, *(state.pool for state in states)}
     for other in running:
         if busy := sorted(touched.intersection(other.pools)):
-            raise Conflict(f"switch {other.id} runs on pool {', '.join(busy)}")
+            raise Conflict(f"switch {other.id} is in progress for pool {', '.join(busy)}")
     if known:
-        raise Conflict(f"switch {intent.id} exists already")
+        raise Conflict(f"switch {intent.id} already exists")
     for state in states:
         epoch = stored.get(state.pool)
         if state.epoch != (epoch or 0) + 1:
@@ -38,7 +38,7 @@ def check_progress(intent: Intent, stored: Intent | None) -> None:
     """Check that the switch is running and the update does not end it."""
     _must_run(intent, stored)
     if not intent.running:
-        raise Conflict(f"switch {intent.id} can't end without its pools and its history entry")
+        raise Conflict(f"switch {intent.id} can't be finished without updating its pools and the history")
 
 
 def check_finish(intent: Intent, states: Sequence[PoolState], epochs: Mapping[str, int], stored: Intent | None) -> None:
@@ -64,7 +64,7 @@ def check_answer(request: Request, stored: Request | None) -> None:
     if stored is None:
         raise Conflict(f"request {request.id} does not exist")
     if not is_open(stored):
-        raise Conflict(f"request {request.id} is {stored.state} already")
+        raise Conflict(f"request {request.id} is already {stored.state}")
 
 
 def is_open(request: Request) -> bool:
@@ -76,9 +76,9 @@ def _must_run(intent: Intent, stored: Intent | None) -> None:
     if stored is None:
         raise Conflict(f"switch {intent.id} does not exist")
     if not stored.running:
-        raise Conflict(f"switch {intent.id} has ended already")
+        raise Conflict(f"switch {intent.id} has already finished")
 
 
 def _other_epoch(pool: str, *, expected: int | None, stored: int | None) -> str:
     now, before = ("none" if epoch is None else epoch for epoch in (stored, expected))
-    return f"the epoch of pool {pool} is {now}, not {before}: another process has changed it"
+    return f"pool {pool} was changed by another process (epoch {now}, expected {before})"

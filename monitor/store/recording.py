@@ -79,7 +79,7 @@ class Recorder:
             Path(settings.path).parent.mkdir(parents=True, exist_ok=True)
             connection = _opened_anew(settings.path)
         except (OSError, sqlite3.Error) as error:
-            raise Permanent(f"recording {settings.path} can't be opened ({error}); set recording.path") from error
+            raise Permanent(f"can't open recording {settings.path} ({error}); check recording.path") from error
         return cls(settings, connection, worker)
 
     def record(self, status: Status) -> None:
@@ -113,13 +113,13 @@ class Recorder:
             self._segment_began = None
             self.recorded = replace(self.recorded, failures=self.recorded.failures + 1)
             full = isinstance(error, sqlite3.Error) and error.sqlite_errorcode == sqlite3.SQLITE_FULL
-            anew = "; it is deleted and started again" if full else "; it is started again" if is_damaged(error) else ""
-            self._complain(f"{error}{anew}")
+            anew = "; deleting it and starting over" if full else "; starting a new file" if is_damaged(error) else ""
+            self._log_state(f"{error}{anew}")
             if anew:
                 self._begin_anew(keep=not full)
         else:
             self.recorded = replace(self.recorded, last_success_at=status.at)
-            self._complain("")
+            self._log_state("")
 
     def _begin_anew(self, *, keep: bool) -> None:
         """Move a damaged recording aside, or delete it if the disk is full.
@@ -152,11 +152,11 @@ class Recorder:
                 break
             sql.execute("DELETE FROM frame WHERE segment = ?", (oldest,))
 
-    def _complain(self, reason: str) -> None:
+    def _log_state(self, reason: str) -> None:
         if reason and not self._failing:
-            log.warning("recording stands still", path=self._settings.path, reason=reason)
+            log.warning("recording failed", path=self._settings.path, reason=reason)
         elif self._failing and not reason:
-            log.info("recording goes on", path=self._settings.path)
+            log.info("recording resumed", path=self._settings.path)
         self._failing = reason
 
 
@@ -169,7 +169,7 @@ def frames(path: str, *, since: float = 0.0, until: float = float("inf")) -> Ite
         Permanent: there is no recording at ``path``, or it can't be read.
     """
     if not Path(path).is_file():
-        raise Permanent(f"there is no recording at {path}; has the daemon been started with this configuration?")
+        raise Permanent(f"no recording found at {path}; has the daemon ever run with this configuration?")
     try:
         with closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as connection:
             _known(connection, path)
@@ -183,7 +183,7 @@ def frames(path: str, *, since: float = 0.0, until: float = float("inf")) -> Ite
             )
             yield from _read(rows, since)
     except sqlite3.Error as error:
-        raise Permanent(f"recording {path} can't be read: {error}") from error
+        raise Permanent(f"can't read recording {path}: {error}") from error
 
 
 def _read(rows: Iterator[tuple[int, float, bytes]], since: float) -> Iterator[Frame]:
@@ -199,7 +199,7 @@ def _read(rows: Iterator[tuple[int, float, bytes]], since: float) -> Iterator[Fr
             frame = reader.read(body)
         except Permanent as error:
             readers[segment] = None
-            log.warning("part of the recording skipped", at=at, reason=str(error))
+            log.warning("skipped unreadable part of the recording", at=at, reason=str(error))
             continue
         if at >= since:
             yield frame
@@ -227,7 +227,7 @@ def _opened_anew(path: str) -> sqlite3.Connection:
     except sqlite3.DatabaseError as error:
         if not is_damaged(error):
             raise
-        log.warning("recording damaged, started a new one", path=path, kept=f"{path}{_DAMAGED}", reason=str(error))
+        log.warning("recording is corrupt; started a new one", path=path, kept=f"{path}{_DAMAGED}", reason=str(error))
     _move_aside(path)
     return _opened(path)
 
@@ -260,7 +260,7 @@ def _known(connection: sqlite3.Connection, path: str) -> bool:
     if not tables and not owner:
         return False
     if owner != APPLICATION_ID:
-        raise Permanent(f"{path} is a database of another program; set recording.path to a file of its own")
+        raise Permanent(f"{path} is another program's database; set recording.path to a different file")
     if version > SCHEMA:
-        raise Permanent(f"recording {path} was written by a newer version; read it with that one")
+        raise Permanent(f"recording {path} was written by a newer version; upgrade arc-monitor to read it")
     return True

@@ -85,14 +85,14 @@ class SqliteStore:
         """
         file = Path(path)
         if must_exist and not file.exists():
-            raise Permanent(f"there is no store at {path}; has the daemon been started with this configuration?")
+            raise Permanent(f"no store found at {path}; has the daemon ever run with this configuration?")
         if must_exist and not os.access(path, os.R_OK):
             raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), path)
         try:
             file.parent.mkdir(parents=True, exist_ok=True)
         except OSError as error:
             raise Permanent(
-                f"store {path}: its folder can't be created ({error.strerror}); set store.sqlite"
+                f"store {path}: can't create its directory ({error.strerror}); check store.sqlite"
             ) from error
         worker = ThreadPoolExecutor(max_workers=1, thread_name_prefix="store")
         try:
@@ -215,7 +215,7 @@ class SqliteStore:
 
         def write(sql: sqlite3.Connection) -> None:
             if _request(sql, request.id):
-                raise Conflict(f"request {request.id} exists already")
+                raise Conflict(f"request {request.id} already exists")
             sql.execute("INSERT INTO request (id, open, body) VALUES (?, 1, ?)", (request.id, encode(request)))
             sql.execute(
                 "DELETE FROM request WHERE NOT open AND answered_at < ?", (self._clock.now() - _REQUEST_KEPT_SECONDS,)

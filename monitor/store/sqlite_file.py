@@ -64,24 +64,24 @@ def use_wal(connection: sqlite3.Connection) -> None:
 def is_damaged(error: Exception) -> bool:
     """Return whether the file is no database or has unreadable pages."""
     code = getattr(error, "sqlite_errorcode", None)
-    return code is not None and code & 0xFF in _LASTING
+    return code is not None and code & 0xFF in _PERMANENT
 
 
-_ELSEWHERE = "run this as the user that owns it, or set store.sqlite to a file that this process may write"
-_PASSING = {
+_ACCESS_HINT = "run as the file's owner, or set store.sqlite to a writable path"
+_TRANSIENT = {
     sqlite3.SQLITE_FULL: "the disk is full",
-    sqlite3.SQLITE_IOERR: "the disk can't be read or written",
-    sqlite3.SQLITE_BUSY: "it is locked by another process",
-    sqlite3.SQLITE_LOCKED: "it is locked by another process",
-    sqlite3.SQLITE_PROTOCOL: "it is locked by another process",
-    sqlite3.SQLITE_READONLY: f"it may not be written; {_ELSEWHERE}",
-    sqlite3.SQLITE_PERM: f"it may not be read; {_ELSEWHERE}",
-    sqlite3.SQLITE_CANTOPEN: f"it can't be opened; {_ELSEWHERE}",
+    sqlite3.SQLITE_IOERR: "disk I/O error",
+    sqlite3.SQLITE_BUSY: "locked by another process",
+    sqlite3.SQLITE_LOCKED: "locked by another process",
+    sqlite3.SQLITE_PROTOCOL: "locked by another process",
+    sqlite3.SQLITE_READONLY: f"the file is read-only; {_ACCESS_HINT}",
+    sqlite3.SQLITE_PERM: f"permission denied; {_ACCESS_HINT}",
+    sqlite3.SQLITE_CANTOPEN: f"can't open the file; {_ACCESS_HINT}",
     sqlite3.SQLITE_NOMEM: "out of memory",
 }
-_LASTING = {
-    sqlite3.SQLITE_NOTADB: "it is not a database; set store.sqlite to a file of its own",
-    sqlite3.SQLITE_CORRUPT: "it is damaged; restore a copy or move it away",
+_PERMANENT = {
+    sqlite3.SQLITE_NOTADB: "not a SQLite database; set store.sqlite to a different file",
+    sqlite3.SQLITE_CORRUPT: "the database is corrupt; restore a backup or move the file aside",
 }
 
 
@@ -90,10 +90,10 @@ def error_of(error: sqlite3.Error, path: str) -> MonitorError:
     extended: int | None = getattr(error, "sqlite_errorcode", None)
     name: str = getattr(error, "sqlite_errorname", type(error).__name__)
     code = None if extended is None else extended & 0xFF
-    if code in _PASSING:
-        return Transient(f"store {path}: {_PASSING[code]} ({name})", cause=UnknownCause.LOCAL)
-    if code in _LASTING:
-        return Permanent(f"store {path}: {_LASTING[code]} ({name})")
+    if code in _TRANSIENT:
+        return Transient(f"store {path}: {_TRANSIENT[code]} ({name})", cause=UnknownCause.LOCAL)
+    if code in _PERMANENT:
+        return Permanent(f"store {path}: {_PERMANENT[code]} ({name})")
     return Permanent(f"store {path}: {error} ({name})")
 
 
@@ -176,8 +176,8 @@ def check_present(connection: sqlite3.Connection, path: str) -> None:
     found = version(connection, path)
     if found < len(MIGRATIONS):
         raise Permanent(
-            f"{path} was written by an older version (schema {found}, this one writes {len(MIGRATIONS)}); use the"
-            " command of that version, or start the daemon of this one, which migrates the file"
+            f"{path} was written by an older version (schema {found}, current: {len(MIGRATIONS)}); start this"
+            " version's daemon to migrate it, or use the older CLI"
         )
 
 
@@ -211,10 +211,10 @@ def version(connection: sqlite3.Connection, path: str) -> int:
     """
     found, owner, tables = header(connection)
     if owner != APPLICATION_ID and (found or owner or tables):
-        raise Permanent(f"{path} is a database of another program; set store.sqlite to a file of its own")
+        raise Permanent(f"{path} is another program's database; set store.sqlite to a different file")
     if found > len(MIGRATIONS):
         raise Permanent(
-            f"{path} was written by a newer version (schema {found}, this one supports {len(MIGRATIONS)}); run that one"
+            f"{path} was written by a newer version (schema {found}, supported: {len(MIGRATIONS)}); upgrade arc-monitor"
         )
     return found
 

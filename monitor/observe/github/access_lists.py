@@ -276,7 +276,7 @@ class AccessListReader:
             if watched.writes == memory.writes[group.id]:
                 memory.long[group.id] = _joined(pages, read, self._clock.now())
         if group.id not in memory.long:
-            reason = f"runner group {clean(group.name)}: {len(read)} of {count} pages were read so far"
+            reason = f"runner group {clean(group.name)}: {len(read)} of {count} pages read so far"
             part.gaps.append(Gap(PART, reason, UnknownCause.STALE))
 
 
@@ -298,7 +298,7 @@ def _joined(pages: Pager[Any], read: Mapping[int, Any], at: float) -> WholeList:
     """Return the list of all pages; raise Transient if it may lack an entry, which a write would then remove."""
     items = {item.id: item for page in read.values() for item in page.items}
     if {page.total_count for page in read.values()} != {len(items)}:
-        message = f"GET {pages.path}: the list changed while it was read, or has entries that are not shown"
+        message = f"GET {pages.path}: the list changed during pagination or has hidden entries"
         raise Transient(message, retry_after=0.0, cause=UnknownCause.UNREADABLE)
     whole = _short(items.values())
     return WholeList(whole.entries, whole.private, (_ids(read[1]), _ids(read[len(read)])), at, pages.fresh)

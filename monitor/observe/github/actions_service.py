@@ -165,7 +165,7 @@ def _expiry(token: str) -> float:
         expiry = jwt.decode(token, options={"verify_signature": False, "verify_exp": False})["exp"]
         return float(expiry)
     except (jwt.PyJWTError, KeyError, TypeError, ValueError):
-        text = "POST /actions/runner-registration: the Actions service's token has no expiry time"
+        text = "POST /actions/runner-registration: the Actions service token has no expiry time"
         raise Transient(text, cause=UnknownCause.UNREADABLE) from None
 
 
@@ -175,9 +175,7 @@ def _checked(url: str, api: str) -> str:
     plain_too = ours.scheme == "http" and place.scheme == "http" and place.hostname == ours.hostname
     if not place.hostname or place.username or place.query or (place.scheme != "https" and not plain_too):
         host = f"{place.scheme}://{place.hostname or ''}"
-        raise Permanent(
-            f"GitHub names {host} as its Actions service; no token is sent there, because it is no https URL"
-        )
+        raise Permanent(f"refusing to send a token to the Actions service at {host}: not a valid https URL")
     return url.rstrip("/")
 
 
@@ -255,11 +253,11 @@ class ActionsService:
         if known is not None and not fresh and self._clock.now() - known.at < GROUP_KEPT:
             return known.group
         at = self._clock.now()
-        answer = await self._get(f"the runner group {name}", _GROUPS, {"groupName": name}, fresh=fresh)
+        answer = await self._get(f"runner group {name}", _GROUPS, {"groupName": name}, fresh=fresh)
         listed = _decode(answer, GroupsShape)
         named = [one.value() for one in listed.value if one.name.casefold() == name.casefold()]
         if listed.count != len(listed.value) or len(named) > 1:
-            raise _unclear(f"the runner group {name}", answer)
+            raise _invalid_response(f"runner group {name}", answer)
         self._groups.pop(name.casefold(), None)
         if not named:
             return None
@@ -268,24 +266,24 @@ class ActionsService:
 
     async def scale_set(self, scale_set_id: int, *, fresh: bool = False) -> ServiceScaleSet | None:
         """Return the scale set with this id; None if the service says that it does not exist. Raises as ``group``."""
-        what = f"the scale set with id {scale_set_id}"
+        what = f"scale set {scale_set_id}"
         answer = await self._get(what, f"{_SCALE_SETS}/{scale_set_id}", {}, fresh=fresh, gone=_GONE)
         if answer.status == 404:
             return None
         found = _decode(answer, ScaleSetShape)
         if found.id != scale_set_id:
-            raise _unclear(what, answer)
+            raise _invalid_response(what, answer)
         return found.value()
 
     async def find(self, group_id: int, name: str, *, fresh: bool = False) -> ServiceScaleSet | None:
         """Return the scale set with this name in this group; None if there is none. Raises as ``group``."""
-        what = f"the scale set {name} in group {group_id}"
+        what = f"scale set {name} in group {group_id}"
         answer = await self._get(what, _SCALE_SETS, {"runnerGroupId": group_id, "name": name}, fresh=fresh)
         listed = _decode(answer, ScaleSetsShape)
         named = [one for one in listed.value if one.name.casefold() == name.casefold()]
         fits = [one for one in named if one.runner_group_id == group_id]
         if listed.count != len(listed.value) or len(fits) != len(named) or len(fits) > 1:
-            raise _unclear(what, answer)
+            raise _invalid_response(what, answer)
         if not fits:
             return None
         self._last_ids[group_id, name.casefold()] = fits[0].id
@@ -334,7 +332,7 @@ class ActionsService:
                      status=response.status, request=named)  # fmt: skip
             if response.status == 401:
                 await self._registration.renew(admin.token, fresh=True)
-                raise Transient(f"{what}: the token had expired and was renewed", retry_after=0.0)
+                raise Transient(f"{what}: token expired and has been renewed", retry_after=0.0)
             self._judge(what, response)
             return named
 
@@ -352,7 +350,7 @@ class ActionsService:
         wait = self._closed_until - self._clock.now()
         if wait > 0:
             raise Transient(
-                f"{self._connection}: {what} not read, the Actions service is rate limiting for {wait:.0f}s",
+                f"{self._connection}: can't read {what}, rate limited by the Actions service for {wait:.0f}s",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )
@@ -377,9 +375,9 @@ class ActionsService:
         error = error_of(response, f"Actions service, {what}", github_now=self._time.now())
         if error is None:
             if not 200 <= response.status < 300:
-                raise _unclear(what, response)
+                raise _invalid_response(what, response)
             return
-        log.debug("actions service refused", connection=self._connection, error=str(error))
+        log.debug("actions service request failed", connection=self._connection, error=str(error))
         if isinstance(error, Transient) and error.cause is UnknownCause.RATE_LIMITED:
             error.retry_after = _BACK_OFF if error.retry_after is None else error.retry_after
             self._closed_until = max(self._closed_until, self._clock.now() + error.retry_after)
@@ -388,7 +386,7 @@ class ActionsService:
     def _must_be_on(self) -> None:
         if not self._on:
             raise Permanent(
-                f"connection {self._connection} does not use the Actions service:"
+                f"connection {self._connection} has the Actions service disabled;"
                 f" set github.{self._connection}.actions_service to true"
             )
 
@@ -401,9 +399,9 @@ def _decode(response: HttpResponse, shape: type[T]) -> T:
     try:
         return msgspec.json.decode(json_bytes(response), type=shape)
     except (msgspec.DecodeError, UnicodeDecodeError):
-        raise _unclear("an answer", response) from None
+        raise _invalid_response("decoding JSON", response) from None
 
 
-def _unclear(what: str, response: HttpResponse) -> Transient:
-    message = f"Actions service, {what}: unreadable response (request {request_id(response)})"
+def _invalid_response(what: str, response: HttpResponse) -> Transient:
+    message = f"Actions service, {what}: invalid response (request {request_id(response)})"
     return Transient(message, cause=UnknownCause.UNREADABLE)

@@ -330,9 +330,9 @@ class AppCredentials:
         raise Unauthorised("; ".join(refused))
 
     async def _mint_with(self, key_file: Path, rights: Rights) -> _Installed:
-        what = f"a token for App {self._key.app}, installation {self._key.installation}"
+        what = f"token request for App {self._key.app}, installation {self._key.installation}"
         if len(self._key_files) > 1:
-            what = f"{what}, with {key_file}"
+            what = f"{what}, key {key_file}"
         reckoned = self._time.skew
         try:
             try:
@@ -368,7 +368,7 @@ class AppCredentials:
         try:
             minted = msgspec.json.decode(response.body, type=_Minted)
         except (msgspec.DecodeError, UnicodeDecodeError):
-            message = f"{what}: unreadable response (request {request_id(response)})"
+            message = f"{what}: invalid response (request {request_id(response)})"
             raise Transient(message, cause=UnknownCause.UNREADABLE) from None
         return _Installed(
             _checked(minted.token, what), minted.expires_at.timestamp(), minted.permissions, minted.repository_selection
@@ -382,17 +382,17 @@ class AppCredentials:
         try:
             return jwt.encode(claims, read_promptly(read_text, str(path)), algorithm="RS256")
         except OSError as error:
-            raise Unauthorised(f"private key {path} of App {self._key.app} can't be read: {error.strerror}") from None
+            raise Unauthorised(f"can't read private key {path} for App {self._key.app}: {error.strerror}") from None
         except (jwt.PyJWTError, ValueError, TypeError):
             raise Unauthorised(
-                f"private key {path} of App {self._key.app} is not an unencrypted RSA key in PEM"
+                f"private key {path} for App {self._key.app} is not an unencrypted RSA key in PEM format"
             ) from None
 
     def _needs(self, rights: Rights) -> str:
         """Name the permissions that were requested; the installation needs all of them."""
         asked = self._asked[rights][0] or {}
         permissions = ", ".join(f"{name}={level}" for name, level in asked.items())
-        return f"; the installation needs the permissions {permissions}" if permissions else ""
+        return f"; the installation needs these permissions: {permissions}" if permissions else ""
 
 
 _TOKEN = re.compile(r"""(?:(?:export\s+)?\w+=)?(?P<quote>["']?)(?P<token>[!-~]+)(?P=quote)""")
@@ -402,27 +402,29 @@ def _checked(text: str, source: str) -> str:
     """Return the token in ``text``: one printable word, optionally in quotes and after ``NAME=``."""
     found = _TOKEN.fullmatch(text.strip())
     if found is None:
-        raise Unauthorised(f"{source} holds no token{_in_the_way(text.strip())}")
+        raise Unauthorised(f"{source} has no valid token{_why_invalid(text.strip())}")
     return found["token"]
 
 
-def _in_the_way(text: str) -> str:
-    """Return why a text is no token, without quoting it; it may be one with something added."""
+def _why_invalid(text: str) -> str:
+    """Return why a text is not a token, without quoting it: it may contain one."""
     lines = text.splitlines()
     if not lines:
         return ": it is empty"
     if odd := odd_character(text):
-        return f": found {odd}"
+        return f": it contains {odd}"
     if lines[0].startswith("#"):
-        return ": its first line is a comment; write the token alone"
+        return ": the first line is a comment; remove everything but the token"
     if re.match(r"(authorization:\s*)?(bearer|token)\s", text, re.IGNORECASE):
-        return ": the word before the token does not belong to it; write the token alone"
-    return f": it has {len(lines)} lines; write the token alone" if len(lines) > 1 else ": it contains a space"
+        return ": it has a prefix such as Bearer; remove everything but the token"
+    if len(lines) > 1:
+        return f": it has {len(lines)} lines; remove everything but the token"
+    return ": it contains a space"
 
 
 FINE_GRAINED = "fine-grained token"
-INSTALLATION = "installation token of a GitHub App"
-USER_OF_APP = "user token of a GitHub App"
+INSTALLATION = "GitHub App installation token"
+USER_OF_APP = "GitHub App user token"
 
 _KINDS = {
     "ghp_": "classic token",
@@ -435,4 +437,4 @@ _KINDS = {
 
 def kind_of(token: str) -> str:
     """Return a readable name for the kind of token, from the prefix that GitHub gives it."""
-    return next((kind for prefix, kind in _KINDS.items() if token.startswith(prefix)), "token of unknown kind")
+    return next((kind for prefix, kind in _KINDS.items() if token.startswith(prefix)), "token of unknown type")

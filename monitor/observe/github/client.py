@@ -21,7 +21,7 @@ from monitor.model.github import RateBudget
 from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
 from monitor.model.signal import UnknownCause
-from monitor.model.text import day
+from monitor.model.text import day, duration
 from monitor.observe.clock import ServerTime
 from monitor.observe.github.actions_service import ActionsService
 from monitor.observe.github.auth import HEADERS, AppCredentials, Credentials, Rights, credentials, kind_of
@@ -244,7 +244,7 @@ class GitHubClient:
             first = None
             items, total = reply.data.items, reply.data.total_count
             if fresh and page > 1 and total != before:
-                message = f"GET {path}: the list changed while it was read (request {reply.request_id})"
+                message = f"GET {path}: the list changed during pagination (request {reply.request_id})"
                 raise Transient(message, retry_after=0.0, cause=UnknownCause.UNREADABLE)
             before = total
             read += len(items)
@@ -258,7 +258,7 @@ class GitHubClient:
             if whole:
                 return tuple(found.values())
             if reply.linked or not items:
-                message = f"GET {path}: only {read} of {total} {key} were listed (request {reply.request_id})"
+                message = f"GET {path}: only {read} of {total} {key} were returned (request {reply.request_id})"
                 raise Transient(message, cause=UnknownCause.UNREADABLE)
             query = {**query, "page": page + 1}
         message = f"GET {path}: more than {MAX_PAGES} pages (request {reply.request_id})"
@@ -295,7 +295,7 @@ class GitHubClient:
             finally:
                 self.lists.written(path)
             if response.status == 401 and await self._credentials.renew(Rights.WRITE, token) != token:
-                raise Transient(f"{what}: the token had expired and was renewed", retry_after=0.0)
+                raise Transient(f"{what}: token expired and has been renewed", retry_after=0.0)
             self._judge(what, response, Lane.CONTROL)
             return response
 
@@ -430,7 +430,7 @@ class GitHubClient:
             )
             ident = request_id(response)
             record({"http.response.status_code": response.status, "arc_monitor.github_request": ident})
-        log.debug("github answered", connection=self._name, method=method, path=path, status=response.status,
+        log.debug("github response", connection=self._name, method=method, path=path, status=response.status,
                   github_request=ident)  # fmt: skip
         self._time.learn(response, sent_at)
         self._learn_budget(response)
@@ -456,7 +456,7 @@ class GitHubClient:
         ends_at = api_end(response) if "sunset" in response.headers else None
         if ends_at is not None and ends_at != self.api_ends_at:
             self.api_ends_at = ends_at
-            log.warning("GitHub removes an API version; upgrade arc-monitor before", connection=self._name,
+            log.warning("GitHub is retiring this API version; upgrade arc-monitor", connection=self._name,
                         version=API_VERSION, on=day(ends_at))  # fmt: skip
 
     def _judge(self, what: str, response: HttpResponse, lane: Lane) -> None:
@@ -499,9 +499,9 @@ class GitHubClient:
         wait = self._closed_until[lane] - self._clock.now()
         budget = self._budget
         if wait > 0:
-            who = f"; {budget.used_by}" if budget is not None and budget.remaining <= 0 else ""
+            usage = f"; {budget.used_by}" if budget is not None and budget.remaining <= 0 else ""
             raise Transient(
-                f"{self.name}: request not sent, GitHub is rate limiting for {wait:.0f}s more{who}",
+                f"{self.name}: request skipped, rate limited by GitHub for another {duration(wait)}{usage}",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )
@@ -510,8 +510,8 @@ class GitHubClient:
         wait = budget.reset_at - self._time.now()
         if wait > 0 and budget.remaining < self.reserve:
             raise Reserved(
-                f"{self.name}: request not sent, the last {budget.remaining} requests are reserved for switches for"
-                f" {wait:.0f}s more; {budget.used_by}",
+                f"{self.name}: request skipped, the last {budget.remaining} requests are reserved for failover for"
+                f" another {duration(wait)}; {budget.used_by}",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )

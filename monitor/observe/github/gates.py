@@ -71,7 +71,7 @@ class GroupReader:
             try:
                 groups[shape.name] = shape.value()
             except ValueError:
-                reason = f"runner group {clean(shape.name)} has an unknown visibility"
+                reason = f"runner group {clean(shape.name)} has an unrecognised visibility setting"
                 gaps.append(Gap("groups", reason, UnknownCause.UNREADABLE))
         return groups
 
@@ -167,7 +167,7 @@ class VariableReader:
             try:
                 variable = reply.data.variable()
             except ValueError:
-                reason = f"variable {name} has an unknown visibility"
+                reason = f"variable {name} has an unrecognised visibility setting"
                 raise Transient(reason, cause=UnknownCause.UNREADABLE) from None
             found[name] = replace(variable, hidden_in=None if hidden_in is None else hidden_in[name])
         return found
@@ -202,5 +202,5 @@ class VariableReader:
                 return frozenset(names)
             if not data.variables:
                 break
-        reason = f"only {len(names)} variables of {full_name} were listed"
+        reason = f"incomplete variable list for {full_name} ({len(names)} returned)"
         raise Transient(reason, cause=UnknownCause.UNREADABLE)

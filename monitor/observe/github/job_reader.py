@@ -234,7 +234,7 @@ class JobReader:
             shapes = await self._client.pages(path, "runner_groups", shape=GroupShape)
             groups = [shape.value() for shape in shapes]
         except (MonitorError, ValueError) as error:
-            return _lacking(reading, "which runner groups are open to it", error)
+            return _with_unknown(reading, "runner groups available to the repository", error)
         for number, group in enumerate(groups):
             if group.visibility is not Visibility.SELECTED or group.name.casefold() not in wanted:
                 continue
@@ -243,7 +243,7 @@ class JobReader:
                     f"{path}/{group.id}/repositories", "repositories", shape=RepositoryShape
                 )
             except MonitorError as error:
-                reading = _lacking(reading, f"the repositories of runner group {group.name}", error)
+                reading = _with_unknown(reading, f"access list of runner group {group.name}", error)
             else:
                 groups[number] = replace(group, repositories=tuple(shape.value() for shape in listed))
         return replace(reading, groups=tuple(groups))
@@ -273,7 +273,7 @@ class JobReader:
         try:
             found = (await self._client.get(path, shape=list[_Deployment])).data
         except MonitorError as error:
-            return _lacking(reading, "who may approve it", error)
+            return _with_unknown(reading, "required reviewers", error)
         return replace(reading, approvals=tuple(one.value(self._client.skew) for one in found))
 
     async def _concurrency(self, base: str, reading: JobReading) -> JobReading:
@@ -293,7 +293,7 @@ class JobReader:
             ahead = (await self._client.get(path, asked, shape=_ConcurrencyGroup)).data.group_members
         except MonitorError as error:
             hidden = isinstance(error, Unauthorised) and not self._client.hosted
-            return reading if hidden else _lacking(reading, "what it waits for", error)
+            return reading if hidden else _with_unknown(reading, "concurrency group", error)
         first = next((one for one in ahead if one.status == "in_progress"), None)
         return replace(reading, concurrency=clean(name), ahead=first.value() if first else None)
 
@@ -309,7 +309,7 @@ class JobReader:
             runs = {run.id: run for reply in lists for run in reply.data.workflow_runs}.values()
             pages = await gather_all(self._client.get(f"{base}/runs/{run.id}/jobs", shape=_Jobs) for run in runs)
         except MonitorError as error:
-            return _lacking(reading, "where similar jobs ran", error)
+            return _with_unknown(reading, "similar jobs", error)
         similar = [
             other
             for run, page in zip(runs, pages, strict=True)
@@ -325,5 +325,5 @@ def _progress(job: Job) -> tuple[int, float]:
     return (3 if rank == 4 and job.conclusion == "failure" else rank), job.created_at
 
 
-def _lacking(reading: JobReading, what: str, error: Exception) -> JobReading:
+def _with_unknown(reading: JobReading, what: str, error: Exception) -> JobReading:
     return replace(reading, unknown=(*reading.unknown, f"{what}: {error}"))

@@ -37,7 +37,7 @@ from monitor.model.ports import Clock
 from monitor.model.runner_versions import RunnerVersions, VersionEnd, is_version, version_key
 from monitor.model.settings import GitHubAccess
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
-from monitor.model.text import day
+from monitor.model.text import count, day
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.observe.github.access_lists import PART as ACCESS_LISTS
 from monitor.observe.github.actions_service import ActionsService
@@ -126,7 +126,7 @@ class ScaleSetReader:
                   if not isinstance(one, ScaleSetReading)]  # fmt: skip
         gaps = tuple(gap_of(PART, error, f"scale set {wanted.name} in {wanted.group}") for wanted, error in failed)
         if readings:
-            signal = Signal(Path.SERVICE, Answer.OK, at, f"{len(readings)} scale sets", took=took)
+            signal = Signal(Path.SERVICE, Answer.OK, at, count(len(readings), "scale set"), took=took)
         else:
             signal = signal_of(failed[0][1], Path.SERVICE, at=at, took=took)
             gaps = (gap_of(PART, failed[0][1]),)
@@ -418,9 +418,9 @@ class RestProbe:
         )
 
     def _detail(self, groups: dict[str, RunnerGroup] | None) -> str:
-        found = "the repository's runners" if groups is None else f"{len(groups)} runner groups"
+        found = "repository runners" if groups is None else count(len(groups), "runner group")
         ends_at = self._client.api_ends_at
-        end = f"GitHub removes the API version of this release on {day(ends_at)}; upgrade before" if ends_at else ""
+        end = f"upgrade arc-monitor before GitHub retires its API version on {day(ends_at)}" if ends_at else ""
         return "; ".join(filter(None, (found, note_on(self._version), end)))
 
     def _feed(self) -> JobFeed | None:
@@ -433,7 +433,7 @@ class RestProbe:
         jobs = self._jobs
         if jobs is None:
             return None if polled is None else self._by_scale_set(polled.jobs, _unread(polled), part, self._unwatched())
-        await part.read("feed", lambda: jobs.confirm(self._client), "waiting jobs can't be confirmed")
+        await part.read("feed", lambda: jobs.confirm(self._client), "can't verify queued jobs")
         feed = jobs.value(self._names)
         waiting = [*jobs.waiting(), *(job for job in (polled.jobs if polled else ()) if not jobs.taken_up(job.id))]
         if feed.whole:
@@ -442,10 +442,10 @@ class RestProbe:
             return self._by_scale_set(waiting, _unread(polled), part, self._unwatched())
         if self._sentinels:  # which has a gap already
             return queue_of(waiting, self._routing, whole=False) or None
-        why = "none has arrived yet" if feed.since is None else "they arrived for too short a time, or too long ago"
+        why = "no deliveries yet" if feed.since is None else "deliveries started too recently or have stopped"
         if jobs.overflowed:
             why = f"more than {MAX_WAITING:,} jobs were queued"
-        return self._by_scale_set(waiting, f"webhooks can't show that yet: {why}", part)
+        return self._by_scale_set(waiting, f"webhook data is incomplete ({why})", part)
 
     def _unwatched(self) -> frozenset[str]:
         """Return the scale sets that only other repositories use, so that their waiting jobs are unknown.
@@ -470,15 +470,15 @@ class RestProbe:
         if unknown:
             queue = {name: jobs for name, jobs in queue.items() if name not in unknown}
             reason = (
-                f"it is unknown whether jobs wait for {', '.join(unknown[:_NAMED])}: its runners have jobs, but none"
-                " of the sentinel_repositories; add a repository that uses it"
+                f"queue length unknown for {', '.join(unknown[:_NAMED])}: running jobs come from unmonitored"
+                " repositories; add one of them to sentinel_repositories"
             )
             part.gaps.append(Gap("queue", reason, UnknownCause.STALE))
         missing = sorted(self._routing.names - queue.keys() - set(unknown))
         if missing:
-            why = unread or "jobs wait whose labels it may match, but its own labels could not be read yet"
+            why = unread or "can't match queued jobs until the scale set labels have been read"
             more = f" and {len(missing) - _NAMED} more" if len(missing) > _NAMED else ""
-            reason = f"it is unknown whether jobs wait for {', '.join(missing[:_NAMED])}{more}: {why}"
+            reason = f"queue length unknown for {', '.join(missing[:_NAMED])}{more}: {why}"
             part.gaps.append(Gap("queue", reason, UnknownCause.STALE))
         return queue or None
 
@@ -501,7 +501,7 @@ def _with_lists(groups: list[RunnerGroup], lists: Mapping[int, tuple[Repository,
 
 def _unread(polled: Waiting) -> str:
     """Return why more jobs may wait in the sentinel repositories; empty if all were read."""
-    return f"{polled.unopened} unfinished runs of the sentinel repositories were not read" if polled.unopened else ""
+    return f"{count(polled.unopened, 'active run')} in sentinel repositories not checked" if polled.unopened else ""
 
 
 def full_names(access: GitHubAccess) -> tuple[str, ...]:

@@ -84,8 +84,8 @@ class ReadBudget:
     def why(self) -> str:
         """Reason for a used-up budget, as text."""
         budget = self._client.budget
-        left = f"{budget.remaining} of {budget.limit} requests are left of this hour" if budget else "none is left"
-        return f"{left}, and runner groups and runners have priority"
+        left = f"{budget.remaining} of {budget.limit} requests left this hour" if budget else "no requests left"
+        return f"{left}; runner groups and runners take priority"
 
 
 RUNS_PER_STATUS = 30
@@ -258,7 +258,7 @@ class QueueReader:
             if self._last is not None and now - self._last.at <= HELD_FOR:
                 return self._last.held(now)
             if spare <= 2 * len(self._repositories):
-                raise Transient(f"waiting jobs are not read: {self._spare.why}", cause=UnknownCause.STALE)
+                raise Transient(f"queue polling paused ({self._spare.why})", cause=UnknownCause.STALE)
         self._cost = 0
         try:
             self._last = await self._look(now, min(RUNS_PER_LOOK, spare))

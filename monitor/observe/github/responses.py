@@ -89,7 +89,7 @@ def decode(what: str, response: HttpResponse, shape: Any) -> Any:
     try:
         return msgspec.json.decode(json_bytes(response), type=shape)
     except (msgspec.DecodeError, UnicodeDecodeError):
-        message = f"{what}: unreadable response (request {request_id(response)})"
+        message = f"{what}: invalid response (request {request_id(response)})"
         raise Transient(message, cause=UnknownCause.UNREADABLE) from None
 
 
@@ -141,15 +141,15 @@ def error_of(response: HttpResponse, what: str, *, github_now: float) -> Monitor
         return Transient(message, retry_after=_wait(response, github_now))
     match status:
         case 401:
-            return Unauthorised(f"{message}: the token or key is not accepted")
+            return Unauthorised(f"{message}; check the token or App key")
         case 403:
             return Unauthorised(f"{message}{_wanted(response)}")
         case 404:
-            return Unauthorised(f"{message}: it does not exist, or these credentials may not see it{_wanted(response)}")
+            return Unauthorised(f"{message}; it does not exist or the credentials lack access{_wanted(response)}")
         case 409:
             return Conflict(message)
         case 410:
-            return Permanent(f"{message}: if GitHub has removed version {API_VERSION} of its API, upgrade arc-monitor")
+            return Permanent(f"{message}; if GitHub has retired API version {API_VERSION}, upgrade arc-monitor")
     return Permanent(message)
 
 
@@ -220,9 +220,9 @@ def _message(response: HttpResponse) -> str:
     """Return GitHub's error text: ``message`` and ``errors``, after the error type if there is one."""
     body = _body(response)
     if body is _NOT_JSON:
-        return "(the response is not JSON)"
+        return "(non-JSON response)"
     if not isinstance(body, dict):
-        return "(the response has an unknown format)"
+        return "(unexpected response format)"
     named = kind(response)
     parts = [f"{named}: {body.get('message')}" if named else str(body.get("message", "(no message)"))]
     errors = body.get("errors")
@@ -249,11 +249,11 @@ def _wanted(response: HttpResponse) -> str:
     wanted = response.headers.get("x-accepted-github-permissions")
     hints = []
     if wanted:
-        hints.append(f"it needs {clean(wanted)}")
+        hints.append(f"requires {clean(wanted)}")
     if "x-github-sso" in response.headers:
-        hints.append("the token must be authorised for single sign-on")
+        hints.append("authorise the token for single sign-on")
     if _ALLOW_LIST.search(_message(response)):
-        hints.append("this host's public address must be on the organisation's IP allow list")
+        hints.append("add this host's public IP address to the organisation's IP allow list")
     return "".join(f"; {hint}" for hint in hints)
 
 
@@ -288,7 +288,7 @@ def cause_of(error: MonitorError | TimeoutError) -> UnknownCause:
 
 
 def _text(error: MonitorError | TimeoutError) -> str:
-    return str(error) if isinstance(error, MonitorError) else "not read completely before the poll's deadline"
+    return str(error) if isinstance(error, MonitorError) else "poll timed out"
 
 
 CACHE_ENTRIES = 4096

@@ -100,7 +100,7 @@ def repository_path(repository: str) -> str:
     """Return the API path of a repository; raise Permanent if the name is not a full name."""
     owner, slash, name = repository.partition("/")
     if not slash or not owner or not name or "/" in name:
-        raise Permanent(f"{repository!r} is not the full name of a repository")
+        raise Permanent(f"{repository!r} is not a repository name in OWNER/REPO format")
     return f"/repos/{owner}/{name}"
 
 
@@ -150,9 +150,13 @@ async def search_runs(client: GitHubClient, query: RunQuery) -> RunSearch:
     chosen, left_out = _chosen(query, listed, client.skew)
     read = await gather_all(_tried(_with_jobs(client, run, listings.get(run[0]))) for run in chosen)
     failed = {run: part for run, part in zip(chosen, read, strict=True) if isinstance(part, MonitorError)}
-    unknown = [*map(str, (*errors, *failed.values())), *(line for part in listings.values() for line in part.unlisted)]
+    unknown = [
+        *(f"Can't list workflow runs ({error})." for error in errors),
+        *(f"Can't read the jobs of a run ({error})." for error in failed.values()),
+        *(line for part in listings.values() for line in part.unlisted),
+    ]
     if left_out:
-        unknown.append(f"jobs of {count(len(left_out), 'more run')}")
+        unknown.append(f"The jobs of {count(len(left_out), 'more run')} were not checked.")
     unread = frozenset({*left_out, *failed})
     whole = {name for name, part in listings.items() if not part.unlisted}
     return RunSearch(
@@ -203,7 +207,7 @@ async def _listing(client: GitHubClient, repository: str) -> _Listing:
         return _Listing(found)
     cut_short = [status for status in STATUSES if not await _list_status(client, path, status, found)]
     most = LISTED_AT_MOST * MOST_SEARCHES
-    lines = (f"the oldest {status} runs of {repository}: it has more than {most}" for status in cut_short)
+    lines = (f"{repository} has over {most} {status} runs; the oldest were not checked." for status in cut_short)
     return _Listing(found, tuple(lines))
 
 

@@ -119,7 +119,7 @@ class RunnerListReader:
         missed = [clean(group.name) for group in groups if group.id not in lists and needs[group.id] is Need.URGENT]
         if missed:
             names = enumerated(missed[:_NAMED]) + (" and others" if len(missed) > _NAMED else "")
-            reason = f"the runners of {names} are not read at every poll, to stay within GitHub's hourly limit"
+            reason = f"runners in {names} are polled less often to stay within GitHub's rate limit"
             part.gaps.append(Gap(PART, reason, UnknownCause.STALE))
         return {
             group.name: counts_of(group.name, runners)

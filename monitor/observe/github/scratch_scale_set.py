@@ -80,7 +80,7 @@ class ScratchScaleSet:
         service = (await self._registration.admin(fresh=True)).http
         queue, own = urlsplit(self._session.message_queue_url), urlsplit(service.base_url)
         if queue.scheme != "https" and (queue.scheme, queue.netloc) != (own.scheme, own.netloc):
-            raise Permanent("GitHub names a message queue without https, so no token is sent there")
+            raise Permanent("refusing to send a token to GitHub's message queue: not an https URL")
         self._queue = service.elsewhere(f"{queue.scheme}://{queue.netloc}")
 
     async def poll(self) -> None:
@@ -127,7 +127,7 @@ class ScratchScaleSet:
         admin = await self._registration.admin(fresh=True)
         headers = {"authorization": f"Bearer {admin.token}", "accept": "application/json"}
         response = await admin.http.request(method, path, headers=headers, params=(params or {}) | _VERSION, json=body)
-        return self._checked(f"{method} of the scratch scale set", response)
+        return self._checked(f"{method} scratch scale set", response)
 
     def _checked(self, what: str, response: HttpResponse) -> HttpResponse:
         if error := error_of(response, f"Actions service, {what}", github_now=self._clock.now()):
@@ -143,4 +143,4 @@ def _parsed(content: bytes, shape: type[T]) -> T:
     try:
         return msgspec.json.decode(content, type=shape)
     except (msgspec.DecodeError, UnicodeDecodeError):
-        raise Transient("the Actions service sent an unreadable response") from None
+        raise Transient("invalid response from the Actions service") from None

@@ -71,8 +71,6 @@ class WriteSlot:
         now = self._clock.now()
         left = self._deadline - now
         if left < self._timeout / 4:
-            raise Transient(
-                f"{self._what}: not sent, the deadline passed while earlier writes were sent", retry_after=0.0
-            )
+            raise Transient(f"{self._what}: not sent, timed out waiting for earlier writes", retry_after=0.0)
         self.begun_at = now
         return left

@@ -60,7 +60,7 @@ class KubeClient:
             endpoint = self._channel.endpoint
             if endpoint.validity is not None and endpoint.validity.until <= time.time():
                 since = day(endpoint.validity.until)
-                raise Unauthorised(f"401: the {endpoint.credential} expired on {since}; write a new one there")
+                raise Unauthorised(f"401 Unauthorized: the {endpoint.credential} expired on {since}; replace it")
         return answer
 
     async def _answer(self, question: Question) -> KubeAnswer:
@@ -107,7 +107,7 @@ class KubeClient:
 
     async def _ready(self) -> Channel:
         if self._closed:
-            raise Transient("the transport is closed", cause=UnknownCause.LOCAL)
+            raise Transient("the Kubernetes client is closed", cause=UnknownCause.LOCAL)
         channel = self._channel
         # Only one request waits for new credentials, the others use the old ones: a dead network drive may hang for
         # hours.
@@ -134,7 +134,7 @@ class KubeClient:
         done, _ = await asyncio.wait({self._renewal}, timeout=self._timeout / 2)
         for task in done:
             return task.result()
-        raise Unauthorised(f"credentials were not ready within {self._timeout / 2:g}s (a slow exec plugin or disk?)")
+        raise Unauthorised(f"loading credentials timed out after {self._timeout / 2:g}s (slow exec plugin or disk?)")
 
     def _forget(self, task: "asyncio.Task[Channel]") -> None:
         self._renewal = None

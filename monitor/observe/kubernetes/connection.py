@@ -101,7 +101,7 @@ _large: Final[dict[int, int]] = {}
 """Bytes read so far of the large responses in progress, for all clusters; their total limit is ``DEFAULT_LIMIT``."""
 
 # Errors of our own machine, whatever the connection.
-_OURS: Final = frozenset(
+_LOCAL_ERRNOS: Final = frozenset(
     {
         errno.EACCES,
         errno.EADDRNOTAVAIL,
@@ -217,7 +217,7 @@ class Channel:
 
     async def ask(self, question: Question, *, within: float) -> KubeAnswer:
         """Return the whole response, within so many seconds; raises as ``KubeTransport.get``."""
-        async with self._used(), self._in_turn() as session, self._asking(within) as phase:
+        async with self._used(), self._in_turn() as session, self._request_scope(within) as phase:
             response = await self._send(session, question, phase)
             async with response:
                 body = await self._whole(response, question.limit_bytes)
@@ -232,7 +232,7 @@ class Channel:
             self._streaming = self._open(STREAMS)
         async with self._used():
             body = b""
-            async with self._asking(within) as phase:
+            async with self._request_scope(within) as phase:
                 response = await self._send(self._streaming, Question("GET", path, params, limit_bytes), phase)
                 if response.status != 200:
                     body = await self._whole(response, LINE_LIMIT)
@@ -276,7 +276,7 @@ class Channel:
                 await session.close()
 
     @asynccontextmanager
-    async def _asking(self, within: float | None) -> AsyncIterator[SimpleNamespace]:
+    async def _request_scope(self, within: float | None) -> AsyncIterator[SimpleNamespace]:
         """Limit the block to ``within`` seconds, and convert aiohttp's errors into our own."""
         phase = SimpleNamespace(resolving=False)
         try:
@@ -284,11 +284,11 @@ class Channel:
                 yield phase
         except TimeoutError:
             if phase.resolving:
-                raise self._ours("its name could not be resolved in time") from None
-            waited = "in time" if within is None else f"within {within:g}s"
-            raise Unreachable(f"{self.endpoint.url}: no response {waited}") from None
+                raise self._local_error("DNS lookup timed out") from None
+            why = "request timed out" if within is None else f"no response within {within:g}s"
+            raise Unreachable(f"{self.endpoint.url}: {why}") from None
         except aiohttp.ClientConnectorCertificateError as error:
-            raise self._ours(await self._mistrusted(error)) from error
+            raise self._local_error(await self._certificate_problem(error)) from error
         except (aiohttp.ClientError, OSError, ValueError) as error:
             raise self._converted(error) from error
 
@@ -318,11 +318,11 @@ class Channel:
             async for chunk in response.content.iter_any():
                 body += chunk
                 if len(body) > limit_bytes:
-                    raise self._too_long(response, "a response", limit_bytes)
+                    raise self._too_long(response, "response", limit_bytes)
                 if len(body) > _LARGE:
                     _large[id(body)] = len(body)
                     if sum(_large.values()) > DEFAULT_LIMIT:
-                        raise self._too_long(response, "large responses of several clusters at once", DEFAULT_LIMIT)
+                        raise self._too_long(response, "total size of concurrent responses", DEFAULT_LIMIT)
         finally:
             _large.pop(id(body), None)
         return bytes(body)
@@ -331,26 +331,26 @@ class Channel:
         rest = bytearray()
         left = limit_bytes
         while left > 0:
-            async with self._asking(None):
+            async with self._request_scope(None):
                 chunk = await response.content.readany()
             if not chunk:
                 break
             left -= len(chunk)
             if left < 0:
-                raise self._too_long(response, "a stream", limit_bytes)
+                raise self._too_long(response, "stream", limit_bytes)
             *whole, last = chunk.split(b"\n")
             for part in whole:
                 yield bytes(rest) + part
                 rest.clear()
             rest += last
             if len(rest) > LINE_LIMIT:
-                raise self._too_long(response, "a line", LINE_LIMIT)
+                raise self._too_long(response, "line", LINE_LIMIT)
         if rest:
             yield bytes(rest)
 
     def _too_long(self, response: aiohttp.ClientResponse, what: str, limit_bytes: int) -> Transient:
         response.close()
-        return Transient(f"{self.endpoint.url}: {what} of more than {limit_bytes} bytes", cause=UnknownCause.UNREADABLE)
+        return Transient(f"{self.endpoint.url}: {what} exceeds {limit_bytes} bytes", cause=UnknownCause.UNREADABLE)
 
     def _converted(self, error: Exception) -> Transient:
         """Convert an error of aiohttp: server unreachable, local problem, or unreadable response."""
@@ -358,40 +358,42 @@ class Channel:
         why = clean(str(error), 160) or type(error).__name__
         match error:
             case aiohttp.ClientConnectorDNSError():
-                return self._ours("its name can't be resolved")
+                return self._local_error("DNS lookup failed")
             case aiohttp.ClientHttpProxyError() if error.status in _NO_BACKEND:
-                return Unreachable(f"{url}: the proxy gets no response there ({error.status})")
+                return Unreachable(f"{url}: the proxy can't reach the server (HTTP {error.status})")
             case aiohttp.ClientProxyConnectionError() | aiohttp.ClientHttpProxyError():
-                return self._ours("the proxy can't be used")
+                return self._local_error("can't connect through the proxy")
             case aiohttp.ClientConnectorSSLError() if not _hung_up(error):
-                return self._ours(f"TLS handshake failed: {why}")
+                return self._local_error(f"TLS handshake failed: {why}")
             case aiohttp.ClientPayloadError() | aiohttp.ClientResponseError():
-                return Transient(f"{url}: unreadable response: {why}", cause=UnknownCause.UNREADABLE)
+                return Transient(f"{url}: invalid response: {why}", cause=UnknownCause.UNREADABLE)
             case aiohttp.InvalidURL() | aiohttp.NonHttpUrlClientError():
-                return self._ours("invalid URL")
-            case OSError() if error.errno in _OURS:
-                return self._ours(why)
+                return self._local_error("invalid URL")
+            case OSError() if error.errno in _LOCAL_ERRNOS:
+                return self._local_error(why)
+            case OSError() if error.errno == errno.ECONNREFUSED:
+                return Unreachable(f"{url}: connection refused")
             case OSError() | aiohttp.ClientConnectionError():
                 return Unreachable(f"{url}: {why}")
-        return self._ours(f"{type(error).__name__} before the request was sent")
+        return self._local_error(f"{type(error).__name__} before the request was sent")
 
-    async def _mistrusted(self, error: aiohttp.ClientConnectorCertificateError) -> str:
+    async def _certificate_problem(self, error: aiohttp.ClientConnectorCertificateError) -> str:
         """Return why the server's certificate was refused, with the day on which it expired."""
         reason = error.certificate_error
         why = getattr(reason, "verify_message", "") or clean(str(reason), 160)
         if getattr(reason, "verify_code", 0) not in _OUT_OF_DATE:
-            return f"its certificate is not trusted: {why}"
+            return f"server certificate is not trusted: {why}"
         if not self._presented and not self.endpoint.proxy:
             self._presented = await _presented(self.endpoint)
         valid = certificate_expiry(self._presented)
         now = time.time()
         if valid is not None and now > valid.until:
-            return f"its certificate expired on {day(valid.until)}; renew it in the cluster"
+            return f"server certificate expired on {day(valid.until)}; renew it in the cluster"
         if valid is not None and now < valid.since:
-            return f"its certificate is valid from {day(valid.since)} on; is this machine's clock right?"
-        return f"its certificate or that of its authority is out of date: {why}"
+            return f"server certificate is not valid until {day(valid.since)}; check this machine's clock"
+        return f"server or CA certificate is expired or not yet valid: {why}"
 
-    def _ours(self, why: str) -> Transient:
+    def _local_error(self, why: str) -> Transient:
         return Transient(f"{self.endpoint.url}: {why}", cause=UnknownCause.LOCAL)
 
 

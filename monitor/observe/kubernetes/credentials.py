@@ -67,19 +67,19 @@ async def log_in(settings: Mapping[str, Any], where: str, within: float) -> Cred
     valid = token_expiry(token.encode())
     if valid is None or valid.until < time.time() + _LEEWAY:
         if not first:
-            raise Unauthorised(f"{where}: the id-token has expired, and there is no refresh-token")
+            raise Unauthorised(f"{where}: the id-token has expired and there is no refresh-token")
         if first not in _renewals:
             _renewals[first] = asyncio.create_task(_renew(settings, first, within))
             _renewals[first].add_done_callback(lambda _: _renewals.pop(first))
         try:
             token = await asyncio.shield(_renewals[first])
         except TimeoutError:
-            raise Unauthorised(f"{where}: the identity provider did not answer within {within:g}s") from None
+            raise Unauthorised(f"{where}: the identity provider did not respond within {within:g}s") from None
         except aiohttp.ClientError as error:
-            raise Unauthorised(f"{where}: the identity provider gave no token: {clean(str(error), 160)}") from None
+            raise Unauthorised(f"{where}: OIDC token refresh failed: {clean(str(error), 160)}") from None
         # The text of these errors may quote a token.
         except (OSError, ValueError, TypeError, LookupError) as error:
-            raise Unauthorised(f"{where}: the identity provider gave no token ({type(error).__name__})") from None
+            raise Unauthorised(f"{where}: OIDC token refresh failed ({type(error).__name__})") from None
         valid = token_expiry(token.encode())
     return Credential(token, expires_at=valid.until if valid else None)
 
@@ -147,7 +147,7 @@ async def _credential(context: Context) -> Credential:
             return await log_in(settings, context.where, PLUGIN_TIMEOUT)
         case {"auth-provider": {"name": name}} if name != "gcp":
             shown = clean(str(name), 100)
-            raise Unauthorised(f"{context.where}: auth-provider {shown!r} can't be used; use an exec plugin")
+            raise Unauthorised(f"{context.where}: auth-provider {shown!r} is not supported; use an exec plugin")
     return Credential()
 
 
@@ -179,14 +179,14 @@ def _log_in(context: Context, credential: Credential) -> Endpoint:
             validity, kind = _validity(context.user)
             return replace(endpoint, validity=validity, credential=f"{kind} in {where}" if kind else "")
     except TimeoutError:
-        raise Unauthorised(f"{where}: no token within {PLUGIN_TIMEOUT:g}s") from None
+        raise Unauthorised(f"{where}: fetching a token timed out after {PLUGIN_TIMEOUT:g}s") from None
     except ssl.SSLError as error:
-        raise Unauthorised(f"{where}: a certificate or key can't be used ({error.reason})") from None
+        raise Unauthorised(f"{where}: invalid certificate or key ({error.reason})") from None
     except ConfigException as error:
         raise Unauthorised(f"{where}: {clean(str(error), 160)}") from None
     # The text of these errors may quote the file.
     except (OSError, ValueError, TypeError, KeyError, AttributeError) as error:
-        raise Unauthorised(f"{where}: user or cluster is malformed ({type(error).__name__})") from None
+        raise Unauthorised(f"{where}: malformed user or cluster entry ({type(error).__name__})") from None
 
 
 def _user(user: Mapping[str, Any], credential: Credential) -> dict[str, Any]:
@@ -226,7 +226,7 @@ def _impersonation(context: Context) -> list[tuple[str, str]]:
     user = context.user
     if "as" not in user:
         if lost := {"as-uid", "as-groups", "as-user-extra"} & user.keys():
-            raise Unauthorised(f"{context.where}: the user has {' and '.join(sorted(lost))} without 'as'")
+            raise Unauthorised(f"{context.where}: the user entry sets {' and '.join(sorted(lost))} without 'as'")
         return []
     groups, extra = user.get("as-groups", []), user.get("as-user-extra", {})
     if not all(isinstance(each, list) for each in (groups, *extra.values())):

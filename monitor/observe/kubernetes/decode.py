@@ -39,7 +39,7 @@ _STRATEGY_FLAG = "--update-strategy"
 
 _NODE_LOST = frozenset({"", "NodeNotReady", "NodeLost"})
 
-_STRANGE = (msgspec.MsgspecError, ValueError, OverflowError, RecursionError)
+_DECODE_ERRORS = (msgspec.MsgspecError, ValueError, OverflowError, RecursionError)
 
 
 class Unreadable(ValueError):  # noqa: N818 - it describes the response
@@ -83,7 +83,7 @@ class Decoder(Generic[T]):
         for raw in listing.items or ():
             try:
                 items.append(self.of_object(raw, now))
-            except _STRANGE as error:
+            except _DECODE_ERRORS as error:
                 odd.append(f"{_name(raw)}: {clean(str(error), 120)}")
         return Page(tuple(items), tuple(odd), listing.metadata.continue_ if listing.metadata else "")
 
@@ -96,11 +96,11 @@ _names = msgspec.json.Decoder(api_types.Named, strict=False)
 def _listing(body: bytes) -> api_types.Listing:
     try:
         listing = _listings.decode(body)
-    except _STRANGE as error:
+    except _DECODE_ERRORS as error:
         raise Unreadable(_what(body, error)) from error
     # A proxy's "{}" must not count as a cluster without listeners.
     if not listing.kind.endswith("List"):
-        raise Unreadable(f"the response is JSON but not a list of objects (kind {clean(listing.kind, 40)!r})")
+        raise Unreadable(f"the response is not a Kubernetes list (kind {clean(listing.kind, 40)!r})")
     return listing
 
 
@@ -110,14 +110,14 @@ def _what(body: bytes, error: Exception) -> str:
         return "the response is HTML, not JSON"
     if not start:
         return "the response is empty"
-    return f"the response is not complete JSON: {clean(str(error), 120)}"
+    return f"invalid or truncated JSON: {clean(str(error), 120)}"
 
 
 def _name(raw: msgspec.Raw) -> str:
     try:
         metadata = _names.decode(raw).metadata
-    except _STRANGE:
-        return "an object without a readable name"
+    except _DECODE_ERRORS:
+        return "object with an unreadable name"
     return clean(f"{metadata.namespace}/{metadata.name}" if metadata.namespace else metadata.name, 140) or "unnamed"
 
 
@@ -125,7 +125,7 @@ def refusal(body: bytes) -> api_types.Status:
     """Return the API server's error; an empty Status if it is unreadable."""
     try:
         return _statuses.decode(body)
-    except _STRANGE:
+    except _DECODE_ERRORS:
         return api_types.Status()
 
 
@@ -334,7 +334,7 @@ def _starts(source: api_types.Event, _: float) -> tuple[ListenerStart, ...]:
     stamps = {source.first_timestamp, source.last_timestamp, source.event_time}  # mostly the same, and None
     times = [at for at in map(epoch, stamps) if at is not None]
     if not times:
-        raise ValueError("the event has no time")
+        raise ValueError("the event has no timestamp")
     name, uid = same(about.name), same(about.uid)
     if len(times) == 1:
         return (ListenerStart(name, uid, times[0]),)
@@ -376,11 +376,11 @@ def change(line: bytes, now: float) -> PodChange:
     """
     try:
         event = _changes.decode(line)
-    except _STRANGE as error:
+    except _DECODE_ERRORS as error:
         raise Unreadable(_what(line, error)) from error
     if event.type not in {"ADDED", "MODIFIED", "DELETED"}:
         return PodChange(clean(event.type, 20))
     try:
         return PodChange(event.type, PODS.of_object(event.object, now))
-    except _STRANGE:
+    except _DECODE_ERRORS:
         return PodChange(event.type)

@@ -71,14 +71,14 @@ async def run(plugin: Mapping[str, Any], cluster: Mapping[str, Any], where: str,
         within: seconds after which the plugin and its child processes are killed, counted from its start.
 
     Raises:
-        Unauthorised: it can't be run, fails, times out, needs user input, or prints no credential.
+        Unauthorised: it can't be run, fails, times out, requires user input, or prints no credential.
     """
     command = str(plugin.get("command", ""))
     name = f"{where}: exec plugin {PurePath(command).name!r}"
     if not command:
         raise Unauthorised(f"{where}: the exec plugin has no command")
     if plugin.get("interactiveMode") == "Always":
-        raise Unauthorised(f"{name} needs user input (interactiveMode: Always)")
+        raise Unauthorised(f"{name} requires user input (interactiveMode: Always)")
     async with _turn():
         return _credential(await _printed(plugin, cluster, name, within), name)
 
@@ -111,18 +111,18 @@ async def _printed(plugin: Mapping[str, Any], cluster: Mapping[str, Any], name: 
         )
     except OSError as error:
         hint = clean(str(plugin.get("installHint") or ""), _QUOTED)
-        raise Unauthorised(f"{name} can't be run: {error.strerror}{f' ({hint})' if hint else ''}") from None
+        raise Unauthorised(f"{name} failed to start: {error.strerror}{f' ({hint})' if hint else ''}") from None
     try:
         async with asyncio.timeout(within):
-            printed, complaint = await gather_all(_read(stream, name) for stream in (process.stdout, process.stderr))
+            printed, stderr = await gather_all(_read(stream, name) for stream in (process.stdout, process.stderr))
             await process.wait()
     except TimeoutError:
-        raise Unauthorised(f"{name} did not end within {within:g}s") from None
+        raise Unauthorised(f"{name} timed out after {within:g}s") from None
     finally:
         await _end(process)
     if process.returncode:
-        said = clean(complaint.decode(errors="replace").strip().rpartition("\n")[2], _QUOTED)
-        raise Unauthorised(f"{name} failed with exit code {process.returncode}{f': {said}' if said else ''}")
+        last_line = clean(stderr.decode(errors="replace").strip().rpartition("\n")[2], _QUOTED)
+        raise Unauthorised(f"{name} failed with exit code {process.returncode}{f': {last_line}' if last_line else ''}")
     return printed
 
 
@@ -139,11 +139,11 @@ def _credential(printed: bytes, name: str) -> Credential:
     try:
         status = msgspec.json.decode(printed, type=_ExecCredential).status or _Status()
     except (msgspec.MsgspecError, ValueError, RecursionError):
-        raise Unauthorised(f"{name} printed no ExecCredential") from None
+        raise Unauthorised(f"{name} did not return an ExecCredential") from None
     certificate, key = status.client_certificate_data or "", status.client_key_data or ""
     token = (status.token or "").strip()
     if not token and not (certificate and key):
-        raise Unauthorised(f"{name} printed neither a token nor a certificate with its key")
+        raise Unauthorised(f"{name} returned neither a token nor a certificate and key")
     return Credential(token, certificate if key else "", key if certificate else "", epoch(status.expiration_timestamp))
 
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from http.client import responses
 
 import structlog
 
@@ -13,7 +14,7 @@ from monitor.observe.log import clean
 
 _log = structlog.get_logger(__name__)
 
-_SAID = 160
+_MESSAGE_LENGTH = 160
 """Most characters quoted of the API server's message."""
 
 # If the parts of a poll failed for different reasons, the first of these that occurs is reported.
@@ -64,7 +65,7 @@ def late(right: str) -> Failure:
 
     ``right`` names it, such as ``list pods in namespace a``.
     """
-    return unreachable(f"no response in time for: {right}")
+    return unreachable(f"timed out trying to {right}")
 
 
 def unknown(cause: UnknownCause, reason: str) -> Failure:
@@ -87,7 +88,7 @@ def of_error(error: Exception) -> Failure:
         case MonitorError():
             return unknown(UnknownCause.LOCAL, str(error))
     _log.error("kubernetes.transport.broken", error=type(error).__name__, exc_info=error)
-    return unknown(UnknownCause.LOCAL, f"internal error in the transport: {type(error).__name__}; see the log")
+    return unknown(UnknownCause.LOCAL, f"internal error in the Kubernetes client ({type(error).__name__}); see the log")
 
 
 def of_status(answer: KubeAnswer, right: str) -> Failure:
@@ -98,26 +99,27 @@ def of_status(answer: KubeAnswer, right: str) -> Failure:
         right: the permission that was used, such as ``list pods in namespace arc-systems``; named if it is missing.
     """
     status = answer.status
-    said = clean(refusal(answer.body).message, _SAID)
-    tail = f": {said}" if said else ""
+    message = clean(refusal(answer.body).message, _MESSAGE_LENGTH)
+    label = f"{status} {responses.get(status, '')}".rstrip()
+    tail = f": {message}" if message and message != responses.get(status) else ""
     match status:
         case 401:
-            return unknown(UnknownCause.UNAUTHORISED, f"401: the credentials are not accepted{tail}")
+            return unknown(UnknownCause.UNAUTHORISED, f"{label}{tail}")
         case 403:
-            return unknown(UnknownCause.UNAUTHORISED, f"403: missing RBAC rule to {right}")
+            return unknown(UnknownCause.UNAUTHORISED, f"{label}: no RBAC permission to {right}")
         case 404:
-            return unknown(UnknownCause.UNREADABLE, f"404: not found when trying to {right}")
+            return unknown(UnknownCause.UNREADABLE, f"{label} when trying to {right}")
         case 410:
-            reason = clean(f"410: the list changed too fast to {right}{tail}")
+            reason = clean(f"{label}: the list expired when trying to {right}{tail}")
             return Failure(Answer.UNKNOWN, UnknownCause.SERVER_ERROR, reason, expired=True)
         case 429:
-            reason = clean(f"429: the API server is shedding load{tail}")
+            reason = clean(f"{label}{tail}")
             return Failure(Answer.UNKNOWN, UnknownCause.RATE_LIMITED, reason, retry_after=_retry_after(answer))
         case _ if status >= 500:
-            return bad(f"{status}: the API server failed to {right}{tail}")
+            return bad(f"{label} when trying to {right}{tail}")
         case _ if 300 <= status < 400:
-            return unknown(UnknownCause.UNREADABLE, f"{status}: redirected; is this an API server, or a login page?")
-    return unknown(UnknownCause.UNREADABLE, f"{status}: unexpected response to {right}{tail}")
+            return unknown(UnknownCause.UNREADABLE, f"unexpected redirect ({status}); the URL may be a login page")
+    return unknown(UnknownCause.UNREADABLE, f"unexpected {label} when trying to {right}{tail}")
 
 
 def _retry_after(answer: KubeAnswer) -> float | None:

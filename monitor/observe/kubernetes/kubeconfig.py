@@ -61,7 +61,7 @@ def choose(path: str, context: str) -> Context:
     chosen, _ = _entry(contents, "context", wanted, where)
     cluster, folder = _entry(contents, "cluster", str(chosen.get("cluster", "")), where)
     if not str(cluster.get("server")).startswith(("https://", "http://")):
-        raise Unauthorised(f"{where}: the cluster's server is no http or https URL")
+        raise Unauthorised(f"{where}: the cluster's server is not an http or https URL")
     files = {path: content.version for path, content in contents.items()}
     _read_files(cluster, folder, files, where)
     user: dict[str, Any] = {}
@@ -101,7 +101,7 @@ def current_context(path: str) -> str:
 def _wanted(contents: Mapping[str, "_Content"]) -> str:
     current = _current(contents)
     if not current:
-        raise Unauthorised(f"kubeconfig {os.pathsep.join(contents)} has no current-context; name the context to use")
+        raise Unauthorised(f"kubeconfig {os.pathsep.join(contents)} has no current-context; specify a context")
     return current
 
 
@@ -128,9 +128,9 @@ def _entry(contents: Mapping[str, "_Content"], kind: str, name: str, where: str)
             return {key: value for key, value in texts.items() if value}, Path(path).absolute().parent
     if kind == "context":
         names = [each for content in contents.values() for each in content.entries.get(kind, ())]
-        there = clean(", ".join(names[:10]) + (", ..." if len(names) > 10 else ""), 200) or "none"
-        raise Unauthorised(f"{where}: there is no such context (there are: {there})")
-    raise Unauthorised(f"{where}: its {kind} {clean(name, 100)!r} is not in the file")
+        available = clean(", ".join(names[:10]) + (", ..." if len(names) > 10 else ""), 200) or "none"
+        raise Unauthorised(f"{where}: context not found (available: {available})")
+    raise Unauthorised(f"{where}: {kind} {clean(name, 100)!r} not found")
 
 
 def _read_files(entry: dict[str, Any], folder: Path, files: dict[str, Stamp], where: str) -> None:
@@ -218,7 +218,7 @@ def _parsed(version: Stamp, data: bytes) -> _Content:
     except yaml_text.YamlError as error:
         return _Content(version, refusal=f", {error}")
     if not isinstance(document, dict):
-        return _Content(version, refusal=" is not a kubeconfig")
+        return _Content(version, refusal=" is not a valid kubeconfig file")
     entries = {}
     for kind in _KINDS:
         listed = document.get(f"{kind}s") or []
@@ -235,4 +235,4 @@ def _bytes(path: str) -> bytes:
         with Path(path).open("rb") as file:
             return file.read(yaml_text.MAX_BYTES + 1)
     except OSError as error:
-        raise Unauthorised(f"{path} can't be read: {error.strerror}") from None
+        raise Unauthorised(f"can't read {path}: {error.strerror}") from None

@@ -148,7 +148,7 @@ class Reader:
             async with asyncio.timeout_at(self.limit):
                 return await self.transport.get(path, params, limit_bytes=limit_bytes)
         except TimeoutError:
-            raise Unreachable("no response before the poll's deadline") from None
+            raise Unreachable("poll timed out") from None
 
     async def part(self, query: Query[T], namespaces: Sequence[str]) -> Part[T]:
         """List ``query`` in each of ``namespaces`` (empty: in all); never raises."""
@@ -206,7 +206,7 @@ class Reader:
             # The server refuses a resourceVersion beside a continue token.
             params = {**params, "continue": page.continue_}
             params.pop("resourceVersion", None)
-        return unknown(UnknownCause.UNREADABLE, f"can't {right}: the list does not end after {query.most_pages} pages")
+        return unknown(UnknownCause.UNREADABLE, f"can't {right}: more than {query.most_pages} pages")
 
     async def _page(self, path: str, params: Mapping[str, str]) -> KubeAnswer:
         """Return one page; it is retried after a lost connection, and after a 429 if the API server soon allows it."""
@@ -222,10 +222,10 @@ class Reader:
 
 def _odd(query: Query[T], odd: Sequence[str], total: int) -> Failure:
     named = "; ".join(odd[:_ODD_NAMED]) + ("; ..." if len(odd) > _ODD_NAMED else "")
-    return unknown(UnknownCause.UNREADABLE, f"{len(odd)} of {total} {query.resource.name} could not be read: {named}")
+    return unknown(UnknownCause.UNREADABLE, f"{len(odd)} of {total} {query.resource.name} could not be parsed: {named}")
 
 
 def _not_read(query: Query[T], failure: Failure, status: int) -> Failure:
     if status == 404 and query.resource.group.endswith("github.com"):
-        return unknown(UnknownCause.UNREADABLE, f"{query.resource.name} {NOT_INSTALLED}")
+        return unknown(UnknownCause.UNREADABLE, f"the {query.resource.name} CRD {NOT_INSTALLED}")
     return failure

@@ -42,7 +42,7 @@ STREAM_TIMEOUT: Final = 45.0
 _SETTLED = 30.0
 """Seconds after a listener's start before its metrics are read: they start after its session."""
 
-_FEWER_SERIES: Final = "restart it, or remove labels or histograms in listenerMetrics of the scale set's values"
+_FEWER_SERIES: Final = "restart the listener, or drop labels or histograms from listenerMetrics in its Helm values"
 
 
 @dataclass(slots=True)
@@ -155,9 +155,9 @@ async def _stream(transport: KubeTransport, listener: _Listener, totals: Listene
                 totals.add(line)
     except Exception as error:  # noqa: BLE001 - a probe never raises; what is unexpected is logged with its traceback
         if isinstance(error, TimeoutError):
-            return _unreadable(listener, f"reading them takes more than {STREAM_TIMEOUT:.0f}s; {_FEWER_SERIES}")
+            return _unreadable(listener, f"timed out after {STREAM_TIMEOUT:.0f}s; {_FEWER_SERIES}")
         if _too_long(error) and totals.size > LARGEST_PAGE // 2:
-            return _unreadable(listener, f"they exceed {LARGEST_PAGE // MEBIBYTE} MiB; {_FEWER_SERIES}")
+            return _unreadable(listener, f"response exceeds {LARGEST_PAGE // MEBIBYTE} MiB; {_FEWER_SERIES}")
         return _failure(listener, error)
     return totals.gauges(listener.pod.listener)
 
@@ -172,7 +172,7 @@ def _failure(listener: _Listener, error: Exception) -> Failure:
 
 
 def _unreadable(listener: _Listener, why: str) -> Failure:
-    return unknown(UnknownCause.UNREADABLE, f"can't read the metrics of listener {listener.pod.name}: {why}")
+    return unknown(UnknownCause.UNREADABLE, f"can't read metrics from listener {listener.pod.name}: {why}")
 
 
 def _refusal(listener: _Listener, answer: KubeAnswer) -> Failure:
@@ -180,7 +180,7 @@ def _refusal(listener: _Listener, answer: KubeAnswer) -> Failure:
     if answer.status in {404, 502, 503}:
         return unknown(
             UnknownCause.UNREADABLE,
-            f"a listener in namespace {namespace} serves no metrics ({answer.status}): turn them on with "
-            "metrics.listenerAddr in the values of ARC's controller chart",
+            f"a listener in namespace {namespace} exposes no metrics (HTTP {answer.status}); set "
+            "metrics.listenerAddr in the ARC controller's Helm values",
         )
     return of_status(answer, f"get pods/proxy in namespace {namespace}")

@@ -73,7 +73,7 @@ class ListenerTotals:
         sample = _SAMPLE.fullmatch(line)
         if sample is None:
             name = next(name for name in _NAMES if line.startswith(name))
-            raise BadSample(f"a line of {_shown(name)} is not in the Prometheus text format")
+            raise BadSample(f"a {_shown(name)} sample is not in Prometheus text format")
         name, labels, value = sample.groups(b"")
         if name in _GAUGES:
             self._gauges[_GAUGES[name]] += int(_number(name, value))
@@ -118,7 +118,7 @@ def _number(name: bytes, text: bytes, *, signed: bool = False) -> float:
     except ValueError:
         value = _LARGEST
     if not abs(value) < _LARGEST or (value < 0 and not signed):
-        raise BadSample(f"{_shown(name)} has the value {text[:24].decode(errors='replace')}, which is not a count")
+        raise BadSample(f"{_shown(name)} has an invalid value: {text[:24].decode(errors='replace')}")
     return value
 
 

@@ -193,9 +193,7 @@ class KubernetesProbe:
         """Return why further requests are useless; None if they may work."""
         if now < self._rest_until:
             left = self._rest_until - now
-            return unknown(
-                UnknownCause.RATE_LIMITED, f"429: the API server is shedding load; next request in {left:.0f}s"
-            )
+            return unknown(UnknownCause.RATE_LIMITED, f"429 Too Many Requests; retrying in {left:.0f}s")
         if not self._dark:
             return None
         try:
@@ -360,7 +358,7 @@ class KubernetesProbe:
         failures = [part.failure for part in parts if part.failure is not None]
         if len(failures) < len(parts):
             missing = ", ".join(dict.fromkeys(gap.part for gap in gaps))
-            detail = f"answered in {took:.1f}s" + (f"; not read: {missing}" if missing else "")
+            detail = f"responded in {took:.1f}s" + (f"; couldn't read {missing}" if missing else "")
             return Signal(Path.KUBERNETES, Answer.OK, ended, detail, took=took)
         return _failed(combined(failures), began, ended)
 

@@ -176,7 +176,7 @@ def _of_pod(source: _Pod, _: float) -> _Found:
         if one.name == _RUNNER and last is not None and last.exit_code:
             end = end or f"{clean(last.reason or 'Error', 80)}, exit code {last.exit_code}"
     if not end and status.phase == "Running" and decode._node_lost(status):  # noqa: SLF001
-        end = "its node does not respond"
+        end = "its node is not responding"
     return _Found(clean(source.metadata.namespace), clean(spec.node_name or ""), clean(image), end)
 
 
@@ -208,12 +208,12 @@ async def trace(reader: Reader, cluster: str, namespaces: tuple[str, ...], name:
     """Return what a cluster has of the runner ``name``; None if it has nothing.
 
     Raises:
-        Transient: its EphemeralRunners can't be read.
+        Transient: can't list EphemeralRunners.
     """
     named = {"fieldSelector": f"metadata.name={name}"}
     runners = await reader.part(Query(TRACE, list_reader.RUNNERS, _RUNNERS, named), namespaces)
     if runners.items is None:
-        raise Transient(runners.failure.reason if runners.failure else "its EphemeralRunners can't be read")
+        raise Transient(runners.failure.reason if runners.failure else "can't list EphemeralRunners")
     about = {"fieldSelector": f"involvedObject.kind=Pod,involvedObject.name={name}"}
     pods = await reader.part(Query(TRACE, list_reader.PODS, _PODS, named), namespaces)
     events = await reader.part(Query(TRACE, list_reader.EVENTS, _EVENTS, about), namespaces)

@@ -58,7 +58,7 @@ MOST_SETS = 5
 PAGE = 250
 """With 8 KB per EphemeralRunner, a page has 2 MB."""
 
-NOT_CREATED = "ARC can't create its pod; its controller's log says why, such as a ResourceQuota that is used up"
+NOT_CREATED = "ARC can't create the pod; check the controller log for the cause, such as an exhausted ResourceQuota"
 
 MOST_PAGES = 40
 EXAMPLES = 3
@@ -100,10 +100,8 @@ def _runner(source: api_types.EphemeralRunner, now: float) -> Runner:
         return made
     if failures and not status.ready:
         times = "once" if len(failures) == 1 else f"{len(failures)} times"
-        said = f": {made.message}" if made.message else ""
-        return replace(
-            made, phase="Pending", reason=POD_FAILED, message=f"its pod has failed {times}{said}", crashed=True
-        )
+        detail = f": {made.message}" if made.message else ""
+        return replace(made, phase="Pending", reason=POD_FAILED, message=f"pod failed {times}{detail}", crashed=True)
     if not (status.job_id or status.job_request_id):
         # Up to 0.11 the times are not recorded; ARC replaces failed pods at once there, and gives up after the sixth.
         failed = (api_types.epoch(str(at)) or created_at for at in failures.values())

@@ -148,7 +148,7 @@ class Objects:
         """Create a ConfigMap; raise ``Lost`` if the name exists."""
         answer = await self._send("POST", self._collection, {}, self._body(name, Metadata(""), content))
         if answer.status == 409:
-            raise Lost(f"{self.where}: {name} exists already")
+            raise Lost(f"{self.where}: {name} already exists")
         if answer.status == 404:
             raise Permanent(f"store {self.where}: namespace {self._namespace} does not exist")
         if answer.status != 201:
@@ -160,7 +160,7 @@ class Objects:
         name = before.name
         answer = await self._send("PUT", self._path(name), {}, self._body(name, before.metadata, content))
         if answer.status in {404, 409}:
-            raise Lost(f"{self.where}: another process has changed {name}")
+            raise Lost(f"{self.where}: {name} was changed by another process")
         if answer.status != 200:
             raise self._refused(answer, f"update configmap {self._prefix}{name}")
         return _stored(name, answer.body)
@@ -181,7 +181,7 @@ class Objects:
     def _body(self, name: str, before: Metadata, content: Content) -> bytes:
         size = sum(map(len, content.values()))
         if size > LIMIT:
-            raise Permanent(f"store {self.where}: {name} has {size} bytes, more than fit into a ConfigMap ({LIMIT})")
+            raise Permanent(f"store {self.where}: {name} is {size} bytes, over the ConfigMap limit of {LIMIT}")
         metadata = msgspec.structs.replace(
             before,
             name=f"{self._prefix}{name}",
@@ -233,7 +233,7 @@ def unpack(data: bytes) -> bytes:
     try:
         return zlib.decompress(data)
     except zlib.error as error:
-        raise Permanent(f"the store holds unreadable compressed data ({error})") from error
+        raise Permanent(f"the store contains corrupt compressed data ({error})") from error
 
 
 def object_name(kind: str, name: str) -> str:
@@ -250,8 +250,8 @@ def _stored(name: str, body: bytes) -> Stored:
     written = (found.metadata.annotations or {}).get(_FORMAT, "1")
     if written != str(FORMAT):
         raise Permanent(
-            f"configmap {found.metadata.name} was written by a newer version (format {written}, this one supports"
-            f" {FORMAT}); run that one"
+            f"configmap {found.metadata.name} was written by a newer version (format {written}, supported:"
+            f" {FORMAT}); upgrade arc-monitor"
         )
     texts = {key: value.encode() for key, value in (found.data or {}).items()}
     return Stored(name, found.metadata, texts | (found.binary_data or {}))
@@ -261,7 +261,7 @@ def _decoded(body: bytes, kind: type[T]) -> T:
     try:
         return msgspec.json.decode(body, type=kind)
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
-        raise Transient(f"unreadable response of the API server: {error}", cause=UnknownCause.UNREADABLE) from error
+        raise Transient(f"invalid response from the API server: {error}", cause=UnknownCause.UNREADABLE) from error
 
 
 _LIST_ATTEMPTS = 5
@@ -312,7 +312,7 @@ class Reader:
             if await self._fetch(names):
                 return {name: self._held[name] for name in names}
             fresh = True
-        raise Transient(f"store {self.objects.where}: it changes faster than it is read")
+        raise Transient(f"store {self.objects.where}: too many concurrent changes to get a consistent read")
 
     async def write(self, name: str, before: Stored | None, content: Content) -> Stored:
         """Replace a ConfigMap, or create it if ``before`` is None; raise ``Lost`` if another process was faster."""
@@ -407,7 +407,7 @@ def list_of(kind: type[T], content: Content) -> tuple[T, ...]:
 
 def _field(content: Content, key: str) -> bytes:
     if key not in content:
-        raise Permanent(f"the store has a ConfigMap without its field {key}; was it edited by hand?")
+        raise Permanent(f"a ConfigMap in the store is missing the key {key}; it may have been edited manually")
     return content[key]
 
 
@@ -427,7 +427,7 @@ def _values(kind: Any, data: bytes) -> tuple[Any, ...]:
     try:
         found = msgspec.json.decode(unpack(data), type=list[msgspec.Raw])
     except msgspec.DecodeError as error:
-        raise Permanent(f"the store has an unreadable list ({error})") from error
+        raise Permanent(f"the store contains a corrupt list ({error})") from error
     return tuple(decode(kind, bytes(one).decode()) for one in found)
 
 
@@ -467,4 +467,4 @@ class Lists:
             except Lost:
                 continue
             return
-        raise Transient(f"store {self._reader.objects.where}: other processes write to {name} all the time")
+        raise Transient(f"store {self._reader.objects.where}: too many write conflicts on {name}")

@@ -144,7 +144,7 @@ class Journal:
 
         Raises:
             Conflict: raised by ``compute``; nothing has changed.
-            Transient: the store is unreachable, or other processes write to it all the time. Read again to find out
+            Transient: the store is unreachable, or too many write conflicts. Read again to find out
                 whether the change has happened; it may still happen while the request is in progress.
             MonitorError: it can't be written; nothing has changed.
         """
@@ -159,7 +159,7 @@ class Journal:
                     unanswered += 1
                     if unanswered > _UNANSWERED:
                         raise
-        raise Transient(f"store {self._reader.objects.where}: other processes write to it all the time")
+        raise Transient(f"store {self._reader.objects.where}: too many write conflicts")
 
     async def _try(self, token: str, compute: Compute, *, fresh: bool) -> bool:
         """Try to commit once; return False if another process was faster.
@@ -186,7 +186,7 @@ class Journal:
             await self._complete(await self.view())
         except MonitorError as error:
             self._committed_at = None
-            log.info("journal not completed, the next writer will do it", reason=str(error))
+            log.info("journal not fully applied; the next write will finish it", reason=str(error))
 
     async def _commit(self, view: JournalView, token: str, puts: Mapping[str, Content]) -> None:
         serial = str(view.next_serial).encode()
@@ -200,7 +200,7 @@ class Journal:
 
     async def _complete(self, view: JournalView) -> None:
         if view.set_back:
-            log.warning("older copy of the state replaced; stop every replica to restore a backup",
+            log.warning("overwrote an outdated copy of the state; stop all replicas before restoring a backup",
                         objects=sorted(view.set_back))  # fmt: skip
         for name, content in view.pending.items():
             await self._reader.write(name, view.found.get(name), content)

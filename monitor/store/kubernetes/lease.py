@@ -120,7 +120,7 @@ class KubernetesLease:
                 if self.remaining() <= 0:
                     self._held, self._failure = None, error
                     raise
-                log.warning("lease not renewed", reason=str(error), remaining=round(self.remaining(), 1))
+                log.warning("failed to renew lease", reason=str(error), remaining=round(self.remaining(), 1))
             return self.remaining() > 0
 
     def remaining(self) -> float:
@@ -151,11 +151,11 @@ class KubernetesLease:
                 given_up = _Lease(held.metadata, _Spec("", 1, None, _stamp(), held.spec.lease_transitions))
                 try:
                     answer = await self._put(given_up)
-                    reason = "" if answer.status == 200 else f"status {answer.status}"
+                    reason = "" if answer.status == 200 else f"HTTP {answer.status}"
                 except MonitorError as error:
                     reason = str(error)
                 if reason:
-                    log.warning("lease not released; it will expire", reason=reason)
+                    log.warning("failed to release lease; it will expire", reason=reason)
             self._seen = None
             if self._transport is not None:
                 await self._transport.close()
@@ -233,7 +233,7 @@ def _decoded(answer: KubeAnswer) -> _Lease:
     try:
         return msgspec.json.decode(answer.body, type=_Lease)
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
-        raise Transient(f"the API server's lease can't be read: {error}", cause=UnknownCause.UNREADABLE) from error
+        raise Transient(f"invalid Lease from the API server: {error}", cause=UnknownCause.UNREADABLE) from error
 
 
 def _stamp() -> str:

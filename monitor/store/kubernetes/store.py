@@ -105,8 +105,8 @@ class PublishedStatus:
             return None
         if _TOO_LARGE in found.content:
             raise Permanent(
-                f"the status document has {found.text(_TOO_LARGE)} bytes compressed, too many for the store"
-                f" {self._objects.where}; ask a replica with --url"
+                f"the status document ({found.text(_TOO_LARGE)} bytes compressed) is too large for store"
+                f" {self._objects.where}; use --url to query a replica"
             )
         return float(found.text(_AT)), await asyncio.to_thread(unpack, found.content[_DOCUMENT])
 
@@ -240,7 +240,7 @@ class KubernetesStore:
         def edit(filed: tuple[Filed, ...], again: bool) -> list[Filed]:
             taken = _filed(filed, request.id)
             if taken is not None and not (again and taken.request == request):
-                raise Conflict(f"request {request.id} exists already")
+                raise Conflict(f"request {request.id} already exists")
             return _with_room([*_worth_keeping(filed, now), *([] if taken else [Filed(request)])], now)
 
         await self._edit(_REQUESTS, Filed, edit)
@@ -426,7 +426,7 @@ class KubernetesStore:
             for intent_id in _outdated(_intents(await self._journal.view()), self._clock.now()):
                 await self._reader.remove(object_name(_SWITCH, intent_id))
         except MonitorError as error:
-            log.info("old switches not deleted yet", reason=str(error))
+            log.info("failed to delete old switches", reason=str(error))
 
 
 def _filed(filed: Iterable[Filed], request_id: str) -> Filed | None:
