@@ -36,13 +36,20 @@ _TITLES = {rule.code: rule.title for rule in RULES}
 _SCALE_SETS = "autoscalingrunnersets"
 _NOTED = frozenset({"VersionSkew", "UntestedRelease"})
 """Findings without urgency that matter before the daemon is set up."""
-_TOLD = frozenset({"ClusterAccessDenied"})
+_REPORTED_PER_CLUSTER = frozenset({"ClusterAccessDenied"})
 """Findings that the checks of each cluster describe with the exact rule."""
 _ABOUT_RUNNERS = frozenset({"RunnersPending", "SlotsLost"})
 """Findings that name the reasons why runners do not start."""
 _RANK = {rule.code: number for number, rule in enumerate(RULES)}
 _SHOWN = 3
 """Facts that are printed for each problem."""
+_LISTENER_LABELS = {
+    "listener runs": "listener running",
+    "listener is down": "listener down",
+    "listener crashes": "listener crash-looping",
+    "listener not read": "listener status unknown",
+}
+"""Labels in the terminal for the values of ``Installed.listener``, which JSON output keeps."""
 
 
 class Absence(StrEnum):
@@ -141,17 +148,17 @@ def left_out(facts: ClusterFacts, github: str = "") -> LeftOut | None:
     if seen.signal.answer is Answer.UNREACHABLE:
         return LeftOut(Absence.UNREADABLE, seen.signal.detail)
     if facts.kinds is not None and _SCALE_SETS not in facts.kinds:
-        older = "it has only ARC's older mode (RunnerDeployment), which has no scale sets"
-        return LeftOut(Absence.NO_ARC, older if facts.kinds else "ARC is not installed there")
+        older = "only legacy ARC (RunnerDeployment) is installed, which has no scale sets"
+        return LeftOut(Absence.NO_ARC, older if facts.kinds else "ARC is not installed")
     if seen.scale_sets is None:
         why = next((gap.reason for gap in seen.gaps if gap.part == "scale_sets"), seen.signal.detail)
-        return LeftOut(Absence.UNREADABLE, f"its scale sets can't be read: {why}")
+        return LeftOut(Absence.UNREADABLE, f"can't list scale sets: {why}")
     sets = [one for one in seen.scale_sets if not one.deleting]
     if not sets:
-        return LeftOut(Absence.EMPTY, "ARC has no runner scale set there")
+        return LeftOut(Absence.EMPTY, "ARC is installed but has no runner scale sets")
     if github and not registered_at(github, sets):
         places = listed(sorted({one.config_url for one in sets}))
-        return LeftOut(Absence.EMPTY, f"no scale set there is registered at {github}, only at {places}")
+        return LeftOut(Absence.EMPTY, f"its scale sets are registered to {places}, not to {github}")
     return None
 
 
@@ -234,9 +241,9 @@ def _left_out(found: Discovery) -> Iterator[Problem]:
                 continue  # described with the missing rules
             known = any(word in one.reason for word in ("certificate", "kubeconfig"))
             hint = () if known else (f"{_kubectl(found, names[context])} get --raw /version",)
-            yield Problem(f"Cluster {names[context]} can't be read", one.reason, hints=hint)
+            yield Problem(f"Can't read cluster {names[context]}", one.reason, hints=hint)
         elif one.why is Absence.TWIN and not found.every:
-            yield Problem("Two contexts reach one cluster", f"{one.reason}. Set the context of the other cluster.")
+            yield Problem("Two contexts point to the same cluster", f"{one.reason}. Use the other cluster's context.")
         elif one.why is Absence.NO_ARC and not (found.every and found.clusters):
             yield Problem(f"No ARC in {names[context]}", f"{one.reason[:1].upper()}{one.reason[1:]}.")
 
@@ -249,12 +256,14 @@ def _clocks(found: Discovery) -> Iterator[Problem]:
     if off:
         facts = [f"{duration(abs(skew))} {'ahead of' if skew > 0 else 'behind'} {name}" for name, skew in off.items()]
         ours = len(off) == len(skews)
-        title = f"The clock of {listed(list(off))} is off"
+        title = f"Clock skew in {listed(list(off))}"
         if ours:
             title = (
-                "This machine's clock is off" if len(off) > 1 else f"The clocks here and in {next(iter(off))} differ"
+                "This machine's clock is off"
+                if len(off) > 1
+                else f"Clock skew between this machine and {next(iter(off))}"
             )
-        text = f"This machine's clock is {listed(facts)}. GitHub and clusters refuse logins with a wrong time."
+        text = f"This machine's clock is {listed(facts)}. Clock skew can make authentication fail."
         yield Problem(title, text, hints=("timedatectl",) if ours else ())
 
 
@@ -271,8 +280,8 @@ def _access(found: Discovery, name: str) -> Iterator[Problem]:
     missing = _denied(facts)
     if missing:
         yield Problem(
-            f"Rights are missing in cluster {name}",
-            "What can't be read is not judged. deploy/watched-cluster-rbac.yaml has all rules.",
+            f"Missing permissions in cluster {name}",
+            "Some checks were skipped. See deploy/watched-cluster-rbac.yaml for the required RBAC rules.",
             facts=tuple(f"{row.check} {row.text}" for row in missing),
             hints=tuple(row.hint for row in missing),
         )
@@ -281,12 +290,11 @@ def _access(found: Discovery, name: str) -> Iterator[Problem]:
     gaps = [gap for gap in seen.gaps if gap.cause is not UnknownCause.UNAUTHORISED or not missing]
     for reason in dict.fromkeys(gap.reason for gap in gaps):
         parts = listed([gap.part.replace("_", " ") for gap in gaps if gap.reason == reason])
-        yield Problem(f"Cluster {name} can only be read in part", f"{parts}: {reason}")
+        yield Problem(f"Incomplete data from cluster {name}", f"Can't read {parts}: {reason}")
     if seen.scale_sets and seen.controllers == ():
         yield Problem(
             f"Cluster {name} has no ARC controller",
-            f"It has {count(len(seen.scale_sets), 'scale set')}, and no controller creates their listeners and "
-            "runners.",
+            f"It has {count(len(seen.scale_sets), 'scale set')}, but no controller to create listeners and runners.",
             hints=(f"{_kubectl(found, name)} get deployments -A -l app.kubernetes.io/part-of=gha-rs-controller",),
         )
 
@@ -296,7 +304,7 @@ def _findings(found: Discovery) -> Iterator[Problem]:
     shown: dict[tuple[str, str], Finding] = {}
     for verdict in verdicts:
         for finding in verdict.findings:
-            if finding.code in _TOLD or finding.subject.kind is SubjectKind.OBSERVER:
+            if finding.code in _REPORTED_PER_CLUSTER or finding.subject.kind is SubjectKind.OBSERVER:
                 continue
             if finding.severity is not Severity.INFO or finding.code in _NOTED:
                 # Both scale sets with one id have a finding, with the same repair.
@@ -304,7 +312,7 @@ def _findings(found: Discovery) -> Iterator[Problem]:
                 shown.setdefault((finding.code, str(finding.hints if shared else finding.subject)), finding)
     for finding in sorted(shown.values(), key=_order):
         facts = tuple(item.text for item in finding.evidence[:_SHOWN])
-        # These ask the daemon, which does not run yet.
+        # These commands query the daemon, which isn't running yet.
         useful = [hint for hint in finding.hints if not hint.startswith(("arc-monitor explain ", "arc-monitor status"))]
         advice = tuple(_to_paste(hint, found) for hint in useful)
         minor = finding.severity is Severity.INFO
@@ -326,7 +334,7 @@ def _deletions(found: Discovery) -> Iterator[Problem]:
             names = {"context": found.facts[name].access.context, "namespace": scale_set.namespace}
             yield Problem(
                 f"{scale_set.scale_set_name} in {name} is being deleted",
-                f"It gets no jobs. The deletion is stuck if it continues after its last job has ended. {why}",
+                f"It isn't receiving jobs. If it remains after its last job finishes, the deletion is stuck. {why}",
                 DELETION_STUCK.code,
                 hints=tuple(_to_paste(hint, found) for hint in filled(steps, names | {"scale_set": scale_set.name})),
                 minor=not scale_set.namespace_deleting,
@@ -340,11 +348,11 @@ def _without_scale_sets(found: Discovery) -> Iterator[Problem]:
         if seen.scale_sets == () and seen.controllers:
             kubectl, controller = _kubectl(found, name), seen.controllers[0]
             yield Problem(
-                f"Cluster {name} has no scale set",
-                f"ARC {controller.version} is installed, but can't run any job. If there were scale sets, they have "
-                "been deleted. An upgraded controller deletes those of another minor version.",
+                f"Cluster {name} has no scale sets",
+                f"ARC {controller.version} is installed, but can't run jobs without a scale set. After an upgrade, "
+                "the controller deletes scale sets from a different minor version.",
                 hints=(
-                    "Install the scale sets in the controller's version. To see whether the controller deleted them:",
+                    "Install scale sets that match the controller version. To check whether it deleted any:",
                     f"{kubectl} -n {quoted(controller.namespace)} logs deployment/{quoted(controller.name)} --tail=500",
                 ),
                 minor=elsewhere,
@@ -361,18 +369,16 @@ def _closed_groups(found: Discovery) -> Iterator[Problem]:
         group = next((one for one in groups if one.name.casefold() == member.gate.group.casefold()), None)
         if group is not None and group.visibility is Visibility.SELECTED and group.repositories == ():
             closed.setdefault(member.gate, []).append(member)
-    shut = {member.name for members in closed.values() for member in members}
+    closed_members = {member.name for members in closed.values() for member in members}
     for gate, members in closed.items():
         pools = [fleet.pools[member.pool] for member in members if fleet]
-        standby = all(any(other.name not in shut for other in pool.members) for pool in pools)
-        kind = "organisation" if gate.enterprise else "repository"
+        standby = all(any(other.name not in closed_members for other in pool.members) for pool in pools)
+        kind = "organisations" if gate.enterprise else "repositories"
         places = name_list([f"{member.scale_set} in {member.cluster}" for member in members])
         yield Problem(
-            f"Runner group {gate.group} admits no {kind}",
-            f"No job can reach {places}." + " That is right only for a standby." * standby,
-            hints=(
-                f"If it should run jobs, an owner of {gate.organization} adds a {kind} to the group's access list.",
-            ),
+            f"Runner group {gate.group} has no {kind}",
+            f"Jobs can't reach {places}." + " This is expected for a standby." * standby,
+            hints=(f"If it should run jobs, ask an owner of {gate.organization} to add {kind} to the group.",),
             minor=standby,
         )
 
@@ -405,18 +411,19 @@ def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
         if not explained and _listener(seen, scale_set, found.memory) in {"no listener", "listener is down"}:
             yield Problem(
                 f"{scale_set.scale_set_name} in {name} has no running listener",
-                "It gets no jobs now. A restart takes seconds, and one look can't tell how long this has lasted.",
-                hints=("Run this check again. If the listener is still missing, read the controller's log.",),
+                "It isn't receiving jobs right now. The listener may just be restarting.",
+                hints=("Run this command again. If the listener is still down, check the controller log.",),
                 minor=True,
             )
 
 
 def _trouble(one: RunnerTrouble, seen: ClusterObservation, kubectl: str, lasted: float) -> Problem:
-    state = {"Pending": "do not start", "Failed": "have failed and keep their slots"}.get(one.phase, f"are {one.phase}")
-    why = ": ".join(text for text in (one.reason, one.message) if text) or "no reason is given"
+    states = {"Pending": "aren't starting", "Failed": "have failed and are still holding slots"}
+    state = states.get(one.phase, f"are {one.phase}")
+    why = ": ".join(text for text in (one.reason, one.message) if text) or "No reason reported."
     return Problem(
-        f"Runners of {one.scale_set} in {seen.cluster} {state}",
-        f"{count(one.count, 'runner')}, the oldest for {duration(lasted)}. {why}",
+        f"{one.scale_set} runners in {seen.cluster} {state}",
+        f"{count(one.count, 'runner')} affected, for up to {duration(lasted)}. {why}",
         hints=_reason(one, seen, kubectl),
     )
 
@@ -424,7 +431,7 @@ def _trouble(one: RunnerTrouble, seen: ClusterObservation, kubectl: str, lasted:
 def _reason(one: RunnerTrouble, seen: ClusterObservation, kubectl: str) -> tuple[str, ...]:
     """Return the command that shows why runners do not run.
 
-    Of a pending one, only the pod says why; without a pod (a used-up quota, an admission hook), the controller's log.
+    Of a pending one, only the pod shows why; without a pod (a used-up quota, an admission hook), the controller's log.
     """
     if one.phase == "Pending" and one.reason == NO_POD:
         return tuple(
@@ -436,20 +443,20 @@ def _reason(one: RunnerTrouble, seen: ClusterObservation, kubectl: str) -> tuple
 
 
 def lines(found: Discovery, wrong: Sequence[Problem], following: Sequence[str]) -> Iterator[Line]:
-    """Return the report for a terminal: inventory, problems, what is not known, and the next commands."""
+    """Return the report for a terminal: inventory, problems, what was not checked, and the next commands."""
     yield from _inventory(found)
     if not wrong and found.clusters:
-        yield Line("No problem found in the clusters.", style="green")
+        yield Line("No problems found in the clusters.", style="green")
     for problem in wrong:
         yield from _problem(problem)
     yield from (Line(note) for note in found.notes)
     if found.tokens and found.github:
-        yield Line("GitHub was read with the login of gh; --token-file FILE uses another token.", style=QUIET)
+        yield Line("Using your gh login for GitHub. To use another token, pass --token-file FILE.", style=QUIET)
     if not found.github and found.settings and not found.notes:
         yield Line(
-            "whether jobs wait, which repositories each runner group serves, and whether GitHub still has the scale "
-            "sets. A token that may read self-hosted runners is enough: --token-file FILE, or gh auth login",
-            lead="Not known without GitHub: ",
+            "queued jobs, runner group access, and scale set registration. To include them, run gh auth login or "
+            "pass --token-file FILE. The token needs read access to self-hosted runners.",
+            lead="Not checked without GitHub access: ",
             lead_style=HEAD,
         )
     for hint in following:
@@ -462,34 +469,39 @@ def _inventory(found: Discovery) -> Iterator[Line]:
         sets = tuple(installed(seen, found.memory))
         width = max((len(one.name) for one in sets), default=0)
         for one in sets:
-            text = f"group {one.group}, {one.listener}, {_counts(one)}"
+            text = f"group {one.group}, {_listener_label(one.listener)}, {_counts(one)}"
             yield Line(text, indent=2, lead=f"{one.name:<{width}}  ")
         if not sets:
-            yield Line("no runner scale set", indent=2, style=QUIET)
+            yield Line("no runner scale sets", indent=2, style=QUIET)
         yield Line()
     if not (found.every and found.clusters):
         return
     without = [context for context, one in found.left_out.items() if one.why is Absence.NO_ARC]
     twins = [one.reason for one in found.left_out.values() if one.why is Absence.TWIN]
-    for lead, texts in (("No ARC: ", without), ("Several contexts: ", twins)):
+    for lead, texts in (("No ARC: ", without), ("Duplicate contexts: ", twins)):
         if texts:
             yield Line(", ".join(texts), lead=lead, lead_style=HEAD)
             yield Line()
 
 
+def _listener_label(listener: str) -> str:
+    state, comma, starts = listener.partition(",")
+    return f"{_LISTENER_LABELS.get(state, state)}{comma}{starts}"
+
+
 def _counts(one: Installed) -> str:
     if one.running is None or one.waiting is None:
-        return "runners not read"
+        return "runner count unknown"
     wanted = one.running + one.waiting
     return f"{one.running} of {count(wanted, 'runner')} running" if wanted else "no runners"
 
 
 def _controller(seen: ClusterObservation) -> str:
     if seen.controllers is None:
-        return "ARC's controller can't be read"
+        return "ARC controller status unknown"
     if not seen.controllers:
-        return "ARC's controller was not found"
-    return "; ".join(f"ARC {one.version}, {one.ready} of {one.wanted} controllers ready" for one in seen.controllers)
+        return "ARC controller not found"
+    return "; ".join(f"ARC {one.version}, controller {one.ready}/{one.wanted} ready" for one in seen.controllers)
 
 
 def _problem(problem: Problem) -> Iterator[Line]:

@@ -39,7 +39,7 @@ def cluster_step(survey: Survey, target: Target, cluster: Cluster) -> Step:
         return Step(title, False, (*blocks, *_without_helm(cluster, members)), files)
     body = _install(cluster, members) if members[0].missing else _change(cluster, members)
     files[script] = "\n".join([*_preamble(survey, target, cluster, members), *body]) + "\n"
-    keep = f"Add the keys in `arc/{cluster.name}/` to the values that you keep, or your next upgrade undoes this step."
+    keep = f"Add the keys in `arc/{cluster.name}/` to your own Helm values, or your next upgrade will undo this step."
     return Step(title, False, (*blocks, commands(f"sh {script}"), keep), files)
 
 
@@ -50,24 +50,24 @@ def _describe(target: Target, member: Member) -> str:
         return f"`{name}` is copied from {member.source.cluster.name}. The copy is {place}."
     if member.duplicate:
         return f"`{name}` shares its scale set with another cluster, which causes the 409. It gets its own, {place}."
-    return f"`{name}` moves from `{inline(member.source.group)}` to `{group}`. It keeps its ID at GitHub."
+    return f"`{name}` moves from `{inline(member.source.group)}` to `{group}`. It keeps its GitHub ID."
 
 
 def _advice(members: Sequence[Member]) -> Iterator[str]:
     if members[0].missing:
         yield (
-            "The script copies the Helm values. First create what they refer to in the new cluster, such as the Secret "
-            "that `githubConfigSecret` names. Check that node selectors and images suit it."
+            "The script copies the Helm values. First create anything they reference in the new cluster, such as "
+            "the Secret named in `githubConfigSecret`. Check that node selectors and images work there."
         )
         return
     yield (
-        "ARC's controller is stopped during the change, so that it can't act on half of it. Running jobs continue. "
-        "No runner starts in this cluster until the controller is back. If Argo CD or Flux manages ARC, suspend it."
+        "ARC's controller is stopped during the change, so that it never sees a partial update. Running jobs continue. "
+        "No new runners start in this cluster until the controller is back. If Argo CD or Flux manages ARC, suspend it."
     )
     if any(controller.update_strategy == "eventual" for controller in _controllers(members)):
         yield (
-            "**Choose a quiet hour.** With `updateStrategy: eventual`, new jobs stay queued until this cluster's "
-            "running jobs have ended. If no listener starts after that, `arc-monitor check` prints the fix."
+            "**Do this outside peak hours.** With `updateStrategy: eventual`, new jobs stay queued until this "
+            "cluster's running jobs finish. If no listener starts after that, `arc-monitor check` prints the fix."
         )
 
 
@@ -79,9 +79,7 @@ def _values(target: Target, member: Member) -> str:
     key, value = (
         ("runnerScaleSetName", member.name) if target.layout is Layout.VARIABLE else ("runnerGroup", member.group)
     )
-    return (
-        f"# Values of the chart gha-runner-scale-set in {member.cluster.name}, on top of yours.\n{key}: {flow(value)}\n"
-    )
+    return f"# gha-runner-scale-set values for {member.cluster.name}, to apply on top of yours.\n{key}: {flow(value)}\n"
 
 
 def _preamble(survey: Survey, target: Target, cluster: Cluster, members: Sequence[Member]) -> Iterator[str]:
@@ -95,7 +93,7 @@ def _preamble(survey: Survey, target: Target, cluster: Cluster, members: Sequenc
     if target.layout is not Layout.VARIABLE:
         path = quoted(f"{survey.url.path}/actions/runner-groups".lstrip("/"))
         yield ""
-        yield "# ARC starts no listener for a runner group that does not exist."
+        yield "# ARC can't start a listener if the runner group does not exist."
         yield f"groups=$({gh(survey.url.host)} api --method GET {path} --paginate --jq '.runner_groups[].name')"
         for group in dict.fromkeys(member.group for member in members):
             error = quoted(f"The runner group {plain(group)} does not exist. Create it first.")
@@ -115,8 +113,8 @@ def _controller(installation: Installation) -> Controller:
         controllers = tuple(controller for controller in controllers if controller.namespace in namespaces)
     if len(controllers) != 1:
         raise Permanent(
-            f"the ARC controller of {plain(scale_set.name)} in {cluster.name} was not found; "
-            f"details: arc-monitor check --context {quoted(cluster.context)}"
+            f"the ARC controller for {plain(scale_set.name)} in {cluster.name} was not found; "
+            f"run arc-monitor check --context {quoted(cluster.context)}"
         )
     return controllers[0]
 
@@ -168,7 +166,7 @@ def _detach(member: Member) -> Iterator[str]:
         "app.kubernetes.io/component=runner-scale-set-listener,"
         f"actions.github.com/scale-set-namespace={scale_set.namespace},actions.github.com/scale-set-name={scale_set.name}"
     )
-    yield "# The old listener closes its session, so that the new one gets no 409."
+    yield "# The old listener closes its session, so that the new one doesn't get a 409."
     yield f"{kubectl} delete autoscalinglistener -l {listener} --wait=false"
     yield f"{kubectl} delete pod -l {listener} --timeout=2m"
 
@@ -178,7 +176,7 @@ def _change(cluster: Cluster, members: Sequence[Member]) -> Iterator[str]:
     yield "# Stop here if Helm would fail."
     yield from (f"{_upgrade(member)} --dry-run=server > /dev/null" for member in members)
     yield ""
-    yield "# The controller is started again however the script ends."
+    yield "# Restart the controller even if the script fails."
     yield "start_controller() {"
     yield from (f"  {line}" for line in _start(cluster, members))
     yield "}"

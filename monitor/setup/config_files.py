@@ -36,7 +36,7 @@ def laptop_config(survey: Survey, target: Target, choices: Choices, branch: str)
     """Return ``config.yaml``; ``branch`` is the default branch of the canary repository."""
     lines = [
         "# Written by 'arc-monitor setup'. Your edits are kept, and the next run copies them to values.yaml.",
-        "# 'arc-monitor config example' explains every key.",
+        "# 'arc-monitor config example' describes every key.",
         "github:",
         f"  {flow(survey.connection)}:",
         f"    url: {flow(survey.url.url)}",
@@ -142,7 +142,7 @@ def chart_values(config: str) -> ChartValues:
     }
     header = (
         f"# Values for arc-monitor's chart, written by 'arc-monitor setup' from {CONFIG}.\n"
-        "# The state is kept in the namespace. The disk holds the recording for 'replay' and 'explain --if'.\n"
+        "# State is stored in the namespace. The disk holds the recording for 'replay' and 'explain --if'.\n"
     )
     text = header + yaml.safe_dump(values, sort_keys=False, default_flow_style=None, width=120)
     return ChartValues(text, {name: keys for name, keys in secrets.items() if keys})

@@ -26,8 +26,8 @@ def access_step(survey: Survey, target: Target, progress: Progress) -> Step:
     text = "The script applies `deploy/watched-cluster-rbac.yaml` and prints a kubeconfig for its service account."
     if any(cluster.metrics for cluster in target.clusters):
         text += (
-            " `LISTENER_METRICS=1` adds the right to get `pods/proxy`, which reaches every pod's ports. To do without "
-            f"queue times and job results, leave it out and remove `listener_metrics` from `{CONFIG}`."
+            " `LISTENER_METRICS=1` grants `get` on `pods/proxy`, which gives access to every pod's ports. If you "
+            f"don't need queue times and job results, leave it out and remove `listener_metrics` from `{CONFIG}`."
         )
     return Step("Give arc-monitor read-only access", not lines, (text, commands("mkdir -p kubeconfigs", *lines)))
 
@@ -41,11 +41,11 @@ def run_step(survey: Survey, target: Target, choices: Choices, progress: Progres
             commands(f"(umask 077 && {gh(survey.url.host)} auth token > {TOKEN})"),
         ]
     unread = choices.app_id and target.layout is not Layout.VARIABLE
-    unknown = " `canary inputs` stays unknown, because the App may not read your code." if unread else ""
+    unknown = " `canary inputs` stays unknown, because the App has no access to your code." if unread else ""
     blocks += [
-        f"Test every connection and permission. No check may fail.{unknown}",
+        f"Test every connection and permission. Fix any failed checks.{unknown}",
         commands("arc-monitor check"),
-        "In mode `propose`, the daemon switches only when you say so. Leave it running, and open a second terminal.",
+        "In `propose` mode, the daemon only fails over with your approval. Leave it running and open a new terminal.",
         commands("arc-monitor run"),
     ]
     return Step("Start the daemon", progress.daemon_ran, tuple(blocks))
@@ -59,26 +59,26 @@ def failover_test_step(survey: Survey, target: Target, progress: Progress) -> St
 
 def _tests(survey: Survey, target: Target) -> Iterator[Block]:
     if target.layout is not Layout.VARIABLE and survey.url.scope is Scope.ORGANIZATION:
-        yield "Test that your GitHub behaves as a failover assumes. The trial uses a scratch runner group."
+        yield "Verify that GitHub routes jobs the way failover expects. The trial uses a temporary runner group."
         yield commands("arc-monitor trial")
     yield "Wait until `arc-monitor status` shows every pool as healthy, and every standby as ready."
     lines: list[str] = []
     match target.layout:
         case Layout.STANDBY:
-            yield "A drill opens the standby, waits for a job of each pool to start there, and closes it again."
+            yield "A drill opens the standby, waits for a job from each pool to start there, and closes it again."
             # Pools behind the same runner group are drilled together.
             standbys = {member.group: (pool, member) for pool in target.pools[::-1] for member in pool.members[1:]}
             lines += [f"arc-monitor drill {pool.name} --to {member.cluster.name}" for pool, member in standbys.values()]
         case Layout.ACTIVE_ACTIVE:
             first = target.clusters[0].name
-            yield f"Close {first}, as a failover would. `arc-monitor status` must show that jobs still start."
+            yield f"Close {first}, as a failover would. `arc-monitor status` should show that jobs are still starting."
             yield commands(f"arc-monitor drain {first} --reason test")
             yield "Then open it again:"
             lines.append(f"arc-monitor resume {first}")
         case Layout.VARIABLE:
-            yield "A drill would send all jobs to the standby. So first run the canary there, and see that it succeeds:"
+            yield "A drill would send all jobs to the standby. Run the canary there first, and check that it succeeds:"
             yield Commands(tuple(_canary_runs(survey, target)))
-            yield "Then send each pool to the standby and back. Each command waits for one of your jobs to start."
+            yield "Then switch each pool to the standby and back. Each command waits for one of your jobs to start."
             lines += [
                 f"arc-monitor switchover {pool.name} --to {member.cluster.name}"
                 for pool in target.pools
@@ -97,7 +97,7 @@ def _canary_runs(survey: Survey, target: Target) -> Iterator[str]:
 def auto_step(fleet: Fleet) -> Step:
     """Return the step that makes failover automatic; ``fleet`` is that of the present configuration."""
     done = all(pool.policy.mode is Mode.AUTO for pool in fleet.pools.values())
-    text = f"In `{CONFIG}`, change `mode: propose` to `mode: auto`. Then stop the daemon, and start it again:"
+    text = f"In `{CONFIG}`, change `mode: propose` to `mode: auto`. Then restart the daemon:"
     return Step("Turn on automatic failover", done, (text, commands("arc-monitor run")))
 
 
@@ -121,8 +121,8 @@ def chart_step(values: ChartValues, again: str) -> Step:
             "without the tag."
         ),
         (
-            f"**Stop the daemon on this machine first**, so that only one acts. The first command copies your edits of "
-            f"`{CONFIG}` to `{VALUES}`."
+            f"**Stop the daemon on this machine first**, so that only one daemon is active. The first command copies "
+            f"your edits from `{CONFIG}` to `{VALUES}`."
         ),
         Commands(tuple(lines)),
     )

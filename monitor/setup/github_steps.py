@@ -58,8 +58,8 @@ def canary_step(survey: Survey, target: Target, progress: Progress) -> Step:
     path = f"repos/{target.canary}/contents/.github/workflows/{CANARY_WORKFLOW}"
     lines.append(api(url, "PUT", path, f"{content} --silent"))
     text = (
-        f"The workflow in `{target.canary}` runs one short job in a cluster that you name. It tests a standby without "
-        "your users' jobs. To add a workflow, `gh` needs the scope `workflow`: `gh auth refresh --scopes workflow`."
+        f"The workflow in `{target.canary}` runs one short job in the cluster you choose. It tests a standby without "
+        "using real jobs. To add a workflow, `gh` needs the `workflow` scope: `gh auth refresh --scopes workflow`."
     )
     workflow = _WORKFLOW.replace("RUNS_ON", _BY_NAME if target.layout is Layout.VARIABLE else _IN_GROUP)
     return Step("Add the canary workflow", progress.canary_workflow, (text, Commands(tuple(lines))), {file: workflow})
@@ -69,7 +69,7 @@ def groups_step(survey: Survey, target: Target, progress: Progress) -> Step:
     """Return the step that gives each cluster its runner groups."""
     blocks: list[Block] = [
         (
-            "GitHub allows one listener for each name in a runner group, so each cluster gets its own group. "
+            "GitHub allows one listener per scale set name in a runner group, so each cluster gets its own group. "
             "The Default group stays as it is."
         )
     ]
@@ -86,7 +86,7 @@ def groups_step(survey: Survey, target: Target, progress: Progress) -> Step:
         blocks += [_describe(gate, present, target.canary), Commands(tuple(_group(survey, target, gate, file)))]
     blocks.append(
         f"If Terraform manages your groups, use `{terraform.FILE}` instead. Keep its `ignore_changes`, or the next "
-        "`terraform apply` undoes a failover. If GitHub refuses to create a group, run setup with `--layout variable`."
+        "`terraform apply` will undo a failover. If you can't create groups, run setup with `--layout variable`."
     )
     return Step("Create a runner group for each cluster", done, tuple(blocks), files)
 
@@ -123,17 +123,17 @@ def _settings(url: GitHubUrl, gate: Gate, canary: str, branch: str) -> dict[str,
 def _describe(gate: Gate, present: RunnerGroup | None, canary: str) -> str:
     name, model = inline(gate.name), inline(gate.model.name)
     if not gate.open:
-        serves = "only the canary repository" if canary else "no organisation"
+        serves = "only the canary repository" if canary else "no organisations"
         text = f"`{name}` is a standby. It serves {serves} until arc-monitor opens it."
     elif gate.visibility is Visibility.SELECTED:
         names = [inline(entry.full_name) for entry in gate.entries]
-        text = f"`{name}` serves what `{model}` serves today ({name_list(names) or 'nothing'})."
+        text = f"`{name}` gets the same access list as `{model}` ({name_list(names) or 'empty'})."
         text += " The canary repository is added." if canary else ""
     else:
-        text = f"`{name}` has the visibility `{gate.visibility.value}`, as `{model}` has today."
+        text = f"`{name}` gets the same visibility as `{model}` (`{gate.visibility.value}`)."
     if present is None:
         return text
-    return f"{text} **The group exists. These commands replace its access list, which affects every runner in it.**"
+    return f"{text} **The group already exists. These commands replace its access list, affecting all its runners.**"
 
 
 def _group(survey: Survey, target: Target, gate: Gate, file: str) -> Iterator[str]:
@@ -181,7 +181,7 @@ def workflows_step(target: Target) -> Step:
     rows = "\n".join(
         f"- `runs-on: {inline(pool.label)}` becomes `runs-on: ${{{{ vars.{pool.variable} }}}}`" for pool in target.pools
     )
-    text = f"A workflow that you don't change keeps running in {target.clusters[0].name}, but does not fail over."
+    text = f"Unchanged workflows keep running in {target.clusters[0].name}, but won't fail over."
     return Step("Use the variables in your workflows", None, (rows, text))
 
 
@@ -200,15 +200,15 @@ def app_step(survey: Survey, choices: Choices, progress: Progress, permissions: 
     where = (
         "this repository. For a personal account, remove `/organizations/NAME` from the link"
         if url.scope is Scope.REPOSITORY
-        else "**All repositories**, so that it sees the groups' whole access lists and can re-run any job"
+        else "**All repositories**, so that it can see complete access lists and re-run any job"
     )
     blocks = (
         (
             f"1. Open [this form]({app_link(url, permissions)}) and create the App. It asks for {rights}.\n"
             f"2. Note the App ID. Generate a private key, and save it here as `{APP_KEY}`.\n"
-            f"3. Install the App on {where}. The installation's ID is the number at the end of the page's URL."
+            f"3. Install the App on {where}. The installation ID is the number at the end of the page's URL."
         ),
-        "Then write both IDs into the configuration:",
+        "Then add both IDs to the configuration:",
         commands(f"chmod 600 {APP_KEY}", f"{again} --app-id APP_ID --app-installation INSTALLATION_ID"),
     )
     return Step("Register a GitHub App", bool(choices.app_id) and APP_KEY in progress.files, blocks)

@@ -21,10 +21,10 @@ LAYOUTS = {
     ),
     Layout.ACTIVE_ACTIVE: (
         "All clusters run jobs. A failed one is closed, and its stranded jobs are re-run.",
-        "For regions that are equally good. GitHub chooses the cluster for each job.",
+        "If you have no preferred region. GitHub chooses the cluster for each job.",
     ),
     Layout.VARIABLE: (
-        "Each cluster has its own scale set names, and an Actions variable names the active one.",
+        "Each cluster has its own scale set names, and an Actions variable selects the active one.",
         "If you can't create runner groups. Every workflow has to change, and there is no overflow.",
     ),
 }
@@ -124,11 +124,11 @@ def _cautions(survey: Survey, target: Target) -> Iterator[str]:
         yield f"All clusters are in {region}, so an outage of that region stops them all."
     if survey.url.scope is Scope.ENTERPRISE:
         yield (
-            "An enterprise's runner groups need a classic token with manage_runners:enterprise instead of an App. "
-            "The plan adds no canary workflow, so a drill needs one of your users' jobs."
+            "Enterprise runner groups need a classic token with manage_runners:enterprise instead of an App. "
+            "The plan adds no canary workflow, so a drill needs a real job."
         )
     if not survey.sentinels:
-        yield f"No recent job was found. Add your busiest repositories to sentinel_repositories in {CONFIG}."
+        yield f"No recent jobs were found. Add your busiest repositories to sentinel_repositories in {CONFIG}."
 
 
 def _summary(target: Target) -> str:
@@ -143,7 +143,7 @@ def _markdown(plan: Plan) -> Iterator[str]:
     yield "# Plan for tested failover"
     yield (
         f"{_summary(plan.target)}. Do the steps in order, and run the commands in this folder. You need `kubectl`, "
-        "Helm 3.13 or later, `jq`, and `gh` with the scope `admin:org`. To see which steps are done:"
+        "Helm 3.13 or later, `jq`, and `gh` with the `admin:org` scope. To see which steps are done:"
     )
     yield _fenced([plan.again])
     yield from (f"**Note:** {inline(note)}" for note in plan.notes)
@@ -172,4 +172,4 @@ def checklist(plan: Plan, path: str) -> Iterator[str]:
     yield ""
     yield from (f"Note: {note}" for note in plan.notes)
     first, *later = plan.due  # the last step can't be checked, so one is always due
-    yield f"Next: step {first} of {path}" + "".join(f", or step {number} if you have done it" for number in later)
+    yield f"Next: step {first} of {path}" + "".join(f", or step {number} if that's done" for number in later)

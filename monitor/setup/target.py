@@ -145,9 +145,9 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
     """
     layout = choices.layout or _present_layout(survey)
     if survey.url.scope is Scope.REPOSITORY and layout is not Layout.VARIABLE:
-        raise Permanent("a repository has no runner groups; use --layout variable")
+        raise Permanent("repositories don't have runner groups; use --layout variable")
     if survey.url.scope is Scope.ENTERPRISE and layout is Layout.VARIABLE:
-        raise Permanent("an enterprise has no Actions variables; use --layout standby")
+        raise Permanent("enterprises don't have Actions variables; use --layout standby")
     families = _families(survey, by_suffix=layout is Layout.VARIABLE)
     clusters = _by_preference(survey, families, choices.order)
     new = [cluster for cluster in clusters if not cluster.scale_sets]
@@ -176,7 +176,7 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
         pools.append(Pool(f"{name}-runners" if name.casefold() in taken else name, label, members))
     if not pools:
         raise Permanent(
-            "no scale set is installed in two clusters; name a second cluster with --context, which may be without ARC"
+            "no scale set is installed in two clusters; add a second cluster with --context (it doesn't need ARC yet)"
         )
     involved = {member.cluster.name for pool in pools for member in pool.members}
     used = tuple(cluster for cluster in clusters if cluster.name in involved)
@@ -220,8 +220,8 @@ def _group(survey: Survey, installation: Installation) -> RunnerGroup:
     group = survey.groups.get(installation.group.casefold())
     if group is None:
         raise Permanent(
-            f"{plain(installation.scale_set.name)} in {installation.cluster.name} names the runner group "
-            f"{plain(installation.group)}, which GitHub does not list; create the group or remove the scale set"
+            f"{plain(installation.scale_set.name)} in {installation.cluster.name} uses runner group "
+            f"{plain(installation.group)}, which was not found on GitHub; create the group or remove the scale set"
         )
     return group
 
@@ -298,7 +298,7 @@ def _named_members(label: str, installed: Sequence[Installation], new: Sequence[
         if any(map(each.duplicates, installed[:number])):
             yield Member(each.cluster, name_for(each.cluster), each.group, each, duplicate=True)
         elif any(other.scale_set.scale_set_name.casefold() == name.casefold() for other in installed[:number]):
-            raise Permanent(f"{plain(label)} has a runner group in each cluster already; use --layout standby")
+            raise Permanent(f"{plain(label)} already has a runner group in each cluster; use --layout standby")
         else:
             yield Member(each.cluster, name, each.group, each)
     for cluster in new:
@@ -309,7 +309,7 @@ def _refuse_twins(label: str, installed: Sequence[Installation]) -> None:
     counts = Counter(each.cluster.name for each in installed)
     if twice := [name for name, number in counts.items() if number > 1]:
         raise Permanent(
-            f"{plain(label)} is installed more than once in {listed(twice)}; a pool has one scale set in each cluster"
+            f"{plain(label)} is installed more than once in {listed(twice)}; a pool allows one scale set per cluster"
         )
 
 

@@ -11,8 +11,8 @@ from monitor.setup.target import Target
 FILE = "github/arc-monitor.tf"
 
 _HEADER = """\
-# Terraform sets the first value of what ignore_changes lists. After that, arc-monitor manages it.
-# Import a resource that exists already before you apply this file."""
+# Terraform only sets the initial values of the ignore_changes attributes. arc-monitor manages them after that.
+# Import any existing resources before you apply this file."""
 
 
 def access_key(url: GitHubUrl) -> str:

@@ -1,4 +1,4 @@
-"""Judge what ``check`` has found: turn facts into a table of passed, warned, failed and unknown.
+"""Turn the facts that ``check`` has gathered into rows that pass, warn, fail or are unknown.
 
 Pure: no IO, no clock. ``arc-monitor check`` gathers the facts and prints the table. The checks are in the order in
 which problems should be fixed: access, fleet, policy.
@@ -27,7 +27,7 @@ from monitor.report.preflight.time_to_switch import fleet_rows, time_rows
 __all__ = ["Facts", "Result", "Row", "preflight", "worst"]
 
 TAKEOVER = "if it fails now"
-"""Name of the check that says who takes over a pool."""
+"""Name of the check that shows which cluster would take over a pool."""
 
 
 def preflight(facts: Facts) -> tuple[Row, ...]:
@@ -35,13 +35,13 @@ def preflight(facts: Facts) -> tuple[Row, ...]:
     rows = tuple(_rows(facts))
     if all(row.result is Result.PASS or row.check == TAKEOVER for row in rows):
         return rows
-    # What is wrong has a row of its own, with what to do; what follows from it is left out.
+    # Each problem already has a row with its fix, so leave out the consequences.
     return tuple(row for row in rows if row.result is Result.PASS or row.check != TAKEOVER)
 
 
 def _rows(facts: Facts) -> Iterator[Row]:
     fleet = facts.settings.fleet
-    # Slow answers may be older by now than what the daemon counts.
+    # After slow responses, the daemon would treat the earliest observations as stale.
     patient = replace(fleet, timing=replace(fleet.timing, freshness=inf))
     view = view_of(Memory(), facts.snapshot, patient, {}, facts.at)
     memory, assessment = assess(Memory(), facts.snapshot, patient, {}, facts.at)
@@ -75,7 +75,7 @@ def _runner_rows(facts: Facts, fleet: Fleet) -> Iterator[Row]:
 def _failover(present: Present) -> Iterator[Row]:
     """Return whether each pool would switch as its mode says if its standby is ready by then, and what it would do now.
 
-    What is stored, such as a pause or a fence, is not known here.
+    Stored state, such as a pause or a fence, is not available here.
     """
     fleet, assessment = present.fleet, present.assessment
     read = all(assessment.gates[member.name] is not GateState.UNKNOWN for member in fleet.members)
@@ -91,6 +91,6 @@ def _failover(present: Present) -> Iterator[Row]:
         if (obstacle := found.get(name)) is not None:
             yield area.warned("failover", obstacle.sentence, obstacle.remedy)
         elif pool.policy.mode is not Mode.OBSERVE:
-            yield area.passed("failover", together.get(name, f"its mode {pool.policy.mode} can take effect"))
+            yield area.passed("failover", together.get(name, f"enabled ({pool.policy.mode} mode)"))
         elif name in together:
-            yield area.passed("failover", f"mode observe; {together[name]}")
+            yield area.passed("failover", f"Off (observe mode). {together[name]}")

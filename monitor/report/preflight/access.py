@@ -11,7 +11,7 @@ from monitor.model.github import GitHubObservation, ServiceStatus, StatusObserva
 from monitor.model.runner_versions import version_key
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, StoreSettings
 from monitor.model.signal import Answer, UnknownCause
-from monitor.model.text import DAY, date, duration, listed, quoted
+from monitor.model.text import DAY, count, date, duration, listed, quoted
 from monitor.model.urls import gh
 from monitor.observe.github.budget import reserve
 from monitor.observe.github.probe import full_names, note_on
@@ -23,7 +23,7 @@ SKEW = 30.0
 KINDS = ("autoscalingrunnersets", "autoscalinglisteners", "ephemeralrunnersets", "ephemeralrunners")
 NEEDED = "v1alpha1"
 _CRDS = (
-    "install the controller's chart with its CRDs: helm show crds"
+    "install ARC's CRDs: helm show crds"
     " oci://ghcr.io/actions/actions-runner-controller-charts/gha-runner-scale-set-controller | kubectl{at} apply"
     " --server-side -f -"
 )
@@ -35,7 +35,7 @@ def cluster_rows(facts: ClusterFacts, view: ClusterView, now: float) -> Iterator
     yield area.of("reachable", facts.reached, f"kubectl{_at(facts.access)} get --raw /version")
     if not facts.reached.passed:
         for check in ("custom resources", "rights", "clock", "controller", "listeners"):
-            yield area.unknown(check, "not tried: the API does not answer")
+            yield area.unknown(check, "skipped: API unreachable")
         return
     yield from _cluster_credential(area, facts, now)
     yield _kinds(area, facts)
@@ -55,14 +55,14 @@ def _at(access: ClusterAccess) -> str:
 
 
 def _cluster_credential(area: Area, facts: ClusterFacts, now: float) -> Iterator[Row]:
-    """Check how long the daemon's credential is valid, unless it has no end or renews itself."""
+    """Check how long the daemon's credential is valid, unless it never expires or renews itself."""
     valid = facts.observation.credential if facts.observation else None
     if valid is None:
         return
-    text = f"good until {date(valid.until)}"
+    text = f"valid until {date(valid.until)}"
     if valid.ends_soon(now):
-        hint = "write a new one into the kubeconfig, or use an identity that renews itself: docs/credentials.md"
-        yield area.warned("credential", f"{text}, for {duration(valid.until - now)} more", hint)
+        hint = "replace it in the kubeconfig, or use a self-renewing credential (docs/credentials.md)"
+        yield area.warned("credential", f"{text} ({duration(valid.until - now)} left)", hint)
     else:
         yield area.passed("credential", text)
 
@@ -70,15 +70,15 @@ def _cluster_credential(area: Area, facts: ClusterFacts, now: float) -> Iterator
 def _kinds(area: Area, facts: ClusterFacts) -> Row:
     check, hint = "custom resources", _CRDS.format(at=_at(facts.access))
     if facts.kinds is None:
-        return area.unknown(check, "the list of API resources could not be read")
+        return area.unknown(check, "can't list API resources")
     missing = [kind for kind in KINDS if kind not in facts.kinds]
     if missing:
-        return area.failed(check, f"the API does not serve ARC's {', '.join(missing)}", hint)
+        return area.failed(check, f"missing CRDs: {', '.join(missing)}", hint)
     old = [kind for kind in KINDS if NEEDED not in facts.kinds[kind]]
     if old:
-        return area.failed(check, f"the API does not serve {', '.join(old)} as actions.github.com/{NEEDED}", hint)
+        return area.failed(check, f"actions.github.com/{NEEDED} is not served for {', '.join(old)}", hint)
     versions = sorted({version for kind in KINDS for version in facts.kinds[kind]})
-    return area.passed(check, f"{len(KINDS)} kinds of actions.github.com/{', '.join(versions)}")
+    return area.passed(check, f"{len(KINDS)} CRDs installed (actions.github.com/{', '.join(versions)})")
 
 
 def check_of(resource: str, verb: str) -> str:
@@ -104,7 +104,7 @@ def _right(area: Area, right: Right, access: ClusterAccess) -> Row:
     asked = f"{full} --subresource={part}" if part else full
     space = f"-n {right.namespace}" if right.namespace else "-A"
     hint = (
-        f"add {json.dumps(rule)} to the daemon's {('Role' if right.namespace else 'ClusterRole')}; see "
+        f"add {json.dumps(rule)} to the daemon's {('Role' if right.namespace else 'ClusterRole')}; verify with "
         f"kubectl{_at(access)} auth can-i {right.verb} {asked} {space}"
     )
     return area.failed(check, f"{where}: {right.tried.text}", hint)
@@ -112,7 +112,7 @@ def _right(area: Area, right: Right, access: ClusterAccess) -> Row:
 
 def _cluster_clock(area: Area, skew: float | None) -> Row:
     if skew is None:
-        return area.unknown("clock", "the API server's answer has no Date")
+        return area.unknown("clock", "the API server sent no Date header")
     if abs(skew) > SKEW:
         way = "ahead of" if skew > 0 else "behind"
         return area.warned(
@@ -120,7 +120,7 @@ def _cluster_clock(area: Area, skew: float | None) -> Row:
             f"this machine's clock is {duration(abs(skew))} {way} the API server's",
             "timedatectl; chronyc tracking",
         )
-    return area.passed("clock", f"{abs(skew):.0f}s apart")
+    return area.passed("clock", f"{abs(skew):.0f}s skew")
 
 
 def _controller(area: Area, access: ClusterAccess, view: ClusterView) -> Row:
@@ -140,29 +140,32 @@ def _namespace(area: Area, facts: ClusterFacts) -> Iterator[Row]:
         return
     sets = [one for one in observation.scale_sets or () if not one.deleting]
     if sets:
-        text = f"{len(sets)} scale sets, and no listener in namespace {wanted}"
-        hint = f"set clusters.{facts.name}.controller_namespace to the controller's; kubectl{_at(facts.access)} get"
-        yield area.failed("controller namespace", text, f"{hint} autoscalinglisteners.actions.github.com -A")
+        text = f"found {count(len(sets), 'scale set')} but no listeners in namespace {wanted}"
+        hint = (
+            f"set clusters.{facts.name}.controller_namespace to the namespace shown by "
+            f"kubectl{_at(facts.access)} get autoscalinglisteners.actions.github.com -A"
+        )
+        yield area.failed("controller namespace", text, hint)
 
 
 def _listeners(area: Area, facts: ClusterFacts) -> Row:
     observation = facts.observation
     if observation is None or observation.listeners is None or observation.listener_pods is None:
-        return area.unknown("listeners", "AutoscalingListeners or their pods could not be read")
+        return area.unknown("listeners", "can't list AutoscalingListeners or their pods")
     running = {pod.listener for pod in observation.listener_pods if pod.runs}
     wanted = [one for one in observation.listeners if not one.deleting]
-    silent = sorted(one.name for one in wanted if one.name not in running)
-    text = f"{len(wanted) - len(silent)} of {len(wanted)} run"
-    if silent:
-        hint = f"kubectl{_at(facts.access)} -n {wanted[0].namespace} get pods {silent[0]}"
-        return area.warned("listeners", f"{text}; not: {', '.join(silent)}", hint)
+    down = sorted(one.name for one in wanted if one.name not in running)
+    text = f"{len(wanted) - len(down)} of {len(wanted)} running"
+    if down:
+        hint = f"kubectl{_at(facts.access)} -n {wanted[0].namespace} get pods {down[0]}"
+        return area.warned("listeners", f"{text}; down: {', '.join(down)}", hint)
     return Row(area.name, "listeners", Result.PASS, text)
 
 
 EXPIRES_SOON = 14.0 * DAY
 _RIGHTS = (
-    "a GitHub App needs the organisation permission 'Self-hosted runners' (read to watch, write to switch); a classic"
-    " token needs the scope admin:org"
+    "A GitHub App needs the 'Self-hosted runners' organisation permission (read to monitor, write to fail over). "
+    "A classic token needs the admin:org scope."
 )
 
 
@@ -175,7 +178,7 @@ def connection_rows(facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row]:
     yield from _write(area, facts, all_facts)
     yield from _partial_lists(area, facts)
     answered = seen is not None and seen.signal.answer is Answer.OK
-    yield _limit(area, facts) if answered else area.unknown("hourly limit", "not known: no answer")
+    yield _limit(area, facts) if answered else area.unknown("hourly limit", "no response from GitHub")
     yield from _version(area, facts.access, seen)
     yield _clock(area, seen)
     yield from _sentinels(area, facts)
@@ -187,7 +190,7 @@ def connection_rows(facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row]:
 def _sign_in(area: Area, access: GitHubAccess, seen: GitHubObservation | None) -> Row:
     hint = f"curl -sSI {access.url.api}/meta"
     if seen is None:
-        return area.unknown("sign-in", "no answer in time", hint)
+        return area.unknown("sign-in", "timed out", hint)
     signal = seen.signal
     if signal.answer is Answer.OK:
         return area.passed("sign-in", f"{access.url.owner} at {access.url.host}: {signal.detail}")
@@ -203,33 +206,37 @@ def _address(access: GitHubAccess) -> str:
     """Return a hint for a 404: a misspelt name, or one that the credential may not see."""
     name = access.url.path.split("/", 2)[2]
     return (
-        f"check github.{access.name}.url: GitHub knows no {access.url.scope} {name}, or does not show it to this token;"
+        f"Check github.{access.name}.url. The {access.url.scope} {name} does not exist, or this token can't access it."
         f" {_RIGHTS}"
     )
 
 
 def _credential(access: GitHubAccess) -> str:
     """Return a hint for a failed sign-in: check that the credential exists, then its permissions."""
-    source = access.app.private_key_file if access.app else access.token_file or f"the variable {access.token_env}"
-    return f"check that {source} exists and contains what GitHub created; {_RIGHTS}"
+    source = (
+        access.app.private_key_file
+        if access.app
+        else access.token_file or f"the environment variable {access.token_env}"
+    )
+    return f"Check that {source} exists and contains valid credentials. {_RIGHTS}"
 
 
 def _token(area: Area, facts: ConnectionFacts, now: float) -> Row:
     token = facts.token
     if token is None:
-        return area.unknown("token", "not known: no answer")
+        return area.unknown("token", "no response from GitHub")
     if token.expires_at is None:
-        return area.passed("token", f"{token.kind}, without a known end")
+        return area.passed("token", f"{token.kind}, no expiry reported")
     left = token.expires_at - now
     if left <= 0:
         return area.failed(
-            "token", f"{token.kind}, ended {duration(-left)} ago", "create a new one; the file is read again"
+            "token",
+            f"{token.kind}, expired {duration(-left)} ago",
+            "create a new token; token files are reloaded automatically",
         )
-    text = f"{token.kind}, ends in {duration(left)}"
+    text = f"{token.kind}, expires in {duration(left)}"
     if left < EXPIRES_SOON and facts.access.app is None:
-        return area.warned(
-            "token", text, "create a new one in time, or use a GitHub App, whose tokens renew themselves"
-        )
+        return area.warned("token", text, "rotate the token before it expires, or use a GitHub App")
     return area.passed("token", text)
 
 
@@ -237,15 +244,16 @@ def _write(area: Area, facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row
     """Return whether a switch could write; this is found out without writing."""
     pools = [pool for pool in all_facts.settings.fleet.pools.values() if pool.connection == facts.name]
     needing = [pool.name for pool in pools if pool.policy.mode is not Mode.OBSERVE]
-    tried, why = facts.may_write, f"for {', '.join(needing)}" if needing else "not needed in mode observe"
+    tried = facts.may_write
+    why = f"needed for {', '.join(needing)}" if needing else "not needed in observe mode"
     if tried.passed:
-        yield area.passed("may write", f"{tried.text}, {why}")
+        yield area.passed("may write", f"{tried.text} ({why})")
     elif not needing:
-        yield area.passed("may write", f"not requested: {why}; an operator's command needs it")
+        yield area.passed("may write", "not needed in observe mode, except for manual commands")
     elif tried.passed is False:
-        yield area.failed("may write", f"{tried.text}, needed {why}", _RIGHTS)
+        yield area.failed("may write", f"{tried.text} ({why})", _RIGHTS)
     else:
-        yield area.unknown("may write", f"{tried.text}, needed {why}", _RIGHTS)
+        yield area.unknown("may write", f"{tried.text} ({why})", _RIGHTS)
 
 
 def _partial_lists(area: Area, facts: ConnectionFacts) -> Iterator[Row]:
@@ -254,9 +262,9 @@ def _partial_lists(area: Area, facts: ConnectionFacts) -> Iterator[Row]:
         return
     seconds = max(1, *facts.partial_lists.values())
     text = (
-        f"the credentials may be limited to selected repositories, and then see only a part of "
-        f"{listed(sorted(facts.partial_lists))}. A switch changes the visible entries one by one (about "
-        f"{duration(seconds)} a group) and doesn't move the others. Changing a group's visibility drops them"
+        f"The credentials may be limited to selected repositories, which would hide some entries in "
+        f"{listed(sorted(facts.partial_lists))}. A failover moves only the visible entries, one at a time (about "
+        f"{duration(seconds)} per group). Changing a group's visibility removes the hidden ones."
     )
     hint = (
         "install the App on all repositories"
@@ -272,15 +280,15 @@ def _limit(area: Area, facts: ConnectionFacts) -> Row:
     needs = (
         ""
         if facts.hourly is None
-        else (f"when idle, {facts.hourly[0]} requests an hour count against the limit and {facts.hourly[1]} do not")
+        else f"idle usage is {facts.hourly[0]} requests per hour, plus {facts.hourly[1]} that are free"
     )
     if facts.busy:
-        needs = f"about {facts.busy} requests an hour count at the present activity; {needs}".rstrip("; ")
+        needs = f"about {facts.busy} requests per hour at current load; {needs}".rstrip("; ")
     if budget is None:
-        return area.passed("hourly limit", f"GitHub reports none; {needs}" if needs else "GitHub reports none")
+        return area.passed("hourly limit", f"no limit reported; {needs}" if needs else "no limit reported")
     kept = max(budget.reserve, reserve(budget.limit, 0))
-    text = f"{budget.remaining} of {budget.limit} requests left, {kept} kept for switches; {needs}".rstrip("; ")
-    hint = "give the daemon a GitHub App of its own; watch fewer sentinel_repositories, or poll less often"
+    text = f"{budget.remaining} of {budget.limit} requests left, {kept} reserved for failover; {needs}".rstrip("; ")
+    hint = "use a dedicated GitHub App, list fewer sentinel_repositories, or poll less often"
     if budget.remaining < kept:
         return area.failed("hourly limit", text, hint)
     if counted is not None and counted > budget.limit - kept:
@@ -299,23 +307,23 @@ def _version(area: Area, access: GitHubAccess, seen: GitHubObservation | None) -
     elif version:
         yield area.passed("server version", f"GitHub Enterprise Server {version}")
     else:
-        yield area.unknown("server version", "/meta names none", f"curl -sS {access.url.api}/meta")
+        yield area.unknown("server version", "/meta reports no version", f"curl -sS {access.url.api}/meta")
 
 
 def _clock(area: Area, seen: GitHubObservation | None) -> Row:
     if seen is None or seen.skew is None:
-        return area.unknown("clock", "not known: no answer")
+        return area.unknown("clock", "no response from GitHub")
     if abs(seen.skew) > SKEW:
         way = "ahead of" if seen.skew > 0 else "behind"
         hint = "timedatectl; chronyc tracking"
         return area.warned("clock", f"this machine's clock is {duration(abs(seen.skew))} {way} GitHub's", hint)
-    return area.passed("clock", f"{abs(seen.skew):.0f}s apart")
+    return area.passed("clock", f"{abs(seen.skew):.0f}s skew")
 
 
 def _sentinels(area: Area, facts: ConnectionFacts) -> Iterator[Row]:
     for name, tried in facts.sentinels.items():
-        ask = f"{gh(facts.access.url.host)} api '/repos/{name}/actions/runs?per_page=1'"
-        hint = f"{ask}; it needs the repository permission 'Actions: read'"
+        command = f"{gh(facts.access.url.host)} api '/repos/{name}/actions/runs?per_page=1'"
+        hint = f"grant the 'Actions: read' repository permission; verify with {command}"
         yield area.of(f"sentinel {name}", tried, hint)
 
 
@@ -346,33 +354,33 @@ def _renamed(area: Area, facts: ConnectionFacts, settings: Settings) -> Iterator
     """Warn of renamed or transferred repositories. GitHub redirects requests, but lists them by the new name."""
     keys = repository_keys(settings, facts.name)
     for old, new in facts.renamed.items():
-        text = f"{old} is called {new} now; GitHub redirects until another repository takes the old name"
-        yield area.warned("renamed repository", text, f"write {new} in {' and '.join(keys[old])}")
+        text = f"{old} was renamed to {new}; the redirect breaks if the old name is reused"
+        yield area.warned("renamed repository", text, f"change it to {new} in {' and '.join(keys[old])}")
 
 
 def _service(area: Area, facts: ConnectionFacts) -> Iterator[Row]:
     if not facts.access.actions_service:
         return
     tried = facts.service
-    hint = f"its credentials need 'Self-hosted runners: write'; or set github.{facts.name}.actions_service to false"
-    yield area.of("Actions service", tried or Tried(None, "no answer in time"), hint)
+    hint = f"grant 'Self-hosted runners: write', or set github.{facts.name}.actions_service to false"
+    yield area.of("Actions service", tried or Tried(None, "timed out"), hint)
 
 
 def _runners(area: Area, facts: ConnectionFacts, now: float) -> Iterator[Row]:
     """Check the versions of the registered runners; the members' rows judge those of their images."""
     check = "runner versions"
     if facts.runner_versions is None:
-        yield area.unknown(check, "the runners could not be read")
+        yield area.unknown(check, "can't list runners")
         return
     found = sorted({version for versions in facts.runner_versions.values() for version in versions}, key=version_key)
     ends = {version: facts.runner_version_ends.get(version) for version in found}
-    refused = [f"{version} since {end.day}" for version, end in ends.items() if end and end.passed(now)]
+    refused = [f"{version} (since {end.day})" for version, end in ends.items() if end and end.passed(now)]
     if refused:
-        text = f"GitHub gives no jobs to registered runners of version {listed(refused)}"
-        yield area.failed(check, text, "set a newer runner image in the scale sets' Helm values, in every cluster")
+        text = f"GitHub no longer sends jobs to runners on version {listed(refused)}"
+        yield area.failed(check, text, "update the runner image in the Helm values in every cluster")
     elif len(found) > 1:
-        text = f"runners of different versions are registered: {', '.join(found)}"
-        hint = "use one runner image everywhere; GitHub refuses jobs to versions that are too old"
+        text = f"mixed runner versions: {', '.join(found)}"
+        hint = "use the same runner image everywhere; GitHub rejects outdated runner versions"
         yield area.warned(check, text, hint)
     elif found:
         yield area.passed(check, found[0])
@@ -390,14 +398,17 @@ def surroundings_rows(facts: Facts) -> Iterator[Row]:
         yield _AREA.passed("status page", "off")
     for url, tried in around.alertmanagers.items():
         yield _AREA.of(
-            f"Alertmanager {url}", tried, f"curl -sS {url}/-/ready; its token lies in alertmanager.token_file"
+            f"Alertmanager {url}", tried, f"check alertmanager.token_file, and test with curl -sS {url}/-/ready"
         )
     if not around.alertmanagers:
-        yield _AREA.passed("Alertmanager", "none configured: alerts come only from Prometheus' rules")
+        yield _AREA.passed("Alertmanager", "not configured; alerts come from Prometheus rules only")
     yield _AREA.of("store", around.store, _for_store(settings.store))
     if around.states_beside and settings.store.kubernetes:
         here = settings.store.kubernetes
-        text = f"{here.name} is empty, and {listed(around.states_beside)} beside it is not: fences would be forgotten"
+        text = (
+            f"Store {here.name} is empty, but the namespace has state in {listed(around.states_beside)}. "
+            "Copy it, or the daemon will forget which clusters are disabled."
+        )
         places = f"kubernetes:{here.namespace}/{around.states_beside[0]} kubernetes:{here.namespace}/{here.name}"
         yield _AREA.warned("state", text, f"arc-monitor store copy {places}")
     yield _AREA.of(
@@ -410,23 +421,31 @@ def surroundings_rows(facts: Facts) -> Iterator[Row]:
 
 def _for_store(store: StoreSettings) -> str:
     if store.kubernetes is None:
-        return "set store.sqlite to a path in a folder that the daemon's user may write"
+        return "set store.sqlite to a path that is writable by the daemon's user"
     role = "--verb=get,list,create,update,delete --resource=configmaps,leases.coordination.k8s.io"
-    return f"kubectl -n {store.kubernetes.namespace} create role arc-monitor {role}; bind it to the daemon's user"
+    return (
+        f"bind this role to the daemon's user: kubectl -n {store.kubernetes.namespace} create role arc-monitor {role}"
+    )
 
 
 def _page(seen: StatusObservation | None, url: str) -> Row:
-    hint = f"curl -sS {url}/api/v2/summary.json; allow the daemon's network to reach it, or set status_page to off"
+    hint = f"allow outbound access, or set status_page to off; test with curl -sS {url}/api/v2/summary.json"
     if seen is None or seen.signal.answer is Answer.UNKNOWN:
-        text = seen.signal.detail if seen else "no answer in time"
+        text = seen.signal.detail if seen else "timed out"
         return _AREA.unknown("status page", f"{url}: {text}", hint)
     if seen.signal.answer is not Answer.OK:
         return _AREA.failed("status page", f"{url}: {seen.signal.detail or seen.signal.answer}", hint)
-    sick = [f"{name} {state}" for name, state in seen.components.items() if state is not ServiceStatus.OPERATIONAL]
-    if sick:
-        return _AREA.warned("status page", f"GitHub reports: {', '.join(sick)}", "no switch begins while that lasts")
+    degraded = [f"{name} {state}" for name, state in seen.components.items() if state is not ServiceStatus.OPERATIONAL]
+    if degraded:
+        return _AREA.warned(
+            "status page",
+            f"GitHub reports: {', '.join(degraded)}",
+            "automatic failover is on hold until GitHub recovers",
+        )
     if not seen.components:
-        return _AREA.warned("status page", "it lists none of the watched components", "see status_page.components")
+        return _AREA.warned(
+            "status page", "none of the monitored components are listed", "check status_page.components"
+        )
     return _AREA.passed("status page", f"{', '.join(seen.components)} operational")
 
 
@@ -443,12 +462,12 @@ def _management(facts: Facts) -> Row:
         == (access.kubeconfig, access.context, access.in_cluster)
     }
     if not inside | keeping:
-        where = "this runs in a cluster, and" if facts.around.in_pod else "this runs in no cluster, and"
-        return _AREA.passed(check, f"{where} none of the watched ones is its own according to the configuration")
+        where = "in a cluster that is not configured as monitored" if facts.around.in_pod else "outside Kubernetes"
+        return _AREA.passed(check, f"running {where}")
     regions = ", ".join(sorted({settings.fleet.clusters[name].region for name in inside | keeping}))
     does = "runs" if inside else "stores its state"
     text = (
-        f"the daemon {does} in {', '.join(sorted(inside | keeping))}: it fails together with region {regions} that it "
-        "monitors"
+        f"the daemon {does} in {', '.join(sorted(inside | keeping))}, so it would go down with a monitored "
+        f"region ({regions})"
     )
-    return _AREA.warned(check, text, "run it in a cluster of its own, outside every region that it can shut")
+    return _AREA.warned(check, text, "run it in a separate cluster outside the monitored regions")

@@ -16,7 +16,7 @@ from monitor.model.github import GitHubObservation, RunnerGroup, Visibility, fol
 from monitor.model.kubernetes import NEWEST_ARC, ScaleSet
 from monitor.model.runner_versions import enforced, estimated_end, oldest_accepted, version_key, version_of
 from monitor.model.signal import UnknownCause
-from monitor.model.text import DAY, duration, quoted
+from monitor.model.text import DAY, count, duration, quoted
 from monitor.model.urls import GitHubUrl, Scope, gh
 from monitor.model.verdict import GateState
 from monitor.report.preflight.results import Area, CanaryFacts, ConnectionFacts, Facts, Row, Tried
@@ -25,13 +25,13 @@ _FLEET = Area("fleet")
 YEAR = 365 * DAY
 _RELEASES = "gh release list --repo actions/runner --limit 3"
 _REGISTERED_ONCE = (
-    "ARC registers labels only when it creates the scale set (ARC#4424): uninstall it and install it again; GHES "
-    "3.18 to 3.20 accepts them only with the feature flag DistributedTask.AllowRunnerScaleSetCustomLabels"
+    "Reinstall the scale set, because ARC only registers labels on creation (ARC#4424). GHES 3.18 to 3.20 "
+    "also needs the feature flag DistributedTask.AllowRunnerScaleSetCustomLabels."
 )
-_SHARED = "follow these steps; just deleting an AutoscalingRunnerSet deletes the scale set at GitHub for both"
+_SHARED = "Follow these steps. Simply deleting either AutoscalingRunnerSet would delete the shared scale set on GitHub."
 _OWN_GROUP = (
-    "create a runner group for this cluster, then uninstall the scale set and install it again in that group. Do not"
-    " edit spec.runnerGroup of a live set. If it is installed twice, follow the steps of 'one set, one cluster' first"
+    "Create a runner group for this cluster, then reinstall the scale set in that group. Don't edit"
+    " spec.runnerGroup on a live scale set. If it is installed twice, fix 'duplicate scale sets' first."
 )
 
 
@@ -58,11 +58,11 @@ def _twice(view: View) -> Iterator[Row]:
         yield _FLEET.failed("one set, one cluster", text, _SHARED, duplicate_repair(view, places))
     for (_, number), places in view.by_id.items():
         if len({one.identity for one in places}) > 1:
-            text = f"two scale sets hold id {number} at GitHub: {_where(places)}"
+            text = f"two scale sets share GitHub ID {number}: {_where(places)}"
             yield _FLEET.failed("one set, one cluster", text, _SHARED, shared_id_repair(view, places))
     installed = sum(len(cluster.memory.inventory) for cluster in view.clusters.values())
     if installed and not view.by_identity:
-        yield _FLEET.passed("one set, one cluster", f"{installed} scale sets, no name and group twice")
+        yield _FLEET.passed("one set, one cluster", f"{count(installed, 'scale set')}, no duplicates")
 
 
 def _versions(facts: Facts) -> Iterator[Row]:
@@ -75,33 +75,35 @@ def _versions(facts: Facts) -> Iterator[Row]:
     if len(versions) > 1:
         text = "; ".join(f"{version} in {', '.join(sorted(set(names)))}" for version, names in sorted(versions.items()))
         yield _FLEET.warned(
-            "ARC versions", f"they differ: {text}", "a standby of another version may behave differently"
+            "ARC versions",
+            f"versions differ: {text}",
+            "use the same version everywhere so that the standby behaves the same",
         )
     elif versions:
         yield _FLEET.passed("ARC versions", next(iter(versions)))
     newer = sorted(version for version in versions if (release(version) or (0, 0)) > NEWEST_ARC)
     if newer:
         tested = ".".join(map(str, NEWEST_ARC))
-        text = f"{', '.join(newer)} is newer than {tested}, up to which this arc-monitor was tested"
+        text = f"{', '.join(newer)} is untested; arc-monitor has been tested up to {tested}"
         yield _FLEET.passed("tested with ARC", text)
 
 
 def _member(member: MemberView, view: View, facts: Facts, listed: Mapping[str, str]) -> Iterator[Row]:
     area, own, found = Area(f"member {member.name}"), member.scale_set, registered(member)
     if own is None:
-        hint = "kubectl get autoscalingrunnersets.actions.github.com -A, and compare with pools in the configuration"
+        hint = "compare the configured pools with kubectl get autoscalingrunnersets.actions.github.com -A"
         yield area.of("scale set", Tried(found.passed, found.text), "" if found.passed is None else hint)
         return
     if found.passed and (difference := regrouped(member)):
-        yield area.warned("scale set", f"{own.name}: {difference}", "the controller moves it when it next reconciles")
+        yield area.warned("scale set", f"{own.name}: {difference}", "the controller will move it on the next reconcile")
     else:
-        text = f"{found.text}, in {group_of(own)}" if found.passed else found.text
-        yield area.of("scale set", Tried(found.passed, text), "the controller's log shows why")
+        text = f"{found.text} (runner group {group_of(own)})" if found.passed else found.text
+        yield area.of("scale set", Tried(found.passed, text), "check the controller log")
     yield from _scope(area, own)
     if (own.namespace, own.name, own.version) in odd_releases(member.cluster):
         served = ", ".join(sorted({one.version for one in member.cluster.controllers or ()}))
-        text = f"the chart of {own.name} is {own.version}, the controller's {served}"
-        yield area.failed("version", text, "install both charts in the same version: helm list -A")
+        text = f"{own.name} uses chart {own.version}, but the controller is on {served}"
+        yield area.failed("version", text, "use the same version for both charts; see helm list -A")
     yield from _limits(area, member, own)
     yield from _labels(area, member, own, view.pools[member.pool.name])
     yield from _runner_version(area, member.member, own, facts, listed)
@@ -112,26 +114,26 @@ def _scope(area: Area, one: ScaleSet) -> Iterator[Row]:
     try:
         url = GitHubUrl.parse(one.config_url)
     except ValueError:
-        yield area.unknown("scope", f"githubConfigUrl {one.config_url!r} can't be read")
+        yield area.unknown("scope", f"invalid githubConfigUrl {one.config_url!r}")
         return
     if url.scope is Scope.REPOSITORY:
-        text = f"{one.name} belongs to repository {url.owner}/{url.repository}: repositories have no runner groups"
-        yield area.failed("scope", text, "install it for the organisation, or use the gate runs-on-variable")
+        text = f"{one.name} is registered to repository {url.owner}/{url.repository}, which can't have runner groups"
+        yield area.failed("scope", text, "register it to the organisation, or use the runs-on-variable gate")
 
 
 def _limits(area: Area, member: MemberView, one: ScaleSet) -> Iterator[Row]:
     found = capacity(member)
     if one.max_runners is None:
-        text = f"{one.name} has no maxRunners: it takes every job that is offered, whether it can run it or not"
-        yield area.warned("maxRunners", text, "set maxRunners in its Helm values to what the cluster can run")
+        text = f"{one.name} has no maxRunners, so it may accept more jobs than the cluster can run"
+        yield area.warned("maxRunners", text, "set maxRunners in its Helm values to match the cluster's capacity")
     elif not found.passed and member.member.eligible:
         hint = "raise maxRunners, or set eligible: false for this member"
-        yield area.failed("maxRunners", f"{found.text}; a switch to it would strand jobs", hint)
+        yield area.failed("maxRunners", f"{found.text}; failing over to it would leave jobs stuck", hint)
     else:
         yield area.passed("maxRunners", f"{one.max_runners}, minRunners {one.min_runners}")
     if one.min_runners and member.gate is GateState.SHUT:
-        text = f"{one.name} keeps {one.min_runners} runners ready behind a shut gate"
-        yield area.warned("minRunners", text, "set minRunners to 0, unless the idle runners are worth their cost")
+        text = f"{one.name} keeps {count(one.min_runners, 'idle runner')} while on standby"
+        yield area.warned("minRunners", text, "set minRunners to 0, unless a faster failover is worth the cost")
 
 
 def _labels(area: Area, member: MemberView, one: ScaleSet, pool: Sequence[MemberView]) -> Iterator[Row]:
@@ -139,13 +141,14 @@ def _labels(area: Area, member: MemberView, one: ScaleSet, pool: Sequence[Member
     own = folded(one.labels)
     missing = sorted(frozenset[str]().union(*(folded(each.scale_set.labels) for each in pool if each.scale_set)) - own)
     if missing:
-        names = ", ".join(missing)
-        text = f"{one.name} has no label {names}, as others of the pool have: jobs that ask for it can't run there"
-        yield area.warned("labels", text, "give every scale set of the pool the same scaleSetLabels in its Helm values")
+        text = f"{one.name} can't run jobs that request {' or '.join(missing)}, unlike other scale sets in the pool"
+        yield area.warned(
+            "labels", text, "use the same scaleSetLabels in the Helm values of every scale set in the pool"
+        )
     known = member.service.found.labels if member.service and member.service.found else None
     unknown = sorted(own - folded(known)) if known is not None else []
     if unknown:
-        text = f"GitHub does not know the label {', '.join(unknown)} of {one.name}: jobs that ask for it wait forever"
+        text = f"GitHub has no label {' or '.join(unknown)} for {one.name}, so jobs that request it will stay queued"
         yield area.failed("labels", text, _REGISTERED_ONCE)
 
 
@@ -161,19 +164,21 @@ def _runner_version(
     if not enforced(one.config_url):
         needed = oldest_accepted(connection.observation.version) if connection.observation else ""
         if version and needed and version_key(version) < version_key(needed):
-            text = f"{image} has version {version}, and this GitHub Enterprise Server needs {needed} or later"
-            yield area.failed(check, text, f"set a newer runner image: {_RELEASES}")
+            text = f"{image} is version {version}, but this GitHub Enterprise Server requires {needed} or later"
+            yield area.failed(check, text, f"update the runner image; see {_RELEASES}")
         return
     if not version:
-        text = f"not known: image {image} does not name it, and GitHub lists no runner that has it"
-        yield area.warned(check, text, "GitHub refuses old versions: use a tag such as 2.338.2, and renew it monthly")
+        text = f"can't determine the version of {image} from its tag or from a registered runner"
+        yield area.warned(
+            check, text, "pin a tag such as 2.338.2 and update it monthly; GitHub rejects outdated runner versions"
+        )
         return
     end = connection.runner_version_ends.get(version) or estimated_end(version)
-    text, hint = f"{image} has version {version}, {until(end)}", f"set a newer runner image: {_RELEASES}"
+    text, hint = f"{image} is version {version}, {until(end)}", f"update the runner image; see {_RELEASES}"
     if end is None or end.at is None or end.at - facts.at > WARN_BEFORE:
         yield area.passed(check, text)
     elif end.passed(facts.at):
-        yield area.failed(check, f"GitHub refuses its runners since {end.day}: {image} has version {version}", hint)
+        yield area.failed(check, f"{image} is version {version}, which GitHub has rejected since {end.day}", hint)
     else:
         yield area.warned(check, text, hint)
 
@@ -195,31 +200,27 @@ def _session(area: Area, member: MemberView, one: ScaleSet, now: float) -> Row:
     if found.passed is not False:
         return area.of("listener", Tried(found.passed, found.text))
     if len(listeners) > 1:
-        hint = f"arc-monitor explain {member.pool.name} shows which one is left over"
-        return area.failed("listener", f"{found.text}; only one can have the session", hint)
+        hint = f"to find the stale one, run arc-monitor explain {member.pool.name}"
+        return area.failed("listener", f"{found.text}; only one can connect to GitHub", hint)
     exits = [exit_info.at for each in listeners for pod in each.pods or () for exit_info in pod.exits]
-    text = f"{found.text}; {_removal(one, max(exits, default=None), now)}"
+    text = f"{found.text}. {_removal(one, max(exits, default=None), now)}"
     return area.failed("listener", text, f"arc-monitor explain {member.name}")
 
 
-def _removal(one: ScaleSet, dead: float | None, now: float) -> str:
+def _removal(one: ScaleSet, exited_at: float | None, now: float) -> str:
     """Return when GitHub removes a scale set without a connected listener.
 
     This happens after seven days (ARC ADR 2022-10-27), or after one day if it is over a year old (ARC#3935, according
     to GitHub's support).
     """
     old = now - one.created_at > YEAR
-    lasted = "" if dead is None else f" for {duration(now - dead)}"
     after = "one day, because it is over a year old" if old else "7 days"
-    text = f"{one.name} has had no running listener{lasted}; GitHub removes a scale set without one after {after}"
-    if dead is None:
-        return text
-    left = dead + (DAY if old else 7 * DAY) - now
-    return (
-        f"{text}: in {duration(left)}"
-        if left > 0
-        else f"{text}: it may be removed already, under the id that the cluster still uses"
-    )
+    rule = f"Without a listener, GitHub will delete {one.name} after {after}."
+    if exited_at is None:
+        return rule
+    left = exited_at + (DAY if old else 7 * DAY) - now
+    outlook = f"Time left: {duration(left)}." if left > 0 else "The scale set may already be gone."
+    return f"It has been down for {duration(now - exited_at)}. {rule} {outlook}"
 
 
 def canary_rows(area: Area, pool: Pool, connection: ConnectionFacts | None) -> Iterator[Row]:
@@ -233,11 +234,11 @@ def canary_rows(area: Area, pool: Pool, connection: ConnectionFacts | None) -> I
     there = f"{tool} workflow list --all --repo {repository}; {tool} workflow enable {file} --repo {repository}"
     yield area.of("canary workflow", found.active, there)
     inputs = (
-        f"{tool} workflow view {file} --repo {repository} --ref {workflow.ref} --yaml shows it; it needs"
-        " 'on: workflow_dispatch: inputs:' with runner_group and runs_on; reading it needs 'Contents: read'"
+        "The workflow needs the workflow_dispatch inputs runner_group and runs_on. This check needs 'Contents: read'."
+        f" To view it: {tool} workflow view {file} --repo {repository} --ref {workflow.ref} --yaml"
     )
     yield area.of("canary inputs", found.inputs, inputs)
-    right = f"its credentials need 'Actions: write' for {repository}; a classic token the scope repo"
+    right = f"grant 'Actions: write' on {repository} (the repo scope for a classic token)"
     yield area.of("canary permission", found.right, right)
 
 
@@ -253,11 +254,11 @@ def pool_rows(pool: Pool, facts: Facts) -> Iterator[Row]:
     seen = connection.observation if connection else None
     yield from canary_rows(area, pool, connection)
     if connection is not None and connection.access.url.scope is Scope.REPOSITORY:
-        yield area.passed("runner groups", "a repository has none; the gate is a variable")
+        yield area.passed("runner groups", "not available for repositories; using a variable as the gate")
         yield from _variables(area, pool, seen, connection.access.url)
         return
     if connection is None or seen is None or seen.groups is None:
-        yield area.unknown("runner groups", f"those of {pool.organization} could not be read")
+        yield area.unknown("runner groups", f"can't list the runner groups of {pool.organization}")
         return
     found: dict[str, RunnerGroup] = {}
     for member in pool.members:
@@ -277,31 +278,35 @@ def pool_rows(pool: Pool, facts: Facts) -> Iterator[Row]:
 def _exists(area: Area, member: Member, group: RunnerGroup | None, url: GitHubUrl) -> Row:
     gate, check = member.gate, f"group {member.gate.group}"
     if group is None:
-        ask = f"{gh(url.host)} api {url.path}/actions/runner-groups --jq '.runner_groups[].name'"
-        return area.failed(check, f"{member.name}: there is no such runner group", f"{ask} lists the existing ones")
+        command = f"{gh(url.host)} api {url.path}/actions/runner-groups --jq '.runner_groups[].name'"
+        return area.failed(check, f"{member.name}: runner group not found", f"list the groups with {command}")
     if gate.strategy is not GateStrategy.RUNNER_GROUP_ACCESS:
-        return area.passed(check, f"{member.name}: id {group.id}, {group.visibility}")
+        return area.passed(check, f"{member.name}: ID {group.id}, visibility {group.visibility}")
     if group.inherited:
-        text = f"{member.name}: it belongs to the enterprise, and this connection can't change it"
-        return area.failed(check, text, "create a group of the organisation, or connect to the enterprise")
+        text = f"{member.name}: the group is inherited from the enterprise, so this connection can't change it"
+        return area.failed(check, text, "create an organisation-level group, or connect to the enterprise")
     if group.default:
-        text = f"{member.name}: it is the default group, which every new runner and repository is in"
+        text = f"{member.name}: this is the default group, which includes every new runner and repository"
         return area.warned(check, text, _OWN_GROUP)
     if group.visibility is not Visibility.SELECTED:
-        what = f"{group.visibility} repositories may use it; a switch must change its visibility as well"
+        what = f"open to {group.visibility} repositories, so a failover also has to change its visibility"
         text = f"{member.name}: {what}{_fixed(group)}"
-        hint = f"if Terraform or another tool manages group {group.name}, let it ignore visibility (docs/gitops.md)"
+        hint = f"if Terraform or another tool manages group {group.name}, make it ignore visibility (docs/gitops.md)"
         return area.warned(check, text, hint)
     if group.repositories is None:
-        return area.unknown(check, f"{member.name}: its access list could not be read")
-    return area.passed(check, f"{member.name}: id {group.id}, {len(group.repositories)} repositories{_fixed(group)}")
+        return area.unknown(check, f"{member.name}: can't read the access list")
+    return area.passed(check, f"{member.name}: ID {group.id}, {_repositories(len(group.repositories))}{_fixed(group)}")
+
+
+def _repositories(number: int) -> str:
+    return count(number, "repository", "repositories")
 
 
 def _fixed(group: RunnerGroup) -> str:
     """Return what read-only workflow restrictions mean for the gate; empty if the group has none."""
     if not group.workflow_restrictions_read_only:
         return ""
-    return "; which workflows may use it can't be changed here, and a switch leaves that as it is"
+    return "; its workflow restrictions are read-only and stay unchanged in a failover"
 
 
 def _policy(area: Area, groups: list[RunnerGroup]) -> Iterator[Row]:
@@ -310,51 +315,53 @@ def _policy(area: Area, groups: list[RunnerGroup]) -> Iterator[Row]:
         return
     differences = [text for other in groups[1:] if (text := difference(groups[0], other))]
     if differences:
-        hint = "give every group of the pool the same settings: Organisation settings, Actions, Runner groups"
+        hint = "use the same settings for every group in the pool (Settings > Actions > Runner groups)"
         fixed = [group.name for group in groups if group.workflow_restrictions_read_only]
-        hint += f"; the workflows of {_names(fixed)} can't be changed there" if fixed else ""
+        hint += f"; the workflow restrictions of {_names(fixed)} are read-only" if fixed else ""
         yield area.failed("same rules", "; ".join(differences), hint)
     else:
-        yield area.passed("same rules", "its groups agree on public repositories and workflows")
+        yield area.passed("same rules", "all groups have the same public repository and workflow settings")
 
 
 def _lists(area: Area, pool: Pool, found: dict[str, RunnerGroup]) -> Iterator[Row]:
-    """Compare the repositories that open members serve. The group of a shut member lists only canaries."""
+    """Compare the repositories that open members serve. The group of a closed member lists only canaries."""
     check = "same repositories"
     if len({group.id for group in found.values()}) < 2:
         return
     canaries = frozenset(name.casefold() for name in pool.canary_repositories)
     # A switch copies a group's access list; with the other gates the list stays unchanged.
-    shut_too = pool.policy.serve is Serve.ALL or any(
+    include_closed = pool.policy.serve is Serve.ALL or any(
         member.gate.strategy is not GateStrategy.RUNNER_GROUP_ACCESS for member in pool.members
     )
     if any(group.visibility is not Visibility.SELECTED for group in found.values()):
-        kinds = {group.visibility for group in found.values() if shut_too or not _is_closed(group, canaries)}
+        kinds = {group.visibility for group in found.values() if include_closed or not _is_closed(group, canaries)}
         if len(kinds) > 1:
-            yield area.warned(check, f"its groups serve {' and '.join(sorted(kinds))} repositories")
+            yield area.warned(check, f"the groups have different visibility: {' and '.join(sorted(kinds))}")
         return
     if any(group.repositories is None for group in found.values()):
-        yield area.unknown(check, "an access list could not be read")
+        yield area.unknown(check, "can't read all access lists")
         return
     served = {
         name: {one.full_name for one in group.repositories or () if one.full_name.casefold() not in canaries}
         for name, group in found.items()
     }
-    judged = {name: names for name, names in served.items() if names or shut_too}
+    judged = {name: names for name, names in served.items() if names or include_closed}
     union = set().union(*judged.values())
     short = {name: union - names for name, names in judged.items() if union - names}
     if short:
-        text = "; ".join(f"{name} lacks {_names(sorted(missing))}" for name, missing in sorted(short.items()))
-        yield area.failed(check, f"its open groups differ: {text}", f"arc-monitor explain {pool.name}; then put the"
-                          " same repositories on every open group's list")  # fmt: skip
+        text = "; ".join(f"{name} is missing {_names(sorted(missing))}" for name, missing in sorted(short.items()))
+        hint = f"give every open group the same repositories; for details, run arc-monitor explain {pool.name}"
+        yield area.failed(check, f"access lists differ: {text}", hint)
         return
     if not union:
         yield area.failed(
-            check, "no group of the pool serves any repository", "open one: arc-monitor status shows which"
+            check, "no repository has access to any group in the pool", "open a group; see arc-monitor status"
         )
         return
-    text = f"{len(judged)} of {len(found)} groups are open, with {len(union)} repositories"
-    yield area.passed(check, text if not shut_too else f"every group has the same {len(union)} repositories")
+    text = f"{len(judged)} of {len(found)} groups open, {_repositories(len(union))}"
+    yield area.passed(
+        check, text if not include_closed else f"all groups have the same access list ({_repositories(len(union))})"
+    )
 
 
 def _is_closed(group: RunnerGroup, canaries: frozenset[str]) -> bool:
@@ -369,32 +376,32 @@ def _canaries(area: Area, pool: Pool, found: dict[str, RunnerGroup]) -> Iterator
         missing = set(wanted) - {one.full_name.casefold() for one in group.repositories}
         if missing:
             text = _names(sorted(wanted[one] for one in missing))
-            hint = f"add it to runner group {group.name}, so that the member can be tested while it is shut"
-            yield area.warned("canary repositories", f"{name}: {text} may not use group {group.name}", hint)
+            hint = f"add it to runner group {group.name}, so that the standby can be tested while the group is closed"
+            yield area.warned("canary repositories", f"{name}: {text} can't use group {group.name}", hint)
 
 
 def _public(area: Area, connection: ConnectionFacts, found: dict[str, RunnerGroup]) -> Iterator[Row]:
-    """Find public repositories listed in a group that takes none: their jobs wait for ever, without an error."""
+    """Find public repositories listed in a group that allows none: their jobs stay queued, without an error."""
     for group in {group.id: group for group in found.values()}.values():
         public = connection.public.get(group.name.casefold(), ())
         if public and not group.allows_public_repositories:
-            text = f"group {group.name} lists {_names(list(public))}, and takes no jobs of public repositories"
-            hint = f"allow public repositories in group {group.name}, or take them off its list"
+            text = f"group {group.name} doesn't allow public repositories, but lists {_names(list(public))}"
+            hint = f"allow public repositories in group {group.name}, or remove them from its access list"
             yield area.failed("public repositories", text, hint)
 
 
 def _pinned(area: Area, pool: Pool, connection: ConnectionFacts) -> Iterator[Row]:
-    """Find workflows that request a group by name: they wait once it is shut (llvm/llvm-project#161535)."""
+    """Find workflows that request a group by name: they wait once it is closed (llvm/llvm-project#161535)."""
     if not connection.workflows_of:
         return
     check, asked = "pinned workflows", {name: connection.pinned.get(name.casefold(), ()) for name in _groups_of(pool)}
     pinned = {name: files for name, files in asked.items() if files}
     for name, files in pinned.items():
-        text = f"{_names(list(files))} asks for group {name} by name: its jobs wait forever once that is shut"
-        hint = f"ask only for the scale set there: runs-on: {pool.members[0].scale_set}"
+        text = f"group {name} is hard-coded in {_names(list(files))}; those jobs will stay queued if it is closed"
+        hint = f"use only the scale set name: runs-on: {pool.members[0].scale_set}"
         yield area.warned(check, text, hint)
     if not pinned:
-        yield area.passed(check, f"none in {_names(list(connection.workflows_of))} asks for one of its groups")
+        yield area.passed(check, f"no workflow in {_names(list(connection.workflows_of))} hard-codes a pool's group")
 
 
 def _groups_of(pool: Pool) -> list[str]:
@@ -402,18 +409,18 @@ def _groups_of(pool: Pool) -> list[str]:
 
 
 def _parking(area: Area, pool: Pool, seen: GitHubObservation) -> Iterator[Row]:
-    """Check the groups to which scale sets are moved when they are shut: they must serve no repositories."""
+    """Check the groups to which scale sets are moved when they are closed: they must serve no repositories."""
     for name in sorted({member.gate.parking_group for member in pool.members if member.gate.parking_group}):
         check, group = f"group {name}", find_group(seen.groups, name)
         if group is None:
-            yield area.failed(check, "the parking group does not exist", "create it, without repositories")
+            yield area.failed(check, "the parking group does not exist", "create it with an empty access list")
         elif lets_in(group, pool.canary_repositories):
-            text = "it gives repositories access, so a parked scale set still gets jobs"
-            yield area.failed(check, text, "take them off its list")
+            text = "repositories have access to the parking group, so parked scale sets would still get jobs"
+            yield area.failed(check, text, "remove them from its access list")
         elif group.repositories is None:
-            yield area.unknown(check, "its access list was not read")
+            yield area.unknown(check, "can't read the access list")
         else:
-            yield area.passed(check, "serves no repository, so scale sets can be parked there")
+            yield area.passed(check, "no repository has access, so scale sets can be parked here")
 
 
 def _variables(area: Area, pool: Pool, seen: GitHubObservation | None, url: GitHubUrl) -> Iterator[Row]:
@@ -423,7 +430,7 @@ def _variables(area: Area, pool: Pool, seen: GitHubObservation | None, url: GitH
         gate, variable = member.gate, variable_of(member, seen)
         refused = [gap for gap in (seen.gaps if seen else ()) if gap.part == "variables" and gap.cause is _REFUSED]
         if variable is None and refused:
-            hint = "give the App or the token the permission 'Variables: read'"
+            hint = "grant the App or token the 'Variables: read' permission"
             yield area.failed(f"variable {gate.variable}", refused[0].reason, hint)
             continue
         if variable is not None and variable.hidden_in:
@@ -434,7 +441,7 @@ def _variables(area: Area, pool: Pool, seen: GitHubObservation | None, url: GitH
         yield area.of(f"variable {gate.variable}", Tried(*variable_proof(member, pool, seen)), hint)
     if pool.last_resort is not None:
         label = pool.last_resort.scale_set
-        text = f"{pool.hosted}; a workflow with runs-on: {label} shows whether they can run the pool's jobs"
+        text = f"{pool.hosted}; run a workflow with runs-on: {label} to test that they can run the pool's jobs"
         yield area.passed("last resort", text)
 
 

@@ -20,10 +20,10 @@ def recommendation_rows(fleet: Fleet) -> Iterator[Row]:
     }
     for setting, names in lacking.items():
         if names:
-            whom = listed(names) if len(names) <= _NAMED else count(len(names), "pool")
+            affected = listed(names) if len(names) <= _NAMED else count(len(names), "pool")
             yield Area("fleet").recommended(
                 setting.key,
-                f"Set '{setting.key}: {setting.value}' for {whom}. {setting.gain}",
+                f"Set '{setting.key}: {setting.value}' for {affected}. {setting.gain}",
                 setting.cost,
             )
 

@@ -16,11 +16,11 @@ from monitor.model.github import GitHubObservation, StatusObservation
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.runner_versions import VersionEnd
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings
-from monitor.model.text import is_command, plain
+from monitor.model.text import count, is_command, plain
 
 
 class Result(StrEnum):
-    """Result of a check. UNKNOWN could not be found out, and counts neither as passed nor as failed."""
+    """Result of a check. UNKNOWN could not be determined, and counts neither as passed nor as failed."""
 
     PASS = "pass"  # noqa: S105 - a result
     WARN = "warn"
@@ -64,7 +64,7 @@ def worst(rows: Iterable[Row]) -> Result:
 
 @dataclass(frozen=True, slots=True)
 class Tried:
-    """Result of one attempt; ``passed`` is None if it could not be found out."""
+    """Result of one attempt; ``passed`` is None if it could not be determined."""
 
     passed: bool | None
     text: str
@@ -93,7 +93,7 @@ class Area:
         return Row(self.name, check, Result.FAIL, text, hint, steps)
 
     def unknown(self, check: str, text: str, hint: str = "") -> Row:
-        """Return a row for something that could not be found out."""
+        """Return a row for something that could not be determined."""
         return Row(self.name, check, Result.UNKNOWN, text, hint)
 
     def of(self, check: str, tried: Tried, hint: str = "") -> Row:
@@ -109,6 +109,25 @@ class Area:
 _STYLES = {Result.PASS: "green", Result.WARN: "bold yellow", Result.FAIL: "bold red", Result.UNKNOWN: "magenta"}
 
 
+TITLES = {
+    "surroundings": "environment",
+    "rights": "permissions",
+    "may write": "write access",
+    "hourly limit": "rate limit",
+    "one set, one cluster": "duplicate scale sets",
+    "same rules": "group settings",
+    "same repositories": "repository access",
+    "time to a switch": "time to failover",
+    "time to an overflow": "time to overflow",
+    "time to leave a region": "region failover time",
+}
+"""Titles in the table for some areas and checks. JSON output keeps the names, because scripts select by them."""
+
+
+def _title(name: str) -> str:
+    return plain(TITLES.get(name, name))
+
+
 def table(rows: Sequence[Row], *, everything: bool = True) -> RenderableType:
     """Return the rows by area, each with its hint beneath, and the totals last.
 
@@ -117,8 +136,8 @@ def table(rows: Sequence[Row], *, everything: bool = True) -> RenderableType:
     shown = [row for row in rows if everything or row.recommends or row.result is not Result.PASS]
     parts: list[RenderableType] = []
     for area in dict.fromkeys(row.area for row in shown):
-        parts += [Text(plain(area), style="bold"), *_grids([row for row in shown if row.area == area]), Text()]
-    hidden = "" if len(shown) == len(rows) else "; --all shows every check"
+        parts += [Text(_title(area), style="bold"), *_grids([row for row in shown if row.area == area]), Text()]
+    hidden = "" if len(shown) == len(rows) else " (use --all to show passed checks)"
     return Group(*parts, Text(f"{tally(rows)}{hidden}"))
 
 
@@ -127,7 +146,7 @@ def _grids(rows: Sequence[Row]) -> Iterator[RenderableType]:
     grid = _grid()
     for row in rows:
         mark = Text("hint", style="cyan") if row.recommends else Text(row.result, style=_STYLES[row.result])
-        grid.add_row(mark, Text(plain(row.check)), Text(plain(row.text)))
+        grid.add_row(mark, Text(_title(row.check)), Text(plain(row.text)))
         if row.hint:
             grid.add_row("", "", Text(f"-> {plain(row.hint)}", style="dim"))
         if row.steps:
@@ -155,8 +174,8 @@ def _step(step: str) -> RenderableType:
 def tally(rows: Sequence[Row]) -> str:
     """Return the number of rows for each result, in one line."""
     found = Counter(row.result for row in rows)
-    words = {Result.PASS: "passed", Result.WARN: "warned", Result.FAIL: "failed", Result.UNKNOWN: "unknown"}
-    return ", ".join(f"{found[result]} {word}" for result, word in words.items())
+    warnings = count(found[Result.WARN], "warning")
+    return f"{found[Result.PASS]} passed, {warnings}, {found[Result.FAIL]} failed, {found[Result.UNKNOWN]} unknown"
 
 
 def data(rows: Sequence[Row], result: Result) -> dict[str, Any]:
@@ -178,7 +197,7 @@ def data(rows: Sequence[Row], result: Result) -> dict[str, Any]:
     }
 
 
-NOT_TRIED = Tried(None, "not tried")
+NOT_TRIED = Tried(None, "not checked")
 
 
 @dataclass(frozen=True, slots=True)
@@ -243,7 +262,7 @@ class CanaryFacts:
     Attributes:
         active: whether it exists at GitHub and is enabled.
         inputs: whether it can be started by hand with the inputs that arc-monitor sends.
-        right: whether we may start it.
+        right: whether the credentials may start it.
     """
 
     active: Tried = NOT_TRIED
@@ -269,7 +288,7 @@ class ConnectionFacts:
         workflows_of: full names of the sentinel repositories whose workflows could be read.
         canaries: by pool, for those that have a canary workflow.
         renamed: current full names of renamed repositories, by the name in the configuration.
-        runner_version_ends: until when GitHub accepts the versions of runners and scale sets, as far as it tells.
+        runner_version_ends: until when GitHub accepts the versions of runners and scale sets, where it reports that.
         partial_lists: visible entries by name of the groups whose access list the credentials may see only in part.
     """
 

@@ -1,6 +1,6 @@
-"""Longest time from a fault until a gate is open elsewhere, term by term, derived from the configuration.
+"""Longest time from an outage until a gate is open elsewhere, term by term, derived from the configuration.
 
-It holds if the fault lasts, a target is ready, and GitHub responds.
+It holds if the outage continues, a target is ready, and GitHub responds.
 """
 
 from collections.abc import Iterator
@@ -13,7 +13,7 @@ from monitor.observe.github.queued_jobs import HELD_FOR
 from monitor.report.preflight.results import Area, Row
 
 WRITES = 2
-"""Minimum number of gates that a switch writes: one opens, one shuts."""
+"""Minimum number of gates that a switch writes: one opens, one closes."""
 
 _READING = {GateStrategy.RUNNER_GROUP_ACCESS: 2, GateStrategy.SCALE_SET_GROUP: 6, GateStrategy.RUNS_ON_VARIABLE: 1}
 """Sequential requests to read a whole gate: a group and its list, both places of a scale set, or a variable.
@@ -37,10 +37,10 @@ class Term:
 
 
 def requests(strategy: GateStrategy, order: Order) -> int:
-    """Return the number of sequential requests that a switch needs to open one gate and shut the other.
+    """Return the number of sequential requests that a switch needs to open one gate and close the other.
 
     The gates are read for the plan. Then each is read, read again in its turn to be written, written and read back.
-    Unless the source is fenced first, the opened gate is read again right before the other one is shut.
+    Unless the source is fenced first, the opened gate is read again right before the other one is closed.
     """
     reading = _READING[strategy]
     beside = 0 if order is Order.FENCE_FIRST else reading
@@ -50,20 +50,20 @@ def requests(strategy: GateStrategy, order: Order) -> int:
 def terms(pool: Pool, timing: Timing, thresholds: Thresholds) -> tuple[Term, ...]:
     """Return all terms of the bound in chronological order."""
     policy, strategy = pool.policy, pool.members[0].gate.strategy
-    look = timing.poll + timing.request_timeout
+    detect = timing.poll + timing.request_timeout
     symptom = max(thresholds.pending_after, thresholds.serving_window)
     confirm = max(policy.confirm_after, policy.confirm_readings * timing.poll)
     leader = timing.lease + timing.quiet_start
     sent = requests(strategy, policy.order)
     steps = sent * timing.request_timeout + WRITES * SPACING
     return (
-        Term("until a poll detects it (poll + request_timeout)", look, timing.poll / 2),
-        Term("if waiting jobs are read less often, to save requests", HELD_FOR, 0.0),
-        Term("until it counts as a fault (pending_after, serving_window)", symptom, symptom),
-        Term("until it is confirmed (confirm_after, confirm_readings x poll)", confirm, confirm),
-        Term("until the next assessment (cycle)", timing.cycle, timing.cycle / 2),
-        Term("if the leader is lost at that time (lease + quiet_start)", leader, 0.0),
-        Term(f"to open one gate and shut the other, {sent} requests in a row (request_timeout)", steps, 2.0 * WRITES),
+        Term("Detection (poll + request_timeout)", detect, timing.poll / 2),
+        Term("Slower queue polling to save API requests", HELD_FOR, 0.0),
+        Term("Symptom threshold (pending_after, serving_window)", symptom, symptom),
+        Term("Confirmation (confirm_after, confirm_readings x poll)", confirm, confirm),
+        Term("Next assessment (cycle)", timing.cycle, timing.cycle / 2),
+        Term("Leader change, if any (lease + quiet_start)", leader, 0.0),
+        Term(f"Switching gates ({sent} requests x request_timeout)", steps, 2.0 * WRITES),
     )
 
 
@@ -82,15 +82,15 @@ def time_rows(pool: Pool, timing: Timing, thresholds: Thresholds) -> Iterator[Ro
     """Return the bound for one pool; in mode observe there is none."""
     area, mode = Area(f"pool {pool.name}"), pool.policy.mode
     if mode is Mode.OBSERVE:
-        yield area.passed("time to a switch", "mode observe: no switch without an operator")
+        yield area.passed("time to a switch", "manual only (observe mode)")
         return
     found = terms(pool, timing, thresholds)
     worst, usual = sum(term.worst for term in found), sum(term.usual for term in found)
-    end = ", after approval" if mode is Mode.PROPOSE else ""
-    parts = "; ".join(f"{duration(term.worst)} {term.text}" for term in found)
+    approval = ", plus the wait for approval" if mode is Mode.PROPOSE else ""
+    parts = " ".join(f"{term.text}: {duration(term.worst)}." for term in found)
     if opens := overflow_time(pool, timing, thresholds):
-        yield area.passed("time to an overflow", f"usually within {duration(opens)} of the first queued job{end}")
-    yield area.passed("time to a switch", f"{duration(worst)} at worst, usually {duration(usual)}{end}: {parts}")
+        yield area.passed("time to an overflow", f"usually within {duration(opens)} of the first queued job{approval}")
+    yield area.passed("time to a switch", f"Usually {duration(usual)}, at worst {duration(worst)}{approval}. {parts}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,7 +113,7 @@ def bound(fleet: Fleet) -> Bound | None:
     """Return the bound for the region whose loss takes longest; None if no pool can leave its region.
 
     Writes through one connection are a second apart. At most ``max_at_once`` automatic switches change gates at a time,
-    so each later one waits until an earlier one has shut its gates.
+    so each later one waits until an earlier one has closed its gates.
     """
     found = [_region_left(fleet, name) for name in sorted({cluster.region for cluster in fleet.clusters.values()})]
     return max((one for one in found if one.targets), key=lambda one: one.usual, default=None)
@@ -130,11 +130,11 @@ def _region_left(fleet: Fleet, region: str) -> Bound:
     targets = max(map(len, opened.values()), default=0)
     reading = max((_READING[gate.strategy] for gates in opened.values() for gate in gates), default=0)
     waves = -(-targets // fleet.pace.max_at_once)
-    shut = (waves - 1) * fleet.pace.max_at_once
-    writes = targets + shut
-    # Readings for the plan and for the step overlap; in its turn a gate is read and written, and before one is shut
+    closed = (waves - 1) * fleet.pace.max_at_once
+    writes = targets + closed
+    # Readings for the plan and for the step overlap; in its turn a gate is read and written, and before one is closed
     # the opened one is read as well.
-    in_a_row = waves * 2 * reading + writes * (reading + 1) + shut * reading
+    in_a_row = waves * 2 * reading + writes * (reading + 1) + closed * reading
     late = in_a_row * fleet.timing.request_timeout + writes * SPACING
     return Bound(region, targets, waves * BEGINNING + max(0, writes - 1) * SPACING, late)
 
@@ -146,8 +146,7 @@ def fleet_rows(fleet: Fleet) -> Iterator[Row]:
         return
     yield Area("fleet").passed(
         "time to leave a region",
-        f"the last of the {found.targets} gates that a loss of {found.region} opens is usually open "
-        f"{duration(found.usual)} after it was confirmed, {duration(found.worst)} at worst (request_timeout): one "
-        f"write a second for each connection, {fleet.pace.max_at_once} switches at a time (max_at_once), in the order "
-        "of waiting jobs",
+        f"If {found.region} fails, {found.targets} gates must open. This usually takes {duration(found.usual)} after "
+        f"confirmation, at worst {duration(found.worst)} (request_timeout). Pools with the most queued jobs go first, "
+        f"{fleet.pace.max_at_once} at a time (max_at_once), at one write per second per connection.",
     )
