@@ -23,13 +23,20 @@ from monitor.cli.options import (
 from monitor.cli.submit import act, ask, confirm, duration
 from monitor.model.request import Verb
 
-FromOption = Annotated[str, typer.Option("--from", help="cluster to leave, if several are open")]
+FromOption = Annotated[
+    str, typer.Option("--from", metavar="CLUSTER", help="Cluster to move away from. Required if several are active.")
+]
 AtOption = Annotated[
     str,
-    typer.Option("--at", help="start time: +2h, 22:00 (UTC, the next one) or 2026-03-01T22:00Z; checks run then"),
+    typer.Option(
+        "--at",
+        metavar="TIME",
+        help="Schedule for later: +2h, 22:00 (next occurrence, UTC) or 2026-03-01T22:00Z. Safety checks run at that"
+        " time.",
+    ),
 ]
-SWITCHOVER_FORCE = "skip the readiness checks of the target, and leave pools behind the same gate without one"
-DrainOption = Annotated[bool, typer.Option("--wait-drain", help="wait until the running jobs at the source have ended")]
+SWITCHOVER_FORCE = "Skip the target's readiness checks, and proceed even if pools that share the gate are cut off."
+DrainOption = Annotated[bool, typer.Option("--wait-drain", help="Wait for running jobs on the source to finish.")]
 
 
 def register(app: typer.Typer) -> None:
@@ -40,18 +47,23 @@ def register(app: typer.Typer) -> None:
 
 
 def switchover(
-    target: Annotated[str, typer.Argument(help="pool, cluster or region to move")] = "",
-    to: Annotated[str, typer.Option("--to", help="target cluster or region")] = "",
+    target: Annotated[str, typer.Argument(help="Pool, cluster or region to switch over.")] = "",
+    to: Annotated[str, typer.Option("--to", metavar="NAME", help="Cluster or region to switch to.")] = "",
     source: FromOption = "",
-    back: Annotated[str, typer.Option("--back", help="id of the switch to reverse (failback)")] = "",
-    overflow: Annotated[
-        bool, typer.Option("--overflow", help="open a standby and leave the active member open")
-    ] = False,
+    back: Annotated[
+        str, typer.Option("--back", metavar="ID", help="Fail back by reversing the switch with this ID.")
+    ] = "",
+    overflow: Annotated[bool, typer.Option("--overflow", help="Open a standby alongside the active cluster.")] = False,
     end_overflow: Annotated[
-        bool, typer.Option("--end-overflow", help="close the standby again, and stop shedding load")
+        bool, typer.Option("--end-overflow", help="Close the standby and stop shedding load.")
     ] = False,
     lasting: Annotated[
-        str, typer.Option("--for", help="time before the daemon may reverse --overflow or --end-overflow; default: 1h")
+        str,
+        typer.Option(
+            "--for",
+            metavar="DURATION",
+            help="How long before the daemon may reverse --overflow or --end-overflow. Default: 1h.",
+        ),
     ] = "",
     at: AtOption = "",
     reason: ReasonOption = "",
@@ -64,25 +76,31 @@ def switchover(
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 1800.0,
 ) -> None:
-    """Move a pool, a cluster or a region: open the target, shut the source, verify; --back ID fails back."""
+    """Move a pool, cluster or region as a planned change, or fail back.
+
+    Opens the target, closes the source, and verifies that a job starts on the target. To fail back, use --back ID.
+    """
     arguments = _arguments(reason=reason, force=force, at=at, wait=wait_drain)
     if overflow or end_overflow:
         if not target or back or source or (end_overflow and (overflow or to)) or (overflow and force):
             raise UsageError(
-                "use switchover POOL --overflow [--to CLUSTER] or switchover POOL --end-overflow [--force]"
+                "invalid combination of options. Use switchover POOL --overflow [--to CLUSTER] or switchover POOL"
+                " --end-overflow [--force]"
             )
         verb = Verb.OVERFLOW if overflow else Verb.OVERFLOW_END
         arguments["to"] = to
         if lasting:
             arguments["until"] = str(float(arguments.get("at", time.time())) + duration(lasting, "--for"))
     elif lasting:
-        raise UsageError("--for needs --overflow or --end-overflow")
+        raise UsageError("--for requires --overflow or --end-overflow")
     elif back:
         if target or to or source:
-            raise UsageError("--back names the switch to reverse; it can't be combined with a target, --to or --from")
+            raise UsageError("--back can't be combined with a target, --to or --from")
         verb, target = Verb.FAILBACK, back
     elif not target or not to:
-        raise UsageError("name what to move and the target: arc-monitor switchover POOL --to CLUSTER, or --back ID")
+        raise UsageError(
+            "specify what to move and where: arc-monitor switchover POOL --to CLUSTER. To fail back, use --back ID"
+        )
     else:
         verb = Verb.SWITCHOVER
         arguments |= {"to": to, "from": source}
@@ -90,42 +108,55 @@ def switchover(
 
 
 def failover(
-    target: Annotated[str, typer.Argument(help="pool, cluster or region to leave at once")],
-    to: Annotated[str, typer.Option("--to", help="target cluster or region; default: a ready one")] = "",
+    target: Annotated[str, typer.Argument(help="Pool, cluster or region to fail over.")],
+    to: Annotated[
+        str, typer.Option("--to", metavar="NAME", help="Cluster or region to fail over to. Default: a ready standby.")
+    ] = "",
     source: FromOption = "",
     reason: ReasonOption = "",
     config: ConfigOption = None,
     by: AsOption = "",
-    force: Annotated[bool, typer.Option("--force", help="also leave pools behind the same gate without one")] = False,
+    force: Annotated[
+        bool, typer.Option("--force", help="Proceed even if pools that share the gate are cut off.")
+    ] = False,
     yes: YesOption = False,
     dry_run: DryRunOption = False,
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 1800.0,
 ) -> None:
-    """Force a switch without evidence of a fault, and fence the source; with --to, skip readiness checks too."""
+    """Fail over now, without waiting for an outage to be confirmed.
+
+    The source stays disabled until you fail back or resume it. With --to, the target's readiness checks are skipped
+    too.
+    """
     arguments = _arguments(reason=reason, force=force) | {"to": to, "from": source}
     act(config, Verb.FAILOVER, target, arguments, yes=yes, dry_run=dry_run, output=output, timeout=timeout, by=by)
 
 
 def drain(
-    target: Annotated[str, typer.Argument(help="member (pool@cluster), cluster or region")],
+    target: Annotated[str, typer.Argument(help="Cluster, region or POOL@CLUSTER to drain.")],
     lasting: Annotated[
-        str, typer.Option("--for", help="lift the fence automatically after this time, such as 4h")
+        str, typer.Option("--for", metavar="DURATION", help="Resume automatically after this long, such as 4h.")
     ] = "",
     at: AtOption = "",
     reason: ReasonOption = "",
     config: ConfigOption = None,
     by: AsOption = "",
-    wait: Annotated[bool, typer.Option("--wait", help="wait until the running jobs have ended")] = False,
-    force: Annotated[bool, typer.Option("--force", help="drain even if a pool has no other open gate")] = False,
+    wait: Annotated[bool, typer.Option("--wait", help="Wait for running jobs to finish.")] = False,
+    force: Annotated[
+        bool, typer.Option("--force", help="Drain even if that leaves a pool with nowhere to run jobs.")
+    ] = False,
     yes: YesOption = False,
     dry_run: DryRunOption = False,
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 1800.0,
 ) -> None:
-    """Shut a member, a cluster or a region and keep it shut until it is resumed or the time is over."""
+    """Stop sending new jobs to a cluster, region or scale set.
+
+    It stays disabled until you resume it or --for expires. Running jobs are not interrupted. Requires --reason.
+    """
     if not reason.strip():
-        raise UsageError("drain needs --reason, for the operators on call")
+        raise UsageError("drain requires --reason, so that the on-call engineer can see why")
     arguments = _arguments(reason=reason, force=force, at=at, wait=wait)
     if lasting:
         began = float(arguments.get("at", time.time()))
@@ -134,42 +165,52 @@ def drain(
 
 
 def resume(
-    target: Annotated[str, typer.Argument(help="drained or fenced member (pool@cluster), cluster or region")],
+    target: Annotated[str, typer.Argument(help="Cluster, region or POOL@CLUSTER to re-enable.")],
     reason: ReasonOption = "",
     config: ConfigOption = None,
     by: AsOption = "",
     force: Annotated[
-        bool, typer.Option("--force", help="resume even if it is not ready or its gate was changed (changes are kept)")
+        bool, typer.Option("--force", help="Resume even if it isn't ready or its gate was edited. The edits are kept.")
     ] = False,
     yes: YesOption = False,
     dry_run: DryRunOption = False,
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 1800.0,
 ) -> None:
-    """Lift a drain or a fence, and restore the gate unless another member has taken over."""
+    """Re-enable a cluster, region or scale set after a drain or failover.
+
+    Its gate is restored, unless another cluster has taken over.
+    """
     arguments = _arguments(reason=reason, force=force)
     act(config, Verb.RESUME, target, arguments, yes=yes, dry_run=dry_run, output=output, timeout=timeout, by=by)
 
 
 def undo(
-    switch: Annotated[str, typer.Argument(help="id of the switch, as shown by history; a running one is rolled back")],
+    switch: Annotated[str, typer.Argument(help="Switch ID, as shown by history. A switch in progress is rolled back.")],
     reason: ReasonOption = "",
     config: ConfigOption = None,
     by: AsOption = "",
-    force: Annotated[bool, typer.Option("--force", help="undo even if a member that opens again is not ready")] = False,
+    force: Annotated[
+        bool, typer.Option("--force", help="Undo even if a scale set that would reopen isn't ready.")
+    ] = False,
     yes: YesOption = False,
     dry_run: DryRunOption = False,
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 1800.0,
 ) -> None:
-    """Restore every gate of a switch to its previous state, unless others have changed it since."""
+    """Undo a switch by restoring the gates that it changed.
+
+    Fails if another user or program has edited those gates since the switch.
+    """
     arguments = _arguments(reason=reason, force=force)
     act(config, Verb.UNDO, switch, arguments, yes=yes, dry_run=dry_run, output=output, timeout=timeout, by=by)
 
 
 def drill(
-    pool: Annotated[str, typer.Argument(help="pool whose standby to test")],
-    to: Annotated[str, typer.Option("--to", help="cluster of the standby; default: the next target")] = "",
+    pool: Annotated[str, typer.Argument(help="Pool to test.")],
+    to: Annotated[
+        str, typer.Option("--to", metavar="NAME", help="Standby cluster to test. Default: the next failover target.")
+    ] = "",
     reason: ReasonOption = "",
     config: ConfigOption = None,
     by: AsOption = "",
@@ -178,7 +219,10 @@ def drill(
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 1800.0,
 ) -> None:
-    """Open the standby in addition to the active member, wait for a job to start there, and shut it again."""
+    """Test a standby with a real job.
+
+    Opens the standby alongside the active cluster, waits for a job to start on it, and then closes it again.
+    """
     arguments = _arguments(reason=reason) | {"to": to}
     act(config, Verb.DRILL, pool, arguments, yes=yes, dry_run=dry_run, output=output, timeout=timeout, by=by)
 
@@ -193,7 +237,7 @@ def instant(text: str, now: float) -> float:
     if at <= now:
         raise UsageError(f"--at: {text} is in the past")
     if at > now + timedelta(days=365).total_seconds():
-        raise UsageError(f"--at: {text} is more than a year ahead")
+        raise UsageError(f"--at: {text} is more than a year from now")
     return at
 
 
@@ -221,12 +265,14 @@ def _arguments(*, reason: str = "", force: bool = False, at: str = "", wait: boo
     return found
 
 
-PoolArgument = Annotated[str, typer.Argument(help="pool; default: all pools")]
+PoolArgument = Annotated[str, typer.Argument(help="Pool name. Default: all pools.")]
 
 
 def pause(
     pool: PoolArgument = "",
-    lasting: Annotated[str, typer.Option("--for", help="duration of the pause, such as 30m or 2h")] = "1h",
+    lasting: Annotated[
+        str, typer.Option("--for", metavar="DURATION", help="How long to pause, such as 30m or 2h.")
+    ] = "1h",
     reason: ReasonOption = "",
     config: ConfigOption = None,
     by: AsOption = "",
@@ -235,14 +281,17 @@ def pause(
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 60.0,
 ) -> None:
-    """Pause automation of one or all pools; monitoring continues."""
+    """Pause automation for one pool or all pools.
+
+    Monitoring continues. Requires --reason.
+    """
     if not reason.strip():
-        raise UsageError("pause needs --reason, for the operators on call")
+        raise UsageError("pause requires --reason, so that the on-call engineer can see why")
     until = time.time() + duration(lasting, "--for")
     arguments = {"until": str(until), "reason": reason}
     if not (pool or yes or dry_run):
         # No plan is requested, so that a pause can be stored even while no daemon is running.
-        typer.echo("This pauses the automation of all pools.", err=True)
+        typer.echo("This will pause automation for all pools.", err=True)
         confirm()
     ask(config, Verb.PAUSE, pool, arguments, dry_run=dry_run, output=output, timeout=timeout, by=by)
 
@@ -256,12 +305,15 @@ def unpause(
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 60.0,
 ) -> None:
-    """End the pause of a pool, or the pause of all pools."""
+    """Resume automation after a pause.
+
+    Without a pool, this lifts the pause that applies to all pools.
+    """
     act(config, Verb.UNPAUSE, pool, {}, yes=yes or bool(pool), dry_run=dry_run, output=output, timeout=timeout, by=by)
 
 
 def approve(
-    proposal: Annotated[str, typer.Argument(help="id of the proposal, as shown by status")],
+    proposal: Annotated[str, typer.Argument(help="Proposal ID, as shown by status.")],
     config: ConfigOption = None,
     by: AsOption = "",
     yes: YesOption = False,
@@ -269,36 +321,44 @@ def approve(
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 1800.0,
 ) -> None:
-    """Start a proposed switch."""
+    """Approve a proposed switch and start it."""
     act(config, Verb.APPROVE, proposal, {}, yes=yes, dry_run=dry_run, output=output, timeout=timeout, by=by)
 
 
 def deny(
-    proposal: Annotated[str, typer.Argument(help="id of the proposal, as shown by status, or of a scheduled request")],
+    proposal: Annotated[str, typer.Argument(help="ID of a proposal or scheduled request, as shown by status.")],
     config: ConfigOption = None,
     by: AsOption = "",
     dry_run: DryRunOption = False,
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 60.0,
 ) -> None:
-    """Refuse a proposed switch until its proposal expires, or withdraw a request scheduled with --at."""
+    """Reject a proposed switch, or cancel a scheduled request.
+
+    A rejected switch is not proposed again until the proposal expires. Scheduled requests are those made with --at.
+    """
     ask(config, Verb.DENY, proposal, {}, dry_run=dry_run, output=output, timeout=timeout, by=by)
 
 
 def stranded(
-    target: Annotated[str, typer.Argument(help="pool, member (pool@cluster), cluster or region; default: all")] = "",
+    target: Annotated[str, typer.Argument(help="Pool, cluster, region or POOL@CLUSTER. Default: all.")] = "",
     config: ConfigOption = None,
     by: AsOption = "",
     rescue: Annotated[
         bool,
-        typer.Option("--rescue", help="cancel and re-run their workflow runs, within the automation.rescue_* limits"),
+        typer.Option(
+            "--rescue", help="Cancel and re-run the affected workflow runs, within the automation.rescue_* limits."
+        ),
     ] = False,
     yes: YesOption = False,
     dry_run: DryRunOption = False,
     output: OutputOption = Output.TABLE,
     timeout: WaitOption = 600.0,
 ) -> None:
-    """List jobs that will not run where they are assigned, with the commands that re-run them."""
+    """List stranded jobs and the commands to re-run them.
+
+    A job is stranded when it is assigned to a scale set that won't run it.
+    """
     if rescue:
         arguments = {"rescue": "true"}
         act(config, Verb.STRANDED, target, arguments, yes=yes, dry_run=dry_run, output=output, timeout=timeout, by=by)

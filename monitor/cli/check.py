@@ -43,23 +43,27 @@ def check(
     every: AllContextsOption = False,
     kubeconfig: KubeconfigOption = None,
     token_file: GitHubTokenOption = None,
-    everything: Annotated[bool, typer.Option("--all", help="include passed checks")] = False,
+    everything: Annotated[bool, typer.Option("--all", help="Also show the checks that passed.")] = False,
     output: OutputOption = Output.TABLE,
 ) -> None:
-    """Test everything that the daemon needs. Without a configuration, inspect the cluster of the current context.
+    """Check connectivity, permissions and the ARC setup.
 
-    For CI: exit status 7 if a check failed, 8 if a result is unknown.
+    Without a configuration file, inspects the cluster of the current kubeconfig context.
+
+    Exits with code 7 if a check failed, or 8 if a result is unknown.
     """
     if config and (contexts or every):
         option = "--context" if contexts else "--all-contexts"
-        raise UsageError(f"{option} inspects clusters without a configuration, so it can't be combined with --config")
+        raise UsageError(f"{option} can't be combined with --config")
     if contexts or every or (missing := _missing(config)):
-        why = "it lists the passed checks of a configuration, and none is used; did you mean --all-contexts?"
+        why = "it only applies when checking a configuration file. Did you mean --all-contexts?"
         refuse_options(why, all=everything)
         try:
             wanted = look_for(contexts, kubeconfig, token_file, every=every)
         except Unauthorised as error:
-            raise Permanent(str(error) if contexts or every else f"{missing}; and {error}") from None
+            raise Permanent(
+                str(error) if contexts or every else f"{missing}. Can't use the kubeconfig either: {error}"
+            ) from None
         _look(wanted, output)
     refuse_beside_config(config, kubeconfig=kubeconfig, token_file=token_file)
     import asyncio
@@ -98,11 +102,11 @@ def look_for(
     from monitor.observe.kubernetes.kubeconfig import context_names, current_context
 
     if contexts and every:
-        raise UsageError("--all-contexts includes every --context; give one of the two")
+        raise UsageError("use either --all-contexts or --context, not both")
     path, token = (str(one.expanduser().absolute()) if one else "" for one in (kubeconfig, token_file))
     chosen = tuple(dict.fromkeys(contexts or (context_names(path) if every else (current_context(path),))))
     if not chosen:
-        raise Permanent("the kubeconfig has no contexts; kubectl config get-contexts shows what it has")
+        raise Permanent("the kubeconfig has no contexts; check it with kubectl config get-contexts")
     return Wanted(chosen, every, path, token, github)
 
 
@@ -121,7 +125,7 @@ def find_out(wanted: "Wanted") -> "Discovery":
 
     configure(LogSettings(level="error"))
     screen = Console(stderr=True, markup=False, highlight=False)
-    with screen.status(f"reading {count(len(wanted.contexts), 'cluster')}") as status:
+    with screen.status(f"Reading {count(len(wanted.contexts), 'cluster')}") as status:
         return asyncio.run(discover(wanted, SystemClock(), REAL, lambda text: status.update(plain(text))))
 
 
@@ -136,7 +140,8 @@ def _look(wanted: "Wanted", output: Output) -> None:
         print_lines(lines(found, wrong, next_commands(found, wanted)))
         if len(found.clusters) > 1 and any(problem.code == "DuplicateScaleSet" for problem in wrong):
             print(
-                f"For a plan that fixes the 409: $ {wanted.command('setup', () if wanted.every else wanted.contexts)}"
+                "To get a plan that fixes the 409: $"
+                f" {wanted.command('setup', () if wanted.every else wanted.contexts)}"
             )
     else:
         print_data(data(found, wrong), output)

@@ -99,8 +99,11 @@ def register(app: typer.Typer) -> None:
     app.command()(completion)
 
 
-def completion(shell: Annotated[Shell, typer.Argument(help="shell to complete in")]) -> None:
-    """Print the completion script for a shell; for bash, put `source <(arc-monitor completion bash)` into ~/.bashrc."""
+def completion(shell: Annotated[Shell, typer.Argument(help="Shell to generate the script for.")]) -> None:
+    """Print a shell completion script.
+
+    For bash, add `source <(arc-monitor completion bash)` to ~/.bashrc.
+    """
     print(_SCRIPTS[shell], end="")
 
 

@@ -24,9 +24,9 @@ from monitor.model.text import count, quoted
 if TYPE_CHECKING:
     from monitor.model.settings import Settings
 
-app = typer.Typer(cls=Group, help="Write, check and print a configuration.", no_args_is_help=True)
+app = typer.Typer(cls=Group, help="Create, validate and print configuration files.", no_args_is_help=True)
 
-FileArgument = Annotated[Path | None, typer.Argument(help="configuration file; the same as --config")]
+FileArgument = Annotated[Path | None, typer.Argument(help="Configuration file (same as --config).")]
 
 
 @app.command()
@@ -34,28 +34,33 @@ def init(
     contexts: ContextsOption = None,
     every: AllContextsOption = False,
     kubeconfig: KubeconfigOption = None,
-    github: Annotated[str, typer.Option("--github", help="include only scale sets registered at this URL")] = "",
+    github: Annotated[
+        str, typer.Option("--github", metavar="URL", help="Only include scale sets registered at this GitHub URL.")
+    ] = "",
     token_file: GitHubTokenOption = None,
-    file: Annotated[Path, typer.Option("--file", "-f", help="output file; - for standard output")] = Path(
+    file: Annotated[Path, typer.Option("--file", "-f", help="Output file, or - for standard output.")] = Path(
         "config.yaml"
     ),
 ) -> None:
-    """Write a configuration for the scale sets in the clusters of some contexts. It never overwrites a file."""
+    """Generate a configuration from the scale sets in your clusters.
+
+    An existing file is never overwritten.
+    """
     from monitor.cli.check import find_out, look_for
 
     if not contexts and not every:
-        raise UsageError("name the clusters: --all-contexts, or --context NAME once for each")
+        raise UsageError("specify the clusters with --all-contexts, or with --context NAME for each one")
     if file != Path("-") and file.exists():
         raise _exists(file)
     wanted = look_for(contexts, kubeconfig, token_file, github, every=every)
     found = find_out(wanted)
     for context, one in found.left_out.items():
-        print(f"{context}: not watched: {one.reason}", file=sys.stderr)
+        print(f"{context}: skipped: {one.reason}", file=sys.stderr)
     for note in found.notes:
         print(note, file=sys.stderr)
     if found.settings is None:
         look = wanted.command("check", () if every else wanted.contexts)
-        raise Permanent(f"no runner scale set was found, so nothing was written; details: {look}")
+        raise Permanent(f"no runner scale sets found, so nothing was written. For details, run {look}")
     if file == Path("-"):
         print(found.text, end="")
         return
@@ -65,11 +70,11 @@ def init(
     except FileExistsError:
         raise _exists(file) from None
     except OSError as error:
-        raise Permanent(f"{file} can't be written: {error.strerror}") from None
+        raise Permanent(f"can't write {file}: {error.strerror}") from None
     questions = found.text.count("# ? ")
-    left = f"; {count(questions, 'question')} left, marked '# ?'" if questions else ""
-    print(f"{file}: written, {_sizes(found.settings)}{left}")
-    print(f"For a plan that leads to failover: {wanted.command('setup', () if every else wanted.contexts)}")
+    left = f" Review the {count(questions, 'line')} marked '# ?'." if questions else ""
+    print(f"Wrote {file} ({_sizes(found.settings)}).{left}")
+    print(f"To set up failover: {wanted.command('setup', () if every else wanted.contexts)}")
     for name, host in found.tokens.items():
         token = quoted(str(file.parent / name))
         print(f"Next: (umask 077 && gh auth token --hostname {host} > {token})")
@@ -77,12 +82,14 @@ def init(
 
 
 def _exists(file: Path) -> Permanent:
-    return Permanent(f"{file} exists and was not changed; name another file with --file, or - to print it")
+    return Permanent(
+        f"{file} already exists. Choose another path with --file, or use --file - to print the configuration"
+    )
 
 
 @app.command()
-def files(folder: Annotated[Path, typer.Argument(help="folder to create")]) -> None:
-    """Write the Prometheus alert rules, the Grafana dashboards and the runbooks into a new folder."""
+def files(folder: Annotated[Path, typer.Argument(help="Directory to create.")]) -> None:
+    """Export the Prometheus alert rules, Grafana dashboards and runbooks."""
     from monitor.report.alerts import FOLDERS, shipped
 
     try:
@@ -90,9 +97,9 @@ def files(folder: Annotated[Path, typer.Argument(help="folder to create")]) -> N
         for name in FOLDERS:
             shutil.copytree(shipped(name), folder / name, copy_function=shutil.copyfile)
     except FileExistsError:
-        raise Permanent(f"{folder} exists; name a folder that does not") from None
+        raise Permanent(f"{folder} already exists; choose a new directory") from None
     except (OSError, shutil.Error) as error:
-        raise Permanent(f"{folder} can't be written: {getattr(error, 'strerror', None) or error}") from None
+        raise Permanent(f"can't write {folder}: {getattr(error, 'strerror', None) or error}") from None
     print(f"{folder}: {', '.join(FOLDERS)}")
 
 
@@ -100,11 +107,14 @@ def files(folder: Annotated[Path, typer.Argument(help="folder to create")]) -> N
 def validate(
     file: Annotated[
         Path | None,
-        typer.Argument(help="configuration file; the same as --config; - for standard input, a ConfigMap too"),
+        typer.Argument(
+            help="Configuration file (same as --config). Use - to read a configuration or ConfigMap from standard"
+            " input."
+        ),
     ] = None,
     config: ConfigOption = None,
 ) -> None:
-    """Report all errors of a configuration, each with file, line, key and the expected value."""
+    """Validate a configuration and list every error with its location."""
     from monitor.config import advise, load
     from monitor.decide.forecast import groups, obstacles
 
@@ -127,7 +137,7 @@ def _sizes(settings: "Settings") -> str:
 def _meant(file: Path | None, config: Path | None) -> Path:
     """Return the file from either argument; raise UsageError if both are given."""
     if file and config:
-        raise UsageError(f"name one configuration: {file}, or --config {config}")
+        raise UsageError(f"specify either {file} or --config {config}, not both")
     return find_config(file or config)
 
 
@@ -143,7 +153,7 @@ def _piped() -> "Settings":
         data = document.get("data")
         held = data.get("config.yaml") if isinstance(data, dict) else None
         if not isinstance(held, str):
-            problem = "expected config.yaml with the configuration as text"
+            problem = "expected a config.yaml key that contains the configuration"
             raise ConfigError((ConfigProblem("-", 1, 1, "data", problem),))
         content = held
     return parse(content, "-")
@@ -151,7 +161,7 @@ def _piped() -> "Settings":
 
 @app.command()
 def schema() -> None:
-    """Print the JSON Schema of the configuration, for editors and CI."""
+    """Print the configuration's JSON Schema, for editors and CI."""
     from monitor.config import json_schema
 
     print(json.dumps(json_schema(), indent=2))
@@ -159,7 +169,7 @@ def schema() -> None:
 
 @app.command()
 def example() -> None:
-    """Print an example configuration with all keys and their descriptions."""
+    """Print an example configuration that documents every key."""
     from monitor.config import example as text
 
     print(text(), end="")
@@ -167,7 +177,7 @@ def example() -> None:
 
 @app.command()
 def show(file: FileArgument = None, config: ConfigOption = None) -> None:
-    """Print all effective values, including defaults."""
+    """Print the effective configuration, including defaults."""
     from monitor.config import load
     from monitor.config import show as text
 

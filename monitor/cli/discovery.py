@@ -23,7 +23,7 @@ from monitor.model.kubernetes import ClusterObservation, ExitCause
 from monitor.model.ports import Clock
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
 from monitor.model.signal import Answer, UnknownCause
-from monitor.model.text import listed, quoted
+from monitor.model.text import count, listed, quoted
 from monitor.model.urls import Scope
 from monitor.observe.github.auth import GhToken, Rights
 from monitor.observe.github.client import GitHubClient
@@ -35,7 +35,7 @@ from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.report.discovery import Absence, Discovery, LeftOut, left_out, registered_at
 from monitor.report.preflight.results import ClusterFacts
 
-SOURCE = "what was found"
+SOURCE = "generated configuration"
 """Name of the drafted configuration in messages."""
 
 LISTEN_FOR = 6.0
@@ -94,7 +94,7 @@ async def discover(wanted: Wanted, clock: Clock, seams: Seams, tell: Tell = lamb
             found = await facts_of(access, transports[access.name], probes[access.name], timing, clock)
         waiting.discard(access.name)
         left = f"; waiting for {listed(sorted(waiting))}" if waiting else ""
-        tell(f"{len(accesses) - len(waiting)} of {len(accesses)} clusters read{left}")
+        tell(f"Read {len(accesses) - len(waiting)} of {count(len(accesses), 'cluster')}{left}")
         return found
 
     try:
@@ -146,11 +146,11 @@ def _compare(wanted: Wanted, unread: Sequence[str]) -> str:
     except MonitorError:
         return ""
     if not others and unread:
-        return f"It may be in a cluster that could not be read: {listed(list(unread))}."
+        return f"It may be in a cluster that couldn't be read: {listed(list(unread))}."
     if not others:
         return (
-            f"{wanted.kubeconfig or 'Your kubeconfig'} has no other context. If another cluster runs ARC, name it too, "
-            "with KUBECONFIG=FILE:FILE if it has a kubeconfig of its own."
+            f"{wanted.kubeconfig or 'Your kubeconfig'} has no other contexts. If another cluster runs ARC, include it"
+            " too. To combine kubeconfig files, set KUBECONFIG=FILE:FILE."
         )
     return wanted.command("check", (*wanted.contexts, *others))
 
@@ -189,12 +189,12 @@ async def _ask_github(
     logins = {} if wanted.token_file else await _logins(settings)
     asked = [one for name, one in settings.connections.items() if wanted.token_file or name in logins]
     for access in asked:
-        tell(f"reading {access.url.url}")
+        tell(f"Reading {access.url.url}")
         async with _client(access, logins.get(access.name), clock, seams) as client:
             seen = await _poll_github(client, access, settings, clock)
             refused = seen.signal.answer is Answer.UNKNOWN and seen.signal.cause is UnknownCause.UNAUTHORISED
             if refused and wanted.token_file:
-                why = f"GitHub refuses the token in {wanted.token_file} for {access.url.url}"
+                why = f"GitHub rejected the token in {wanted.token_file} for {access.url.url}"
                 raise Permanent(f"{why}: {seen.signal.detail}")
             if refused:
                 notes.append(_permit(access, logins[access.name], seen.signal.detail))
@@ -204,7 +204,7 @@ async def _ask_github(
                 continue
             pools = [pool for pool in settings.fleet.pools.values() if pool.connection == access.name]
             groups = _groups_of(pools, seen)
-            tell(f"reading the newest runs at {access.url.url}")
+            tell(f"Reading recent workflow runs from {access.url.url}")
             users = await read_users(client, access.url, groups, JobRouting.of(pools, labels), clock.now())
         answers = answers.plus(access.name, seen.groups, users)
     files = token_files({name: login for name, login in logins.items() if not isinstance(login, EnvironmentToken)})
@@ -233,12 +233,12 @@ def token_files(logins: Mapping[str, GhToken]) -> dict[str, str]:
 def _permit(access: GitHubAccess, login: GhToken, why: str) -> str:
     """Return what the token of ``gh`` lacks. Its login has no right to read an organisation's runners by default."""
     if isinstance(login, EnvironmentToken):
-        return f"GitHub does not show the runners of {access.url.url} to the token in the environment: {why}."
+        return f"The token in your environment can't list the runners of {access.url.url}: {why}."
     scope = "manage_runners:enterprise" if access.url.scope is Scope.ENTERPRISE else "admin:org"
     command = "login" if ": 401 " in why else f"refresh --scopes {scope}"
     return (
-        f"GitHub does not show the runners of {access.url.url} to gh's login: {why}. To permit it: "
-        f"gh auth {command} --hostname {access.url.host}"
+        f"Your gh login can't list the runners of {access.url.url}: {why}. To grant access: gh auth {command}"
+        f" --hostname {access.url.host}"
     )
 
 
@@ -282,7 +282,7 @@ async def judge(found: Discovery, probes: Mapping[str, KubernetesProbe], clock: 
         memory, assessment = assess_once(memory, snapshot, fleet)
         if now - began >= LISTEN_FOR or not _unexplained(memory, fleet.thresholds):
             return replace(found, clusters=clusters, memory=memory, assessment=assessment)
-        tell("waiting for the log of a crashing listener")
+        tell("Waiting for logs from a crashing listener")
         await clock.sleep(LOOK_AGAIN)
         clusters = await poll(probes, {name: suspects(memory, name) for name in clusters})
 

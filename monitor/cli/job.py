@@ -244,8 +244,8 @@ async def _login(
     login = await user_token(url)
     if login is None:
         where = "set GH_TOKEN" if url.hosted else f"set GH_HOST={named} and GH_ENTERPRISE_TOKEN"
-        how = f"run gh auth login --hostname {url.host}, {where}, or name a --github-token-file"
-        raise Permanent(f"no token for {url.host}: {how}. With --url, a daemon answers without one")
+        how = f"Run gh auth login --hostname {url.host}, {where}, or pass --github-token-file"
+        raise Permanent(f"no token for {url.host}. {how}. Alternatively, use --url to query a daemon")
     return address, GitHubAccess(owner, url), login
 
 
@@ -269,8 +269,10 @@ async def _search(
                 return replace(address, repository=repository), reading_access(access, repository)
         finally:
             await client.close()
-    where = f"none of {', '.join(name for _, name in asked)} has it" if asked else "its repository is not known"
-    raise Permanent(f"no run or job {address.number}: {where}; give its address, or OWNER/REPOSITORY#{address.number}")
+    where = (
+        f"not found in {', '.join(name for _, name in asked)}" if asked else "can't be looked up without a repository"
+    )
+    raise Permanent(f"run or job {address.number} {where}. Pass its URL, or OWNER/REPOSITORY#{address.number}")
 
 
 def _client(access: GitHubAccess, clock: Clock, seams: Seams, login: GhToken | None = None) -> GitHubClient:
@@ -305,12 +307,12 @@ def explain_job(
         return
     if remote.url:
         refuse_options(
-            "the daemon at --url reads the job",
+            "with --url, the daemon looks up the job",
             context=contexts, all_contexts=every, kubeconfig=kubeconfig, github_token_file=token_file,
         )  # fmt: skip
         _ask_daemon(subject, remote, output)
     if config and (contexts or every):
-        raise UsageError("kubeconfig contexts replace the configuration, so they can't be combined with --config")
+        raise UsageError("--context and --all-contexts can't be combined with --config")
     settings = None if contexts or every else _configured(config)
     if settings and not address.repository and subject in _names(settings):
         return

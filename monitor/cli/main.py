@@ -17,9 +17,9 @@ from monitor.cli.options import Exit, Group, UsageError, take_as_typed
 from monitor.model.errors import ConfigError, MonitorError, Refused
 from monitor.observe.open_files import allow_many
 
-_EXITS = "Exit status: " + ", ".join(f"{code.value} {code.name.lower().replace('_', '-')}" for code in Exit) + "."
+_EXITS = "Exit codes: " + ", ".join(f"{code.value} {code.name.lower().replace('_', '-')}" for code in Exit) + "."
 
-_NAMELESS = "without a name"
+_NAMELESS = "(unknown)"
 
 
 class Root(Group):
@@ -55,7 +55,7 @@ class Root(Group):
 app = typer.Typer(
     name="arc-monitor",
     cls=Root,
-    help="Health monitor and failover for GitHub Actions Runner Controller in several clusters.",
+    help="Monitor GitHub Actions Runner Controller (ARC) across clusters, and fail over between them.",
     epilog=_EXITS,
     no_args_is_help=True,
     pretty_exceptions_enable=False,
@@ -75,7 +75,7 @@ def _version(wanted: bool) -> None:
 def root(
     *,
     version: Annotated[
-        bool, typer.Option("--version", callback=_version, is_eager=True, help="print the version and exit")
+        bool, typer.Option("--version", callback=_version, is_eager=True, help="Print the version and exit.")
     ] = False,
 ) -> None:
     """Define the options of the root command."""
@@ -126,7 +126,7 @@ def main() -> None:
         if error.errno != errno.ENOSPC:
             raise
         _let_go()
-        _complain("the output can't be written: the disk is full")
+        _complain("can't write the output: the disk is full")
         sys.exit(Exit.ERROR)
 
 
@@ -159,14 +159,15 @@ def _closed(error: PermissionError) -> str:
 
     path = Path(str(error.filename or "a file"))
     places = [one for one in (path, *path.parents) if os.access(one.parent, os.X_OK) and os.path.lexists(one)]
-    text = f"{path} is closed to {operator()}"
+    text = f"permission denied: {operator()} can't access {path}"
     if not places:
-        return f"{text}; run this command as a user that may use it"
+        return f"{text}. Run this command as a user with access"
     owners = [_name(places[0].owner), _name(places[0].group)]
     able = next((one for one in owners if one not in {"root", _NAMELESS}), "")
+    sudo = f"sudo -u {able}" if able else "sudo"
     return (
-        f"{text}: {places[0]} belongs to user {owners[0]} and group {owners[1]}; run this command as a user that may"
-        f" use it, such as with sudo{f' -u {able}' if able else ''}"
+        f"{text}. {places[0]} is owned by user {owners[0]} and group {owners[1]}. Run this command as a user with"
+        f" access, for example with {sudo}"
     )
 
 

@@ -43,22 +43,22 @@ class Exit(IntEnum):
 
 
 MEANING = {
-    Exit.OK: "done, or everything is healthy",
-    Exit.ERROR: "the command failed; standard error has the reason",
+    Exit.OK: "success, or everything is healthy",
+    Exit.ERROR: "the command failed; see standard error for the reason",
     Exit.USAGE: "invalid command line",
-    Exit.REFUSED: "a check refused the request; nothing was changed",
+    Exit.REFUSED: "a safety check refused the request; nothing was changed",
     Exit.INCOMPLETE: (
-        "the gates are as desired, but no job start was seen at the target, or jobs are still running; or it was"
-        " rolled back"
+        "the gates were changed, but no job was seen starting on the target, or jobs are still running; also used when"
+        " the switch was rolled back"
     ),
     Exit.NO_ANSWER: (
-        "no daemon answered in time; the request stays in the store (a switch for 15 minutes); "
-        "status, explain: the data are more than a minute old"
+        "timed out waiting for the daemon; the request stays in the store (15 minutes for a switch). status, explain:"
+        " the data is more than a minute old"
     ),
-    Exit.UNHEALTHY: "explain: the subject is not healthy, or the job does not go on by itself",
+    Exit.UNHEALTHY: "explain: the subject is unhealthy, or the job is stuck",
     Exit.CHECK_FAILED: "check: at least one check failed",
     Exit.CHECK_UNKNOWN: "check: no check failed, but at least one result is unknown",
-    Exit.DRIFTED: "explain: the subject is healthy, but a drift check of its clusters failed",
+    Exit.DRIFTED: "explain: the subject is healthy, but its clusters failed a drift check",
 }
 
 BY_CODE = {
@@ -119,13 +119,13 @@ def past(text: str, now: float, option: str) -> float:
         try:
             return now - parse_duration(text)
         except ValueError:
-            message = f"{option} {text!r}: expected how long ago (24h, 7d) or an instant (2026-09-21T14:00:00Z)"
+            message = f"{option}: expected a duration (24h, 7d) or a timestamp (2026-09-21T14:00:00Z), found {text!r}"
             raise UsageError(message) from None
     return (instant if instant.tzinfo else instant.replace(tzinfo=UTC)).timestamp()
 
 
-LOOK = "Read-only"
-ACT = "Changes, carried out by the leader"
+LOOK = "Read-only commands"
+ACT = "Commands that make changes (through the daemon)"
 """Headings for the commands in ``--help``."""
 
 USUAL_PLACES = ("config.yaml", "/etc/arc-monitor/config.yaml")
@@ -174,7 +174,7 @@ ConfigOption = Annotated[
         "--config",
         "-c",
         readable=False,  # here and below: the code that reads the file reports errors
-        help=f"configuration file; default ${VARIABLE}, {' or '.join(USUAL_PLACES)}",
+        help=f"Configuration file. Default: ${VARIABLE}, {' or '.join(USUAL_PLACES)}.",
     ),
 ]
 ContextsOption = Annotated[
@@ -182,21 +182,23 @@ ContextsOption = Annotated[
     typer.Option(
         "--context",
         metavar="NAME",
-        help="inspect this context's cluster without a configuration; once for each cluster",
+        help="Inspect this kubeconfig context instead of using a configuration file. Repeat for each cluster.",
     ),
 ]
 AllContextsOption = Annotated[
-    bool, typer.Option("--all-contexts", help="inspect the clusters of all contexts, and use those with ARC")
+    bool, typer.Option("--all-contexts", help="Inspect every kubeconfig context, skipping clusters without ARC.")
 ]
 KubeconfigOption = Annotated[
-    Path | None, typer.Option("--kubeconfig", readable=False, help="kubeconfig of --context; default as for kubectl")
+    Path | None,
+    typer.Option("--kubeconfig", readable=False, help="Path to the kubeconfig file. Default: the same as kubectl."),
 ]
 GitHubTokenOption = Annotated[
     Path | None,
     typer.Option(
         "--token-file",
         readable=False,
-        help="file with a GitHub token, to read runner groups and queues; default: the login of gh, if there is one",
+        help="File containing a GitHub token, used to read runner groups and queued jobs. Default: your gh login, if"
+        " any.",
     ),
 ]
 JobTokenOption = Annotated[
@@ -204,13 +206,18 @@ JobTokenOption = Annotated[
     typer.Option(
         "--github-token-file",
         readable=False,
-        help="for a job: file with a GitHub token; default: the configuration's, or the login of gh",
+        help="File containing a GitHub token, used to look up a job. Default: the configured credentials, or your gh"
+        " login.",
     ),
 ]
-OutputOption = Annotated[Output, typer.Option("--output", "-o", help="output format")]
+OutputOption = Annotated[Output, typer.Option("--output", "-o", help="Output format.")]
 UrlOption = Annotated[
     str,
-    typer.Option("--url", help="read from the daemon at this address instead of its store, such as http://host:9630"),
+    typer.Option(
+        "--url",
+        metavar="URL",
+        help="Query the daemon at this URL, such as http://host:9630, instead of reading its store.",
+    ),
 ]
 TokenFileOption = Annotated[
     Path | None,
@@ -218,7 +225,7 @@ TokenFileOption = Annotated[
         "--token-file",
         envvar=TOKEN_VARIABLE,
         readable=False,
-        help="file with the token for --url",
+        help="File containing the token for --url.",
     ),
 ]
 CaFileOption = Annotated[
@@ -227,28 +234,32 @@ CaFileOption = Annotated[
         "--ca-file",
         envvar=CA_VARIABLE,
         readable=False,
-        help="PEM bundle to trust for --url; default: the system's",
+        help="CA bundle (PEM) for --url. Default: the system trust store.",
     ),
 ]
-ReasonOption = Annotated[str, typer.Option("--reason", help="reason, for the history")]
+ReasonOption = Annotated[str, typer.Option("--reason", metavar="TEXT", help="Reason to record in the history.")]
 AsOption = Annotated[
-    str, typer.Option("--as", help="name of the requester, for the history; default: the current user", metavar="NAME")
+    str, typer.Option("--as", help="Name to record in the history. Default: the current user.", metavar="NAME")
 ]
-YesOption = Annotated[bool, typer.Option("--yes", "-y", help="skip the confirmation")]
-DryRunOption = Annotated[bool, typer.Option("--dry-run", help="print the exact requests and send none")]
-WaitOption = Annotated[float, typer.Option("--timeout", min=0.0, help="seconds to wait for the daemon's answer")]
+YesOption = Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")]
+DryRunOption = Annotated[
+    bool, typer.Option("--dry-run", help="Show the plan, including any API requests, without changing anything.")
+]
+WaitOption = Annotated[
+    float, typer.Option("--timeout", min=0.0, metavar="SECONDS", help="How long to wait for the result.")
+]
 
 
 def refuse_options(why: str, /, **options: object) -> None:
     """Raise UsageError if any of these options was given, because it would be ignored.
 
     Args:
-        why: the reason, as a clause that follows "because".
+        why: the reason, as a lower-case clause.
         options: their values, by name with underscores for hyphens.
     """
     given = [f"--{name.replace('_', '-')}" for name, value in options.items() if value]
     if given:
-        raise UsageError(f"{' and '.join(given)} would be ignored, because {why}")
+        raise UsageError(f"can't use {' or '.join(given)}: {why}")
 
 
 def refuse_beside_config(config: Path | None, /, **options: object) -> None:
@@ -257,8 +268,8 @@ def refuse_beside_config(config: Path | None, /, **options: object) -> None:
         found = find_config(config)
     except Permanent:
         return
-    advice = "to work without a configuration, use --context NAME or --all-contexts"
-    refuse_options(f"the configuration {found} names the credentials; {advice}", **options)
+    advice = "To run without a configuration, use --context NAME or --all-contexts"
+    refuse_options(f"the credentials come from {found}. {advice}", **options)
 
 
 def need_unix(command: str) -> None:
@@ -267,7 +278,7 @@ def need_unix(command: str) -> None:
         import fcntl  # noqa: F401
     except ImportError:
         raise Permanent(
-            f"{command} needs Linux or macOS (on Windows: WSL); commands that only read run here too"
+            f"{command} requires Linux or macOS. On Windows, use WSL; read-only commands work without it"
         ) from None
 
 
@@ -285,7 +296,9 @@ def find_config(path: Path | None) -> Path:
     for place in USUAL_PLACES:
         if Path(place).is_file():
             return Path(place)
-    raise Permanent(f"no configuration: give --config, set {VARIABLE}, or put one at {' or '.join(USUAL_PLACES)}")
+    raise Permanent(
+        f"no configuration file found. Pass --config, set {VARIABLE}, or create {' or '.join(USUAL_PLACES)}"
+    )
 
 
 def load_settings(path: Path | None) -> "Settings":

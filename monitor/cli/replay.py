@@ -20,6 +20,7 @@ from monitor.cli.options import (
     print_table,
 )
 from monitor.model.errors import Permanent, Refused
+from monitor.model.text import duration
 
 if TYPE_CHECKING:
     from monitor.model.board import Frame
@@ -54,17 +55,21 @@ def what_if(settings: "Settings", faults: Sequence[str], subject: str, output: O
         raise UsageError(f"--if {error}") from None
     pools = _pools(fleet, subject)
     if not settings.recording.path:
-        raise Permanent("--if needs a recording, and the configuration has recording: off")
+        raise Permanent("--if requires a recording, but recording is turned off in the configuration")
     past = list(frames(settings.recording.path, since=time.time() - PAST))
     if not past:
-        raise Permanent(f"nothing was recorded in the last {PAST / 60:.0f}m; is the daemon running?")
+        raise Permanent(f"nothing was recorded in the last {duration(PAST)}; is the daemon running?")
     horizon = horizon_of(fleet)
     simulated = steps(imagine(past, fleet, imagined, horizon), past[-1].at, pools)
     old = time.time() - past[-1].at
     if old > STALE_AFTER:
-        typer.echo(f"arc-monitor: the newest recording is {old:.0f}s old; is the daemon running?", err=True)
+        typer.echo(f"arc-monitor: the recording was last updated {duration(old)} ago; is the daemon running?", err=True)
     if past[-1].snapshot.status is None and any(fault.kind == "status-page" for fault in imagined):
-        typer.echo("arc-monitor: the status page was not read, so an incident on it would change nothing", err=True)
+        typer.echo(
+            "arc-monitor: the recording has no data from GitHub's status page, so a simulated incident there has no"
+            " effect",
+            err=True,
+        )
     if output is Output.TABLE:
         print_table(imagined_text(simulated, [str(fault) for fault in imagined], past[-1].at, time.time(), horizon))
     else:
@@ -82,18 +87,28 @@ def _pools(fleet: "Fleet", subject: str) -> tuple[str, ...]:
     except Refused:
         names = [*fleet.pools, *fleet.clusters, *sorted({one.region for one in fleet.clusters.values()})]
         known = ", ".join(dict.fromkeys(names))
-        raise UsageError(f"no pool, member, cluster or region {subject!r}; there are {known}") from None
+        raise UsageError(f"no pool, member, cluster or region named {subject!r}. Valid names: {known}") from None
     return tuple(pool for pool in fleet.pools if pool in named)
 
 
 RecordingOption = Annotated[
     Path | None,
-    typer.Option("--recording", readable=False, help="recording to use instead of the configured one, such as a copy"),
+    typer.Option("--recording", readable=False, help="Recording file to use instead of the configured one."),
 ]
 SinceOption = Annotated[
-    str, typer.Option("--since", help="start: an age (such as 24h or 7d) or a time such as 2026-09-21T14:00:00Z")
+    str,
+    typer.Option(
+        "--since",
+        metavar="TIME",
+        help="Start time: a duration such as 24h or 7d, or a timestamp such as 2026-09-21T14:00:00Z.",
+    ),
 ]
-UntilOption = Annotated[str, typer.Option("--until", help="end: a time or an age; default: the end of the recording")]
+UntilOption = Annotated[
+    str,
+    typer.Option(
+        "--until", metavar="TIME", help="End time, in the same format as --since. Default: the end of the recording."
+    ),
+]
 
 
 def register(app: typer.Typer) -> None:
@@ -108,18 +123,21 @@ def replay(
         typer.Option(
             "--policy",
             readable=False,
-            help="configuration with the policies, timing and thresholds to apply; default: --config",
+            help="Configuration file with the policies, timing and thresholds to test. Default: --config.",
         ),
     ] = None,
     recording: RecordingOption = None,
     since: SinceOption = "",
     until: UntilOption = "",
     different: Annotated[
-        bool, typer.Option("--different", help="show only differences from the recorded decisions")
+        bool, typer.Option("--different", help="Only show decisions that differ from the recorded ones.")
     ] = False,
     output: OutputOption = Output.TABLE,
 ) -> None:
-    """Apply a policy to the recording, and compare its decisions with the recorded ones. Nothing is sent."""
+    """Replay the recording to see what a policy would have done.
+
+    Compares the resulting decisions with the recorded ones. Nothing is changed.
+    """
     from monitor.replay import changes, replay_changing_frames
     from monitor.report.replay import replay_data, replay_table
 
@@ -127,7 +145,7 @@ def replay(
     fleet = load_settings(policy).fleet if policy else settings.fleet
     path = str(recording) if recording else settings.recording.path
     if not path:
-        raise Permanent(f"{settings.source} keeps no recording (recording: off); give --recording FILE")
+        raise Permanent(f"recording is turned off in {settings.source}; pass --recording FILE")
     span = _Span()
     found = [
         change
@@ -135,7 +153,7 @@ def replay(
         if change.differs or not different
     ]
     if span.first is None:
-        raise Permanent(f"recording {path} has no data for that time")
+        raise Permanent(f"recording {path} has no data for that period")
     eventful = {change.pool for change in found if not _idle(change)}
     found = [change for change in found if change.pool in eventful]
     if output is Output.TABLE:
@@ -143,7 +161,7 @@ def replay(
     else:
         print_data(replay_data(found), output)
     if missing := span.missing(fleet):
-        typer.echo(f"arc-monitor: missing in the recording, so unknown: {', '.join(missing)}", err=True)
+        typer.echo(f"arc-monitor: the recording has no data for {', '.join(missing)}", err=True)
 
 
 @dataclass(slots=True)
@@ -162,7 +180,7 @@ class _Span:
 
         console = Console(stderr=True)
         with Progress(console=console, transient=True, disable=not console.is_terminal) as progress:
-            task = progress.add_task("replaying", total=None)
+            task = progress.add_task("Replaying", total=None)
             for frame in recorded:
                 if self.first is None:
                     self.first = frame.at

@@ -17,7 +17,10 @@ def register(app: typer.Typer) -> None:
 
 
 def run(config: ConfigOption = None) -> None:
-    """Run the daemon until it receives SIGTERM or SIGINT."""
+    """Run the daemon.
+
+    Send SIGTERM or SIGINT to stop it.
+    """
     need_unix("run")
     import asyncio
 
@@ -29,20 +32,28 @@ def run(config: ConfigOption = None) -> None:
 
 def demo(
     serve: Annotated[
-        bool, typer.Option("--serve", help="keep the simulation and the status page running afterwards")
+        bool, typer.Option("--serve", help="Keep the simulation and status page running after the demo ends.")
     ] = False,
-    speed: Annotated[float, typer.Option("--speed", min=1.0, max=60.0, help="divide all durations by this")] = SPEED,
+    speed: Annotated[
+        float,
+        typer.Option("--speed", metavar="FACTOR", min=1.0, max=60.0, help="Run this many times faster than real time."),
+    ] = SPEED,
     port: Annotated[
-        int, typer.Option("--port", min=0, max=65535, help="port of the status page; 0 uses a free one")
+        int,
+        typer.Option("--port", metavar="PORT", min=0, max=65535, help="Port for the status page; 0 picks a free port."),
     ] = 0,
-    scenario: Annotated[str, typer.Option("--scenario", metavar="FILE|ID", help="play this scenario instead")] = "",
-    report: Annotated[bool, typer.Option("--report", help="print the incident report at the end")] = False,
-    listed: Annotated[bool, typer.Option("--list", help="list the available scenarios and exit")] = False,
+    scenario: Annotated[
+        str, typer.Option("--scenario", metavar="FILE|ID", help="Run this scenario instead of the default demo.")
+    ] = "",
+    report: Annotated[bool, typer.Option("--report", help="Print the incident report at the end.")] = False,
+    listed: Annotated[bool, typer.Option("--list", help="List the available scenarios and exit.")] = False,
 ) -> None:
-    """Play a failover on a simulation: a session conflict, a failed region, failover, recovery, failback.
+    """Demonstrate a failover on simulated clusters.
 
-    With --scenario, play one failure instead; the exit status is 0 only if all findings and decisions were as expected,
-    and nothing forbidden happened.
+    The demo shows a session conflict, a region outage, failover, recovery and failback.
+
+    With --scenario, it runs a single failure scenario instead, and only exits with code 0 if all of the scenario's
+    expectations were met.
     """
     from monitor.demo import play, show_scenarios
 
@@ -50,7 +61,7 @@ def demo(
         raise UsageError("--serve and --report can't be combined with --scenario")
     if listed:
         chosen = {"serve": serve, "speed": speed != SPEED, "port": port, "scenario": scenario, "report": report}
-        refuse_options("--list plays nothing", **chosen)
+        refuse_options("--list doesn't run a scenario", **chosen)
         show_scenarios()
         return
     need_unix("demo")

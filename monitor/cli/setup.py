@@ -17,20 +17,35 @@ def setup(
     contexts: ContextsOption = None,
     every: AllContextsOption = False,
     kubeconfig: KubeconfigOption = None,
-    github: Annotated[str, typer.Option("--github", help="include only scale sets registered at this URL")] = "",
-    token_file: GitHubTokenOption = None,
-    output: Annotated[Path, typer.Option("--output", help="folder for the plan")] = Path("arc-monitor-setup"),
-    layout: Annotated[
-        str, typer.Option("--layout", help="standby, active-active or variable; default: as installed, or standby")
+    github: Annotated[
+        str, typer.Option("--github", metavar="URL", help="Only include scale sets registered at this GitHub URL.")
     ] = "",
-    app_id: Annotated[str, typer.Option("--app-id", help="ID of the GitHub App, once it is registered")] = "",
+    token_file: GitHubTokenOption = None,
+    output: Annotated[Path, typer.Option("--output", help="Directory to write the plan to.")] = Path(
+        "arc-monitor-setup"
+    ),
+    layout: Annotated[
+        str,
+        typer.Option(
+            "--layout",
+            metavar="LAYOUT",
+            help="One of standby, active-active or variable. Default: the installed layout, or standby.",
+        ),
+    ] = "",
+    app_id: Annotated[
+        str, typer.Option("--app-id", metavar="ID", help="GitHub App ID, once you have registered the App.")
+    ] = "",
     app_installation: Annotated[
-        int, typer.Option("--app-installation", min=0, help="ID of the App's installation", show_default=False)
+        int,
+        typer.Option(
+            "--app-installation", metavar="ID", min=0, help="Installation ID of the GitHub App.", show_default=False
+        ),
     ] = 0,
 ) -> None:
-    """Write a numbered plan from your clusters to tested failover, with every file it needs. It changes nothing else.
+    """Generate a step-by-step plan for setting up and testing failover.
 
-    Run it again to see which steps are done.
+    Writes the plan and the files it needs to a directory. Nothing is changed in your clusters or on GitHub. Run it
+    again to see which steps are done.
     """
     import asyncio
 
@@ -46,14 +61,14 @@ def setup(
     from monitor.setup.survey import Choices, Layout
 
     if not contexts and not every:
-        raise UsageError("name the clusters: --all-contexts, or --context NAME once for each")
+        raise UsageError("specify the clusters with --all-contexts, or with --context NAME for each one")
     if layout and layout not in list(Layout):
-        raise UsageError(f"--layout expects one of {', '.join(Layout)}")
+        raise UsageError(f"--layout must be one of {', '.join(Layout)}")
     if bool(app_id) != bool(app_installation):
-        raise UsageError("give --app-id and --app-installation together")
+        raise UsageError("--app-id and --app-installation must be used together")
     wanted = look_for(contexts, kubeconfig, token_file, github, every=every)
     asked = Choices(Layout(layout) if layout else None, (), app_id, app_installation)
     configure(LogSettings(level="error"))
-    with Console(stderr=True, markup=False, highlight=False).status("reading the clusters") as status:
+    with Console(stderr=True, markup=False, highlight=False).status("Reading clusters") as status:
         lines = asyncio.run(write_plan(wanted, asked, output, SystemClock(), REAL, lambda t: status.update(plain(t))))
     print("\n".join(lines))

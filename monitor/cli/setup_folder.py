@@ -49,9 +49,9 @@ class PlanFolder:
         except FileNotFoundError:
             self._state = _State()
         except NotADirectoryError:
-            raise Permanent(f"{path} is not a folder; name another one with --output") from None
+            raise Permanent(f"{path} is not a directory; choose another path with --output") from None
         except msgspec.DecodeError as error:
-            raise Permanent(f"{path / _STATE} is damaged ({error}); delete it and run setup again") from None
+            raise Permanent(f"{path / _STATE} is corrupt ({error}); delete it and run setup again") from None
 
     @property
     def choices(self) -> Choices:
@@ -87,7 +87,7 @@ class PlanFolder:
             self._state = _State(choices, self._state.written | digests)
             (self.path / _STATE).write_bytes(msgspec.json.format(msgspec.json.encode(self._state)))
         except OSError as error:
-            raise Permanent(f"{self.path} can't be written: {error.strerror}") from None
+            raise Permanent(f"can't write {self.path}: {error.strerror}") from None
         return notes
 
     def _write(self, files: Mapping[str, str], keep: frozenset[str]) -> Iterator[str]:
@@ -100,4 +100,4 @@ class PlanFolder:
                 file.write_bytes(content)
             elif content != file.read_bytes() and _digest(content) != self._state.written.get(name):
                 file.with_name(f"{file.name}.new").write_bytes(content)
-                yield f"Note: {file} was kept. Its new version is {file.name}.new."
+                yield f"Note: kept your version of {file}. The new version is in {file.name}.new."

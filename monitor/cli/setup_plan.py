@@ -90,28 +90,31 @@ async def write_plan(
 
 def _connection(found: Discovery, wanted: Wanted) -> GitHubAccess:
     """Return the one GitHub connection of the scale sets; raise Permanent if a plan would rest on too little."""
-    details = f"details: {wanted.command('check', () if wanted.every else wanted.contexts)}"
+    details = f"For details, run {wanted.command('check', () if wanted.every else wanted.contexts)}"
     if not wanted.every and (unread := next(_unread(found), None)):
-        raise Permanent(f"nothing was written. {unread} For {details}")
+        raise Permanent(f"nothing was written. {unread} {details}")
     if found.settings is None:
-        raise Permanent(f"no runner scale set was found, so nothing was written; {details}")
+        raise Permanent(f"no runner scale sets found, so nothing was written. {details}")
     access, *others = found.settings.connections.values()
     if others:
         urls = listed([each.url.url for each in (access, *others)])
-        raise Permanent(f"the scale sets belong to {urls}; write one plan for each, with --github URL and --output DIR")
+        raise Permanent(
+            f"the scale sets are registered at {urls}. Generate a separate plan for each with --github URL and"
+            " --output DIR"
+        )
     seen = found.github.get(access.name)
     if seen is None:
-        login = f"log in with gh auth login --hostname {access.url.host} --scopes admin:org, or give --token-file"
-        raise Permanent(found.notes[0] if found.notes else f"the plan depends on your settings at GitHub; {login}")
+        login = f"Run gh auth login --hostname {access.url.host} --scopes admin:org, or pass --token-file"
+        raise Permanent(found.notes[0] if found.notes else f"setup needs to read your GitHub settings. {login}")
     if seen.signal.answer is not Answer.OK:
-        raise Permanent(f"{access.url.url} can't be read: {seen.signal.detail}")
+        raise Permanent(f"can't read {access.url.url}: {seen.signal.detail}")
     return access
 
 
 def _unread(found: Discovery) -> Iterator[str]:
     for context, left_out in found.left_out.items():
         if left_out.why is Absence.UNREADABLE:
-            yield f"Context {plain(context)} can't be read: {plain(left_out.reason).rstrip('.')}."
+            yield f"Can't read context {plain(context)}: {plain(left_out.reason).rstrip('.')}."
 
 
 def _survey(found: Discovery, wanted: Wanted, access: GitHubAccess) -> Survey:
@@ -150,7 +153,7 @@ async def _groups(client: GitHubClient, survey: Survey, names: set[str], clock: 
     lists = await reader.access_lists(reader.used(groups), part)
     for group in reader.used(groups):
         if group.visibility is Visibility.SELECTED and group.id not in lists:
-            raise Permanent(f"the access list of the runner group {plain(group.name)} can't be read; try again")
+            raise Permanent(f"can't read the access list of runner group {plain(group.name)}; try again")
     return {name.casefold(): replace(group, repositories=lists.get(group.id)) for name, group in groups.items()}
 
 

@@ -34,6 +34,7 @@ from monitor.cli.options import (
     refuse_options,
 )
 from monitor.model.errors import MonitorError, Permanent
+from monitor.model.text import duration
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -64,17 +65,17 @@ def status(
     token_file: TokenFileOption = None,
     ca_file: CaFileOption = None,
     long: Annotated[
-        bool, typer.Option("--long", "-l", help="show every cluster of each pool, and what is next")
+        bool, typer.Option("--long", "-l", help="Show each pool's state in every cluster, and what happens next.")
     ] = False,
     every: Annotated[
-        bool, typer.Option("--all", "-a", help="list every pool, also if that needs several screens")
+        bool, typer.Option("--all", "-a", help="List all pools, even if they don't fit on one screen.")
     ] = False,
-    watch: Annotated[bool, typer.Option("--watch", "-w", help="refresh the table until interrupted")] = False,
+    watch: Annotated[bool, typer.Option("--watch", "-w", help="Keep refreshing until interrupted.")] = False,
     output: OutputOption = Output.TABLE,
 ) -> None:
-    """Show open incidents, the checklist and the pools on one screen; --long shows the state by cluster.
+    """Show open incidents, the checklist and the state of each pool.
 
-    For cron: exit status 5 if the data are more than a minute old.
+    Exits with code 5 if the data is more than a minute old.
     """
     from monitor.cli.status_source import Remote, newest
 
@@ -102,7 +103,7 @@ def _watch(config: Path | None, remote: "Remote", output: Output, *, long: bool,
 
     console = Console()
     if output is not Output.TABLE or not console.is_terminal:
-        raise UsageError("--watch needs a terminal and a table; programs can repeat the command with -o json")
+        raise UsageError("--watch requires a terminal and table output. In scripts, poll with -o json instead")
     document, trouble = newest(config, remote), ""
     with Live(console=console, screen=True, auto_refresh=False) as live:
         while True:
@@ -111,15 +112,16 @@ def _watch(config: Path | None, remote: "Remote", output: Output, *, long: bool,
             try:
                 document, trouble = newest(config, remote), ""
             except MonitorError as error:
-                trouble = f"this is {age(document):.0f}s old: {error}"
+                trouble = f"last updated {duration(age(document))} ago: {error}"
 
 
 def explain(
     subject: Annotated[
         str,
         typer.Argument(
-            help="web address of a job or run, or OWNER/REPOSITORY#NUMBER; pool, pool@cluster, cluster, region, GitHub"
-            " connection or arc-monitor; or a finding's code, such as RunnersPending, for its runbook"
+            help="What to explain: a job or run (its URL, or OWNER/REPOSITORY#NUMBER), a pool, POOL@CLUSTER, a"
+            " cluster, a region, a GitHub connection or arc-monitor. A finding code, such as RunnersPending, prints"
+            " its runbook."
         ),
     ] = "",
     config: ConfigOption = None,
@@ -129,7 +131,9 @@ def explain(
     imagined: Annotated[
         list[str] | None,
         typer.Option(
-            "--if", metavar="FAULT", help="simulate a fault, such as cluster=east:dark, and show the decisions"
+            "--if",
+            metavar="FAILURE",
+            help="Simulate a failure, such as cluster=east:overloaded, and show how the daemon would respond.",
         ),
     ] = None,
     contexts: ContextsOption = None,
@@ -138,13 +142,15 @@ def explain(
     github_token_file: JobTokenOption = None,
     output: OutputOption = Output.TABLE,
 ) -> None:
-    """Explain why a job waits, or a verdict: evidence, next steps, readiness and drift.
+    """Explain why a job is queued, or why a pool or cluster is unhealthy.
 
-    A job needs no daemon, and no configuration: its runners are then searched in kubeconfig contexts. With
-    --url, a daemon answers, and you need no access to GitHub or the clusters.
+    Shows the evidence, next steps, standby readiness and configuration drift.
 
-    For cron: exit status 6 if it is not healthy, or a job is not expected to go on soon; 9 if a drift check failed, 5
-    if the data are over a minute old.
+    You can explain a job without a daemon or a configuration file; its runners are then looked up through your
+    kubeconfig. With --url, the daemon does the lookup, so you don't need access to GitHub or the clusters.
+
+    Exits with code 6 if the subject is unhealthy or the job is stuck. Exits with 9 if a drift check failed, or 5 if the
+    data is more than a minute old.
     """
     from monitor.model.urls import JobAddress
 
@@ -154,19 +160,22 @@ def explain(
         "kubeconfig": kubeconfig,
         "github_token_file": github_token_file,
     }
-    _check_remote(url, token_file, ca_file, "; for GitHub's token, use --github-token-file")
+    _check_remote(url, token_file, ca_file, ". To pass a GitHub token, use --github-token-file")
     if imagined and url:
-        raise UsageError("--if uses the recording on this machine, so it can't be combined with --url")
+        raise UsageError("--if uses the local recording, so it can't be combined with --url")
     if imagined:
         from monitor.cli.replay import what_if
 
-        refuse_options("--if uses the recording", **for_job)
+        refuse_options("--if only reads the recording", **for_job)
         what_if(load_settings(config), imagined, subject, output)
         return
     if not subject:
-        raise UsageError("explain needs a subject: a pool, member, cluster, region, connection or arc-monitor; or --if")
+        raise UsageError(
+            "specify what to explain: a job URL, pool, POOL@CLUSTER, cluster, region, GitHub connection or"
+            " arc-monitor. To simulate a failure, use --if"
+        )
     if subject[:1].isupper() and (guide := _runbook(subject)):
-        refuse_options("a runbook is part of this program", url=url, **for_job)
+        refuse_options("runbooks are built into arc-monitor", url=url, **for_job)
         _print_runbook(subject, guide, output)
         return
     from monitor.cli.status_source import Remote, newest
@@ -178,7 +187,7 @@ def explain(
         if not (contexts or every or url):
             refuse_beside_config(config, kubeconfig=kubeconfig)
         explain_job(subject, config, remote, contexts or (), every, kubeconfig, github_token_file, output)
-    refuse_options(f"{subject} is not the address of a job", **for_job)
+    refuse_options(f"{subject} is not a job URL", **for_job)
     _explain_verdict(newest(config, remote), subject, output)
 
 
@@ -206,9 +215,9 @@ def _check_remote(url: str, token_file: Path | None, ca_file: Path | None, advic
         for file, variable in ((token_file, TOKEN_VARIABLE), (ca_file, CA_VARIABLE))
     )
     if not url:
-        refuse_options(f"no daemon is named with --url{advice if token else ''}", token_file=token, ca_file=authority)
+        refuse_options(f"--url is not set{advice if token else ''}", token_file=token, ca_file=authority)
     elif url.startswith("http://"):
-        refuse_options("--url does not begin with https://", ca_file=authority)
+        refuse_options("--url is not an https:// URL", ca_file=authority)
 
 
 def _print_runbook(code: str, guide: str, output: Output) -> None:
@@ -226,18 +235,24 @@ def _runbook(code: str) -> str:
 
 
 def history(
-    pool: Annotated[str, typer.Argument(help="pool; default: all pools")] = "",
+    pool: Annotated[str, typer.Argument(help="Pool name. Default: all pools.")] = "",
     config: ConfigOption = None,
     limit: Annotated[
         int | None,
-        typer.Option("--limit", "-n", min=1, help="number of entries, newest first; default: 50, or all with --since"),
+        typer.Option(
+            "--limit",
+            "-n",
+            metavar="N",
+            min=1,
+            help="Show at most this many recent entries. Default: 50, or all with --since.",
+        ),
     ] = None,
     since: Annotated[
-        str, typer.Option("--since", metavar="DURATION", help="only the last 12h or 7d, for example")
+        str, typer.Option("--since", metavar="DURATION", help="Only show entries newer than this, such as 12h or 7d.")
     ] = "",
     output: OutputOption = Output.TABLE,
 ) -> None:
-    """Show verdicts, decisions, switches and commands with their times."""
+    """Show past health changes, decisions, switches and operator commands."""
     import asyncio
 
     import msgspec
@@ -248,7 +263,9 @@ def history(
     begin = time.time() - _seconds(since) if since else 0.0
     entries = asyncio.run(_history(config, pool, _WHOLE_HISTORY if since else limit or 50))
     if since and entries and entries[-1].at > begin and len(entries) >= _FULL_HISTORY:
-        typer.echo("arc-monitor: the store keeps no older entries; 'report --since' lists older incidents", err=True)
+        typer.echo(
+            "arc-monitor: older entries are no longer stored; use 'report --since' to see older incidents", err=True
+        )
     entries = tuple(entry for entry in entries if entry.at >= begin)[:limit]
     if output is Output.TABLE:
         print_table(history_table([history_doc(entry) for entry in reversed(entries)]))
@@ -257,9 +274,9 @@ def history(
 
 
 def _seconds(since: str) -> float:
-    from monitor.cli.submit import duration
+    from monitor.cli import submit
 
-    return duration(since, "--since")
+    return submit.duration(since, "--since")
 
 
 class ReportForm(StrEnum):
@@ -271,23 +288,21 @@ class ReportForm(StrEnum):
 
 
 def report(
-    switch: Annotated[
-        str, typer.Argument(help="id of the switch, as shown by history and status, or of an incident")
-    ] = "",
+    switch: Annotated[str, typer.Argument(help="ID of a switch or incident, as shown by history and status.")] = "",
     config: ConfigOption = None,
     since: Annotated[
-        str, typer.Option("--since", metavar="DURATION", help="review the last 7d, for example; at most 35d are kept")
+        str, typer.Option("--since", metavar="DURATION", help="Review this period, such as 7d. Data is kept for 35d.")
     ] = "",
     form: Annotated[
         ReportForm,
-        typer.Option("--format", help="html: one file with plots; json: as in the API"),
+        typer.Option("--format", help="Report format. html is a single file with charts; json matches the API."),
     ] = ReportForm.MARKDOWN,
-    file: Annotated[Path | None, typer.Option("--file", help="output file; default: standard output")] = None,
+    file: Annotated[Path | None, typer.Option("--file", help="Output file. Default: standard output.")] = None,
 ) -> None:
-    """Write a report on a switch or an incident, or review a period with --since.
+    """Generate a report on a switch, an incident or a period.
 
-    A switch's report has its reason, evidence, timeline, all requests, and open tasks. A review has each pool's
-    objective, the incidents, runner hours per region, overflow and cost.
+    A switch report covers the reason, evidence, timeline, API requests and follow-up tasks. With --since, the report
+    covers each pool's objective, incidents, runner hours per region, overflow and cost.
     """
     import asyncio
 
@@ -298,7 +313,7 @@ def report(
     from monitor.report.incident import incident, page
 
     if bool(switch) == bool(since):
-        raise UsageError("report needs either the id of a switch or incident, or a period such as --since 7d")
+        raise UsageError("specify either a switch or incident ID, or a period such as --since 7d")
     if since:
         _written(_review(config, _seconds(since), form), file)
         return
@@ -342,7 +357,9 @@ async def _incident(settings: "Settings", incident: str, form: ReportForm) -> st
     from monitor.report.records.archive import Archive
 
     if form is ReportForm.JSON:
-        raise Permanent("a report in JSON is about a switch; the report of the incident names its switches")
+        raise Permanent(
+            "JSON format isn't available for incidents. Use it with one of the switch IDs listed in the incident report"
+        )
     store = open_store(settings)
     try:
         history, switches = (
@@ -354,7 +371,7 @@ async def _incident(settings: "Settings", incident: str, form: ReportForm) -> st
     finally:
         await store.close()
     if not text:
-        raise Permanent(f"the history has no incident {incident!r}; arc-monitor history shows what it has")
+        raise Permanent(f"incident {incident!r} not found; see arc-monitor history")
     return alone(f"Incident {incident}", rendered(text)) if form is ReportForm.HTML else text
 
 
@@ -366,7 +383,7 @@ def _written(text: str, file: Path | None) -> None:
     try:
         file.write_text(text, encoding="utf-8")
     except OSError as error:
-        raise Permanent(f"{file} can't be written: {error.strerror}") from None
+        raise Permanent(f"can't write {file}: {error.strerror}") from None
 
 
 def _course(settings: "Settings", intent: "Intent") -> "RecordedTimeline":
@@ -380,7 +397,7 @@ def _course(settings: "Settings", intent: "Intent") -> "RecordedTimeline":
     try:
         return course(frames(settings.recording.path, since=begin, until=end), settings.fleet, intent)
     except Permanent as error:
-        typer.echo(f"arc-monitor: {error}; the report has no recorded timeline", err=True)
+        typer.echo(f"arc-monitor: {error}; the report won't include the recorded timeline", err=True)
         return RecordedTimeline()
 
 
@@ -393,8 +410,8 @@ def _table(document: "StatusDocument", doubt: str, *, long: bool, every: bool) -
 def _warn_if_stale(document: "StatusDocument") -> bool:
     if document.version != __version__:
         typer.echo(
-            f"arc-monitor: the daemon is version {document.version}, this command {__version__}; fields that only"
-            " one of them supports are left out",
+            f"arc-monitor: the daemon is version {document.version}, but this CLI is version {__version__}; some"
+            " fields may be missing",
             err=True,
         )
     stale = _staleness(document)
@@ -408,13 +425,13 @@ def _staleness(document: "StatusDocument") -> str:
     from monitor.cli.status_source import age
 
     seconds = age(document)
-    return f"the data are {seconds:.0f}s old; is the daemon running?" if seconds > STALE_AFTER else ""
+    return f"the data is {duration(seconds)} old; is the daemon running?" if seconds > STALE_AFTER else ""
 
 
 async def _history(config: Path | None, pool: str, limit: int) -> "tuple[HistoryEntry, ...]":
     settings = load_settings(config)
     if pool and pool not in settings.fleet.pools:
-        raise Permanent(f"no pool {pool!r}; pools: {', '.join(settings.fleet.pools)}")
+        raise Permanent(f"unknown pool {pool!r}. Configured pools: {', '.join(settings.fleet.pools)}")
     from monitor.cli.status_source import open_store
 
     store = open_store(settings)
@@ -433,7 +450,7 @@ async def _switch(
     try:
         intent = await store.intent(switch)
         if intent is None:
-            raise Permanent(f"no switch {switch!r} is recorded; arc-monitor history shows their ids")
+            raise Permanent(f"switch {switch!r} not found; see arc-monitor history for switch IDs")
         later = await store.intents(since=intent.created_at)
         return intent, await store.history(limit=1000), await store.pools(), later
     finally:

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 JOB_TIMEOUT = 60.0
 """Seconds to wait for the answer about a job, for which the daemon asks GitHub."""
 
-_TOKEN = {False: "name a file with the token by --token-file", True: "the one in --token-file is not accepted"}
+_TOKEN = {False: "requires a token; pass one with --token-file", True: "rejected the token in --token-file"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,9 +53,9 @@ class Remote:
         try:
             lines = read_text(self.token_file).split()
         except OSError as error:
-            raise Permanent(f"--token-file {self.token_file} can't be read: {error.strerror}") from None
+            raise Permanent(f"can't read --token-file {self.token_file}: {error.strerror}") from None
         if not lines or not lines[0].isascii():
-            raise Permanent(f"--token-file {self.token_file} has no token")
+            raise Permanent(f"--token-file {self.token_file} doesn't contain a token")
         return {"Authorization": f"Bearer {lines[0]}"}
 
 
@@ -71,7 +71,7 @@ def newest(config: Path | None, remote: Remote) -> StatusDocument:
         return asyncio.run(_over_http(remote))
     found, place = _published(find_config(config))
     if found is None:
-        raise Transient(f"the store {place} has no status yet; is the daemon running?")
+        raise Transient(f"no status in store {place} yet; is the daemon running?")
     return _decoded(found[1], f"the store {place}")
 
 
@@ -146,7 +146,7 @@ async def _over_http(remote: Remote) -> StatusDocument:
     if answer.status == 503:
         raise Transient(f"{remote.url} has no status yet: {_reason(answer.body)}")
     if answer.status != 200:
-        raise Transient(f"{remote.url} answered {answer.status}; is this arc-monitor?")
+        raise Transient(f"{remote.url} returned HTTP {answer.status}; check that --url points to arc-monitor")
     return _decoded(answer.body, remote.url)
 
 
@@ -160,14 +160,14 @@ async def ask_about_job(remote: Remote, address: str) -> "JobAnswer":
 
     answer = await _get(remote, PATH, JOB_TIMEOUT, {"job": address})
     if answer.status == 404 and answer.body.strip() == b"Not Found":
-        raise Permanent(f"{remote.url} does not explain jobs; it needs a newer arc-monitor")
+        raise Permanent(f"the daemon at {remote.url} is too old to explain jobs; upgrade it")
     if answer.status != 200:
         error = Permanent if answer.status in {400, 404} else Transient
-        raise error(f"{remote.url} answered {answer.status}: {_reason(answer.body)}")
+        raise error(f"{remote.url} returned HTTP {answer.status}: {_reason(answer.body)}")
     try:
         return msgspec.json.decode(answer.body, type=JobAnswer)
     except (msgspec.DecodeError, UnicodeDecodeError):
-        raise Permanent(f"{remote.url} gave no answer that this version can read; is this arc-monitor?") from None
+        raise Permanent(f"can't parse the response from {remote.url}; check that --url points to arc-monitor") from None
 
 
 async def _get(remote: Remote, path: str, seconds: float, params: dict[str, str] | None = None) -> "HttpResponse":
@@ -176,22 +176,22 @@ async def _get(remote: Remote, path: str, seconds: float, params: dict[str, str]
 
     url, headers = remote.url, remote.headers()
     if not url.startswith(("http://", "https://")):
-        raise Permanent(f"--url {url!r} is not a valid address such as http://host:9630")
+        raise Permanent(f"--url: expected a URL such as http://host:9630, found {url!r}")
     http = HttpClient(url.rstrip("/"), timeout=seconds, ca_file=str(remote.ca_file or ""))
     try:
         answer = await http.request("GET", path, headers=headers, params=params)
     finally:
         await http.close()
     if answer.status == 401:
-        raise Unauthorised(f"{url} needs a token; " + _TOKEN[bool(headers)])
+        raise Unauthorised(f"{url} {_TOKEN[bool(headers)]}")
     if answer.status in {403, 421}:
-        raise Unauthorised(f"{url} refused the request with {answer.status}: {_reason(answer.body)}")
+        raise Unauthorised(f"{url} rejected the request with HTTP {answer.status}: {_reason(answer.body)}")
     return answer
 
 
 def _reason(body: bytes) -> str:
     """Return the start of an error's body as one line; a proxy may have written it."""
-    return " ".join(plain(body[:300].decode(errors="replace")).split()) or "it gave no reason"
+    return " ".join(plain(body[:300].decode(errors="replace")).split()) or "no reason given"
 
 
 def _decoded(data: bytes, place: str) -> StatusDocument:
@@ -199,7 +199,8 @@ def _decoded(data: bytes, place: str) -> StatusDocument:
         return decode(data)
     except (msgspec.DecodeError, UnicodeDecodeError):
         by = written_by(data)
-        whose = f"a status of arc-monitor {by}, which" if by else "no status that"
+        origin = f"It was written by arc-monitor {by}. " if by else ""
         raise Permanent(
-            f"{place} holds {whose} this version ({__version__}) can't read; use the command of the daemon's version"
+            f"this CLI (version {__version__}) can't read the status from {place}. {origin}"
+            "Use the same version as the daemon"
         ) from None

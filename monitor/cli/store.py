@@ -14,9 +14,9 @@ if TYPE_CHECKING:
     from monitor.model.settings import StoreSettings
     from monitor.store.contents import Contents
 
-app = typer.Typer(cls=Group, help="Copy the daemon's stored state.", no_args_is_help=True)
+app = typer.Typer(cls=Group, help="Manage the daemon's stored state.", no_args_is_help=True)
 
-_PLACE = "FILE of SQLite, or kubernetes:NAMESPACE/NAME"
+_PLACE = "a SQLite file or kubernetes:NAMESPACE/NAME"
 _KUBERNETES = re.compile(r"kubernetes:([a-z0-9-]{1,63})/([a-z0-9-]{1,63})")
 
 
@@ -27,15 +27,27 @@ def _group() -> None:
 
 @app.command()
 def copy(
-    source: Annotated[str, typer.Argument(metavar="FROM", help=f"store to read: {_PLACE}")],
-    target: Annotated[str, typer.Argument(metavar="TO", help="store to write, in the same form; it must be empty")],
-    kubeconfig: Annotated[Path | None, typer.Option("--kubeconfig", help="default: as for kubectl")] = None,
-    context: Annotated[str, typer.Option("--context", help="context of the kubeconfig")] = "",
-    in_cluster: Annotated[bool, typer.Option("--in-cluster", help="use the pod's service account instead")] = False,
-    once: Annotated[bool, typer.Option("--once", help="succeed without copying if TO is not empty")] = False,
-    wait: Annotated[str, typer.Option("--wait", help="time to wait for a running daemon to stop, such as 5m")] = "",
+    source: Annotated[str, typer.Argument(metavar="FROM", help=f"Source store: {_PLACE}.")],
+    target: Annotated[str, typer.Argument(metavar="TO", help="Destination store, in the same format. Must be empty.")],
+    kubeconfig: Annotated[
+        Path | None, typer.Option("--kubeconfig", help="Path to the kubeconfig file. Default: the same as kubectl.")
+    ] = None,
+    context: Annotated[str, typer.Option("--context", metavar="NAME", help="Kubeconfig context to use.")] = "",
+    in_cluster: Annotated[
+        bool, typer.Option("--in-cluster", help="Use the pod's service account instead of a kubeconfig.")
+    ] = False,
+    once: Annotated[
+        bool, typer.Option("--once", help="If TO is not empty, skip the copy and exit successfully.")
+    ] = False,
+    wait: Annotated[
+        str,
+        typer.Option("--wait", metavar="DURATION", help="How long to wait for a running daemon to stop, such as 5m."),
+    ] = "",
 ) -> None:
-    """Copy fences, pauses, switches, history and requests into an empty store; FROM is not changed."""
+    """Copy the daemon's state into an empty store.
+
+    Copies pool state, pauses, switches, history and requests. The source is not modified.
+    """
     import asyncio
 
     from monitor.observe.clock import SystemClock
@@ -48,7 +60,7 @@ def copy(
     if old.kubernetes is None and new.kubernetes is None:
         refuse_options("both stores are files", kubeconfig=kubeconfig, context=context)
     if old == new:
-        raise UsageError(f"{source} is used for both stores; name another one to write")
+        raise UsageError(f"the source and destination are the same store: {source}")
     clock = SystemClock()
     if once and not asyncio.run(is_empty(new, clock)):
         typer.echo(f"{target} is not empty; nothing was copied")
@@ -57,7 +69,7 @@ def copy(
     before, after = asyncio.run(copy_store(old, new, clock, wait=limit))
     typer.echo(f"copied from {source} to {target}: {_summary(after)}")
     if lost := _left_out(before, after):
-        typer.echo(f"not copied, as too old or too large: {lost}")
+        typer.echo(f"skipped (too old or too large): {lost}")
 
 
 def _place(text: str, kubeconfig: Path | None, context: str, *, in_cluster: bool) -> "StoreSettings":

@@ -39,7 +39,7 @@ def duration(text: str, option: str) -> float:
     except ValueError as error:
         raise UsageError(f"{option}: {error}") from error
     if seconds <= 0:
-        raise UsageError(f"{option}: {text} is not above zero; expected a duration such as 30m or 2h")
+        raise UsageError(f"{option}: expected a duration greater than zero, such as 30m or 2h, found {text}")
     return seconds
 
 
@@ -95,7 +95,7 @@ def confirm() -> None:
         raise
     if not answer:
         typer.echo(err=True)
-        raise Refused("not-confirmed", "no confirmation, so nothing was changed; use --yes to skip the question")
+        raise Refused("not-confirmed", "no confirmation received, so nothing was changed. Use --yes to skip the prompt")
     if answer.strip().lower() not in {"y", "yes"}:
         raise Refused("not-confirmed", "nothing was changed")
 
@@ -108,15 +108,15 @@ def _wait_for(config: Path | None, request: Request, timeout: float) -> Request:
     try:
         return asyncio.run(_submit(settings, request, timeout))
     except KeyboardInterrupt:
-        typer.echo(f"\narc-monitor: no longer waiting; {_fate(request)}", err=True)
+        typer.echo(f"\narc-monitor: stopped waiting. {_fate(request)}", err=True)
         raise typer.Exit(Exit.NO_ANSWER) from None
 
 
 def _fate(request: Request) -> str:
     """Describe what happens to a stored request without an answer."""
     if request.dry_run:
-        return f"request {request.id} only asks for a plan and changes nothing"
-    return f"request {request.id} stays in the store, and the leader will carry it out; see arc-monitor history"
+        return f"Request {request.id} is a dry run and won't change anything."
+    return f"Request {request.id} is still in the store, and the leader will process it. See arc-monitor history."
 
 
 def operator(given: str = "") -> str:
@@ -210,7 +210,11 @@ async def _alive(store: "Store") -> bool:
 def _answer(request: Request, output: Output) -> None:
     """Print the answer and exit with its status."""
     if request.state in {RequestState.NEW, RequestState.RUNNING} and not _scheduled(request):
-        typer.echo(f"arc-monitor: no answer in time; is the daemon running and leading? {_fate(request)}", err=True)
+        typer.echo(
+            "arc-monitor: timed out waiting for the daemon. Check that it is running and is the leader."
+            f" {_fate(request)}",
+            err=True,
+        )
         raise typer.Exit(Exit.NO_ANSWER)
     code = Exit.OK if _scheduled(request) else BY_CODE.get(request.code, Exit.REFUSED)
     if output is Output.TABLE:

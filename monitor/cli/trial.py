@@ -30,15 +30,17 @@ def register(app: typer.Typer) -> None:
 
 
 def trial(
-    connection: Annotated[str, typer.Argument(help="GitHub connection; needed if there are several")] = "",
+    connection: Annotated[str, typer.Argument(help="GitHub connection to test. Required if there are several.")] = "",
     config: ConfigOption = None,
     yes: YesOption = False,
     dry_run: DryRunOption = False,
     output: OutputOption = Output.TABLE,
 ) -> None:
-    """Test what a failover assumes against your GitHub, with a scratch runner group. It changes none of your groups.
+    """Verify that your GitHub behaves the way failover expects.
 
-    Exit status 7 if an assumption is contradicted, 8 if one was not tested, 1 if something could not be removed.
+    Uses a temporary runner group. Your existing groups are not changed.
+
+    Exits with code 7 if an assumption is wrong, 8 if one couldn't be tested, or 1 if cleanup failed.
     """
     import asyncio
     import secrets
@@ -51,9 +53,9 @@ def trial(
     access, workflow = _subject(settings, connection)
     name = f"arc-monitor-trial-{secrets.token_hex(4)}"
     typer.echo(
-        f"The trial creates a runner group and a scale set named {name} at {access.url.url}.\n"
-        f"It queues up to 15 runs of {workflow.file} in {workflow.repository}, which get no runner.\n"
-        "It takes a few minutes. At the end, or after Ctrl-C, it cancels the runs and deletes both.",
+        f"The trial will create a runner group and a scale set named {name} at {access.url.url}.\n"
+        f"It will queue up to 15 runs of {workflow.file} in {workflow.repository}. They won't get a runner.\n"
+        "This takes a few minutes. When it finishes, or on Ctrl-C, it cancels the runs and deletes what it created.",
         err=not dry_run,
     )
     if dry_run:
@@ -81,16 +83,20 @@ def _subject(settings: "Settings", connection: str) -> tuple["GitHubAccess", "Ca
     names = list(settings.connections)
     name = connection or (names[0] if len(names) == 1 else "")
     if name not in names:
-        raise UsageError(f"name one connection: {', '.join(names)}")
+        raise UsageError(f"specify a connection: {', '.join(names)}")
     if settings.kill_switch_file and Path(settings.kill_switch_file).exists():
-        raise Refused("kill-switch", f"{settings.kill_switch_file} exists, so nothing is written to GitHub")
+        raise Refused("kill-switch", f"writes to GitHub are disabled because {settings.kill_switch_file} exists")
     access = settings.connections[name]
     if access.url.scope is not Scope.ORGANIZATION:
-        raise Refused("no-trial", f"the trial tests an organisation's runner groups, and {name} is no organisation")
+        raise Refused(
+            "no-trial", f"the trial only works with an organisation's runner groups, and {name} is not an organisation"
+        )
     pools = (pool for pool in settings.fleet.pools.values() if pool.connection == name)
     workflow = next((pool.canary_workflow for pool in pools if pool.canary_workflow), None)
     if workflow is None:
-        raise Refused("no-trial", f"no pool of {name} has a canary_workflow; arc-monitor setup writes one")
+        raise Refused(
+            "no-trial", f"no pool on connection {name} has a canary_workflow; run arc-monitor setup to generate one"
+        )
     return access, workflow
 
 

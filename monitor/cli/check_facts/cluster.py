@@ -97,7 +97,7 @@ async def _version(transport: KubeTransport, clock: Clock, skews: list[float]) -
     try:
         return f"Kubernetes {msgspec.json.decode(answer.body, type=_Version).git_version}"
     except (msgspec.DecodeError, UnicodeDecodeError):
-        raise Permanent("/version was answered by a server that is not a Kubernetes API server") from None
+        raise Permanent("unexpected response from /version; this is not a Kubernetes API server") from None
 
 
 def _skew(answer: KubeAnswer, now: float) -> Iterator[float]:

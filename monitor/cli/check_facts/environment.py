@@ -29,7 +29,7 @@ TIMEOUTS = 3.0
 
 T = TypeVar("T")
 
-_LATE = "no answer in time"
+_LATE = "timed out"
 
 
 async def in_time(work: Awaitable[T], limit: float) -> T | None:
@@ -125,7 +125,7 @@ async def _management(access: ManagementAccess, request_timeout: float) -> str:
         await transport.close()
     denied = [f"{verb} {resource}" for (verb, _, resource), yes in zip(_NEEDED, allowed, strict=True) if not yes]
     if denied:
-        raise Unauthorised(f"{access}: the user may not {', '.join(denied)} in namespace {access.namespace}")
+        raise Unauthorised(f"{access}: missing permissions in namespace {access.namespace}: {', '.join(denied)}")
     return f"{access}: all required permissions are granted"
 
 
@@ -139,11 +139,11 @@ async def _may(transport: ManagementTransport, access: ManagementAccess, verb: s
     }
     answer = await transport.send("POST", _REVIEWS, {}, msgspec.json.encode(review))
     if answer.status in {401, 403}:
-        raise Unauthorised(f"{access}: {answer.status}: the credentials are not accepted")
+        raise Unauthorised(f"{access}: credentials rejected (HTTP {answer.status})")
     try:
         return msgspec.json.decode(answer.body, type=_Review).status.allowed
     except (msgspec.DecodeError, UnicodeDecodeError):
-        raise Permanent(f"{access}: {answer.status}: the response does not list our permissions") from None
+        raise Permanent(f"{access}: unexpected response to the permission check (HTTP {answer.status})") from None
 
 
 def _file(path: Path) -> Tried:
@@ -152,16 +152,16 @@ def _file(path: Path) -> Tried:
         folder = next((one for one in path.parents if one.exists()), Path("/"))
         there = [path] if path.exists() else []
     except PermissionError as error:
-        return Tried(False, f"{error.filename} is closed to the user that runs this check")
+        return Tried(False, f"the current user can't access {error.filename}")
     if not folder.is_dir():
-        return Tried(False, f"{folder} is not a folder")
+        return Tried(False, f"{folder} is not a directory")
     denied = [one for one in (*there, folder) if not os.access(one, os.W_OK)]
     if denied:
-        return Tried(False, f"{path} can't be written: no write permission for {denied[0]}")
+        return Tried(False, f"can't write {path}: no write permission for {denied[0]}")
     free = shutil.disk_usage(folder).free
     if free < LEAST_SPACE:
-        return Tried(False, f"{path}: its disk has {free // 1024**2} MB left")
-    state = "exists" if there else "will be created at the first start"
+        return Tried(False, f"{path}: only {free // 1024**2} MB of disk space left")
+    state = "exists" if there else "will be created on first start"
     return Tried(True, f"{path} {state}, {free // 1024**2} MB free")
 
 
@@ -205,10 +205,10 @@ async def _alertmanager(settings: Settings, access: AlertmanagerAccess, url: str
     finally:
         await http.close()
     if answer.status in {401, 403}:
-        raise Unauthorised(f"it answers {answer.status}: the token, user or certificate is not accepted")
+        raise Unauthorised(f"credentials or client certificate rejected (HTTP {answer.status})")
     if answer.status != 200:
-        raise Permanent(f"it answers {answer.status}: is this an Alertmanager?")
-    return "it answers"
+        raise Permanent(f"unexpected HTTP {answer.status}; check that this is an Alertmanager URL")
+    return "reachable"
 
 
 async def _web(settings: Settings, seams: Seams, limit: float) -> Tried:
@@ -219,17 +219,17 @@ async def _web(settings: Settings, seams: Seams, limit: float) -> Tried:
         return Tried(False, unusable)
     why = await asyncio.to_thread(_taken, web)
     if not why:
-        return Tried(True, f"{address} is free")
+        return Tried(True, f"{address} is available")
     host = {"0.0.0.0": "127.0.0.1", "::": "[::1]"}.get(web.host, web.host)  # noqa: S104 - asked, not listened on
     if web.cert_file:
-        return Tried(True, f"{address} is in use with TLS, so it is unknown by which program")
+        return Tried(True, f"{address} is in use; with TLS enabled, the check can't tell whether it's arc-monitor")
     http = seams.http(f"http://{host}:{web.port}", settings.fleet.timing.request_timeout, TlsFiles())
     try:
         answer = await in_time(http.request("GET", "/api/v1/openapi.json", headers=_token(web)), limit)
     finally:
         await http.close()
     if answer is not None and b"arc-monitor" in answer.body:
-        return Tried(True, f"a daemon answers at {address}")
+        return Tried(True, f"arc-monitor is already listening on {address}")
     return Tried(False, f"{address}: {why}")
 
 
@@ -263,5 +263,5 @@ def _taken(web: WebSettings) -> str:
         try:
             probe.bind((web.host, web.port))
         except OSError as error:
-            return error.strerror or "it can't be bound"
+            return error.strerror or "can't bind to this address"
     return ""

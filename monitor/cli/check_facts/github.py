@@ -66,14 +66,16 @@ async def _inputs(client: GitHubClient, workflow: CanaryWorkflow) -> str:
         taken = await read_inputs(client, workflow)
     except MonitorError as error:
         raise Transient(
-            f"its file at {workflow.ref} could not be read: {error}", cause=UnknownCause.UNREADABLE
+            f"can't read the workflow file at {workflow.ref}: {error}", cause=UnknownCause.UNREADABLE
         ) from error
     if taken is None:
-        raise Refused("not-by-hand", f"at {workflow.ref} it has no workflow_dispatch")
+        raise Refused("not-by-hand", f"the workflow has no workflow_dispatch trigger at {workflow.ref}")
     missing = [name for name in INPUTS if name not in taken]
     if missing:
-        raise Refused("inputs", f"at {workflow.ref} its workflow_dispatch has no input {' and no '.join(missing)}")
-    return f"at {workflow.ref} it takes {' and '.join(INPUTS)}"
+        raise Refused(
+            "inputs", f"the workflow at {workflow.ref} is missing workflow_dispatch inputs: {', '.join(missing)}"
+        )
+    return f"the workflow at {workflow.ref} accepts {' and '.join(INPUTS)}"
 
 
 async def right(client: GitHubClient, scopes: tuple[str, ...] | None) -> str:
@@ -87,16 +89,17 @@ async def right(client: GitHubClient, scopes: tuple[str, ...] | None) -> str:
     if granted is not None:
         if granted.get("actions") != "write":
             raise Unauthorised(
-                f"the installation has actions={granted.get('actions', 'none')}; required is actions=write"
+                f"the App installation has actions={granted.get('actions', 'none')} but needs actions=write"
             )
-        return "the installation has actions=write"
+        return "the App installation has actions=write"
     if scopes is None:
         raise Transient(
-            "unknown until the first run: GitHub does not show this token's permissions", cause=UnknownCause.UNREADABLE
+            "can't be verified until the first run, because GitHub doesn't expose this token's permissions",
+            cause=UnknownCause.UNREADABLE,
         )
     if not _SCOPES & {*scopes}:
-        raise Unauthorised(f"the token has the scopes {', '.join(scopes) or 'none'}; required is repo")
-    return f"the token has the scope {', '.join(sorted(_SCOPES & {*scopes}))}"
+        raise Unauthorised(f"the token needs the repo scope (current scopes: {', '.join(scopes) or 'none'})")
+    return f"the token has the required scope ({', '.join(sorted(_SCOPES & {*scopes}))})"
 
 
 _EXPIRY_HEADER = "github-authentication-token-expiration"
@@ -151,7 +154,7 @@ async def connection_facts(
             hourly=(counted, sum(cost.free for cost in costs)),
         )
         if seen is None or seen.signal.answer is not Answer.OK:
-            quiet = Tried(None, "not tried: GitHub does not respond")
+            quiet = Tried(None, "skipped because the GitHub API check failed")
             sentinels = dict.fromkeys(full_names(access), quiet)
             return replace(facts, sentinels=sentinels, service=quiet if access.actions_service else None)
         used = {member.gate.group.casefold() for pool in pools if pool.connection == name for member in pool.members}
@@ -248,16 +251,16 @@ async def _write_proof(client: GitHubClient, access: GitHubAccess) -> str:
         return shown
     if access.app is not None:
         await client.token_kind(Rights.WRITE)
-        return "GitHub issues the App a token with write permission for self-hosted runners"
+        return "the App has write access to self-hosted runners"
     scopes = _scopes(await client.look(f"{access.url.path}/actions/runners?per_page=1"))
     if scopes is not None:
         wanted = _ADMIN[access.url.scope]
         if not wanted.intersection(scopes):
             found = ", ".join(scopes) or "none"
-            raise Unauthorised(f"the token has the scopes {found}; required is {' or '.join(sorted(wanted))}")
-        return f"the token has the scope {', '.join(sorted(wanted.intersection(scopes)))}"
+            raise Unauthorised(f"the token needs the {' or '.join(sorted(wanted))} scope (current scopes: {found})")
+        return f"the token has the required scope ({', '.join(sorted(wanted.intersection(scopes)))})"
     await client.mint(token_path(access.url), RegistrationTokenShape, fresh=True)
-    return "GitHub issues a registration token, which needs write permission for self-hosted runners"
+    return "the token has write access to self-hosted runners (verified by requesting a registration token)"
 
 
 async def _variables_proof(client: GitHubClient, access: GitHubAccess) -> str:
@@ -267,20 +270,20 @@ async def _variables_proof(client: GitHubClient, access: GitHubAccess) -> str:
     if granted is not None:
         if granted.get(wanted) != "write":
             raise Unauthorised(
-                f"the installation has {wanted}={granted.get(wanted, 'none')}; required is {wanted}=write"
+                f"the App installation has {wanted}={granted.get(wanted, 'none')} but needs {wanted}=write"
             )
-        return f"the installation has {wanted}=write"
+        return f"the App installation has {wanted}=write"
     if _scopes(await client.look(f"{access.url.path}/actions/runners?per_page=1")) is not None:
         return ""
     raise Transient(
-        f"unknown until the first write: GitHub does not show whether it has {wanted}=write",
+        f"can't be verified until the first write, because GitHub doesn't expose whether the token has {wanted}=write",
         cause=UnknownCause.UNREADABLE,
     )
 
 
 async def _runs(client: GitHubClient, name: str) -> str:
     reply = await client.get(f"/repos/{name}/actions/runs", {"per_page": 1}, fresh=True, shape=_Runs)
-    return f"its {reply.data.total_count} runs can be read"
+    return f"workflow runs are readable ({reply.data.total_count} found)"
 
 
 async def _renamed(client: GitHubClient, named: Iterable[str], limit: float) -> dict[str, str]:
@@ -330,18 +333,20 @@ def _service(seen: GitHubObservation, parked: set[str]) -> Tried:
     """Return the poll's result for the Actions service. A scale set in a parking group belongs to a shut gate."""
     signal = seen.service
     if signal is None:
-        return Tried(None, "no pool of this connection has a scale set")
+        return Tried(None, "no pool on this connection has a scale set")
     if signal.answer is not Answer.OK:
         reasons = "; ".join(gap.reason for gap in seen.gaps if gap.part == "scale_sets")
         ours = signal.answer is Answer.UNKNOWN and signal.cause not in {UnknownCause.UNAUTHORISED, UnknownCause.LOCAL}
         return Tried(None if ours else False, reasons or signal.detail)
     read = seen.scale_sets or ()
     astray = [one for one in read if one.elsewhere and one.elsewhere.casefold() not in parked]
-    wrong = [f"it has no scale set {one.name} in {one.group}" for one in read if one.found is None]
-    wrong += [f"it has {one.name} in {one.elsewhere}, not in {one.group}" for one in astray]
+    wrong = [f"scale set {one.name} not found in runner group {one.group}" for one in read if one.found is None]
+    wrong += [f"scale set {one.name} is in runner group {one.elsewhere} instead of {one.group}" for one in astray]
     unread = [gap.reason for gap in seen.gaps if gap.part == "scale_sets"]
     if wrong:
         return Tried(False, "; ".join(wrong))
     return (
-        Tried(None, "; ".join(unread)) if unread else Tried(True, f"it has all {len(read)} scale sets in their groups")
+        Tried(None, "; ".join(unread))
+        if unread
+        else Tried(True, f"every scale set is in the expected runner group ({len(read)} checked)")
     )
