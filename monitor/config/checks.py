@@ -40,7 +40,7 @@ def store_flaws(root: Root, document: Document) -> Iterator[Flaw]:
     if section is None:
         return
     if root.store.sqlite is not None:
-        yield _flaw(document, ("store", "sqlite"), "can't be combined with store.kubernetes; expected one of the two")
+        yield _flaw(document, ("store", "sqlite"), "can't be combined with store.kubernetes; remove one of them")
     yield from _reaches(section, document)
     yield from _lease(root, document)
 
@@ -49,7 +49,7 @@ def _reaches(section: KubernetesStoreSection, document: Document) -> Iterator[Fl
     if section.in_cluster and (section.kubeconfig or section.context):
         key = "kubeconfig" if section.kubeconfig else "context"
         loc = ("store", "kubernetes", key)
-        yield _flaw(document, loc, "can't be combined with in_cluster: true; expected one of the two")
+        yield _flaw(document, loc, "can't be combined with in_cluster: true; remove one of them")
 
 
 def _lease(root: Root, document: Document) -> Iterator[Flaw]:
@@ -63,9 +63,9 @@ def _lease(root: Root, document: Document) -> Iterator[Flaw]:
         yield Flaw(
             document.place(loc),
             loc,
-            "with store.kubernetes the lease is renewed after a sixth of its duration"
-            f" ({format_duration(round(renewal, 3))}) and two requests of {format_duration(timeout)} must fit in"
-            f" addition; expected lease: {format_duration(needed)} or more, or a shorter request_timeout",
+            "the lease is too short for store.kubernetes. It must cover one renewal interval"
+            f" ({format_duration(round(renewal, 3))}, a sixth of the lease) plus two requests of"
+            f" {format_duration(timeout)}. Set lease to {format_duration(needed)} or more, or shorten request_timeout",
         )
 
 
@@ -101,7 +101,7 @@ def variables(document: Document) -> Iterator[Flaw]:
     for loc, text in _texts(document.value, ()):
         # Show only its name: the rest of the text may contain a secret.
         if found := _VARIABLE.search(text):
-            message = f"variables are not expanded; write the value of ${found[1] or found[2]}"
+            message = f"variables are not expanded; replace ${found[1] or found[2]} with its value"
             yield Flaw(document.place(loc), loc, message)
 
 
@@ -147,24 +147,25 @@ class _Check:
             if url.scope is Scope.ENTERPRISE and section.app is not None:
                 yield self.flaw(
                     (*loc, "app"),
-                    "GitHub does not allow Apps to manage an enterprise's runners; expected token_file or token_env"
-                    " with a classic token that has manage_runners:enterprise",
+                    "GitHub Apps can't manage enterprise runners. Use token_file or token_env with a classic token"
+                    " that has the manage_runners:enterprise scope",
                     key=True,
                 )
             other = seen.setdefault((url.host, url.path.casefold()), name)
             if other != name:
                 level = _LEVEL[url.scope]
                 yield self.flaw(
-                    (*loc, "url"), f"'{other}' is the same {level}; expected one connection for each {level}"
+                    (*loc, "url"),
+                    f"connection '{other}' already points to this {level}; use one connection per {level}",
                 )
 
     def _credentials(self, loc: Loc, section: GitHubSection) -> Iterator[Flaw]:
         given = [key for key in ("token_file", "token_env", "app") if getattr(section, key) is not None]
         if not given:
-            yield self.flaw(loc, "no credentials; expected one of token_file, token_env and app", key=True)
+            yield self.flaw(loc, "no credentials; set token_file, token_env or app", key=True)
         elif len(given) > 1:
             yield self.flaw(
-                (*loc, given[1]), f"expected one kind of credentials, found {' and '.join(given)}", key=True
+                (*loc, given[1]), f"only one type of credentials is allowed, found {' and '.join(given)}", key=True
             )
 
     def _sentinels(self, loc: Loc, section: GitHubSection, url: GitHubUrl) -> Iterator[Flaw]:
@@ -175,9 +176,9 @@ class _Check:
         owner, slash, _ = repository.rpartition("/")
         if url.scope is Scope.ENTERPRISE:
             if not slash:
-                yield self.flaw(loc, f"'{repository}' has no organisation; expected owner/name")
+                yield self.flaw(loc, f"'{repository}' is missing the organisation; expected owner/name")
         elif slash and owner.casefold() != url.owner.casefold():
-            yield self.flaw(loc, f"'{repository}' is not a repository of the organisation '{url.owner}'")
+            yield self.flaw(loc, f"'{repository}' doesn't belong to organisation '{url.owner}'")
 
     def names(self) -> Iterator[Flaw]:
         """Check that pools, clusters and regions have different names, as commands accept all of them."""
@@ -188,18 +189,18 @@ class _Check:
             if region != spelt:
                 yield self.flaw(
                     ("clusters", name, "region"),
-                    f"'{region}' is written '{spelt}' in clusters.{first}; expected one spelling, or another name",
+                    f"'{region}' is spelled '{spelt}' in clusters.{first}; use the same spelling, or a different name",
                 )
             if region != name and region in self.root.clusters:
                 yield self.flaw(
                     ("clusters", name, "region"),
-                    f"'{region}' is also a cluster, so commands could not refer to the region; expected another name",
+                    f"'{region}' is also a cluster name, so commands would be ambiguous; rename the region",
                 )
         for name in self.root.pools:
             if name in self.root.clusters or regions.get(name.casefold(), ("",))[0] == name:
                 what = "cluster" if name in self.root.clusters else "region"
                 yield self.flaw(
-                    ("pools", name), f"a {what} has the same name, and commands accept both; expected another name",
+                    ("pools", name), f"a {what} has the same name, so commands would be ambiguous; rename one of them",
                     key=True,
                 )  # fmt: skip
 
@@ -210,15 +211,13 @@ class _Check:
             loc = ("clusters", name)
             if section.in_cluster and (section.kubeconfig or section.context):
                 key = "kubeconfig" if section.kubeconfig else "context"
-                yield self.flaw(
-                    (*loc, key), "can't be combined with in_cluster: true; expected one of the two", key=True
-                )
+                yield self.flaw((*loc, key), "can't be combined with in_cluster: true; remove one of them", key=True)
             other = seen.setdefault(_reach(section), name)
             if other != name:
                 yield self.flaw(
                     loc,
-                    f"has the same kubeconfig and context as '{other}', so it is the same cluster; expected its own"
-                    " kubeconfig or context",
+                    f"same kubeconfig and context as cluster '{other}'; each cluster needs its own kubeconfig or"
+                    " context",
                     key=True,
                 )
 
@@ -235,7 +234,7 @@ class _Check:
         known = self.written("github")
         if pool.github is None:
             if len(known) > 1:
-                yield self.flaw((*loc, "github"), f"is missing; expected one of {', '.join(known)}", key=True)
+                yield self.flaw((*loc, "github"), f"missing key; expected one of {', '.join(known)}", key=True)
                 return
         elif pool.github not in known:
             yield self.unknown((*loc, "github"), "connection", pool.github, known)
@@ -254,7 +253,10 @@ class _Check:
         """Check that the repository of a canary workflow has access to shut members."""
         repository = (pool.canary_workflow or "").partition("/")[0]
         if repository and repository not in {each.rpartition("/")[2] for each in pool.canary_repositories}:
-            message = f"'{repository}' is not in the pool's canary_repositories, so its jobs would not be accepted"
+            message = (
+                f"'{repository}' is not in the pool's canary_repositories, so its jobs can't run on a standby; add it"
+                " there"
+            )
             yield self.flaw((*loc, "canary_workflow"), message)
 
     def _members(self, loc: Loc, pool: PoolSection) -> Iterator[Flaw]:
@@ -265,7 +267,9 @@ class _Check:
             if member.cluster not in known:
                 yield self.unknown(where, "cluster", member.cluster, known)
             elif member.cluster in seen:
-                yield self.flaw(where, f"the pool already has a member in '{member.cluster}'; expected one per cluster")
+                yield self.flaw(
+                    where, f"the pool already has a member in '{member.cluster}'; only one per cluster is allowed"
+                )
             seen.add(member.cluster)
 
     def _movable(self, loc: Loc, pool: PoolSection) -> Iterator[Flaw]:
@@ -275,17 +279,20 @@ class _Check:
             return
         where = (*loc, "mode") if "mode" in pool.model_fields_set else loc
         if mode is Mode.AUTO and len(pool.members) < 2 and pool.last_resort is None:
-            yield self.flaw(where, "auto needs at least two members; with one there is no target for a switch")
+            yield self.flaw(
+                where, "auto mode requires at least two members, so that there is a standby to fail over to"
+            )
         elif mode is Mode.AUTO and policy["serve"] is Serve.ONE and not any(member.eligible for member in pool.members):
-            yield self.flaw(where, "auto needs an eligible member, but all have eligible: false")
+            yield self.flaw(where, "auto mode requires an eligible member, but all members have eligible: false")
         seen: dict[str, MemberSection] = {}
         for index, member in enumerate(pool.members if pool.gate is GateStrategy.RUNNER_GROUP_ACCESS else ()):
             other = seen.setdefault(group_name_of(member).casefold(), member)
             if other is not member and not _same_set(other, member):
                 yield self.flaw(
                     (*loc, "members", index, "runner_group"),
-                    f"'{member.runner_group}' also serves '{other.cluster}': members behind one runner group open"
-                    f" and shut together, so mode {mode} can't switch between them; expected one group each",
+                    f"runner group '{member.runner_group}' is also used in '{other.cluster}'. Members of one group"
+                    f" open and close together, so {mode} mode can't switch between them. Give each member its own"
+                    " runner group",
                 )
 
     def identities(self) -> Iterator[Flaw]:
@@ -302,8 +309,8 @@ class _Check:
                 if spelt != name:
                     yield self.flaw(
                         (*loc, "runner_group"),
-                        f"'{member.runner_group}' is written '{spelt}' in {dotted(first)}; expected one spelling, as on"
-                        " GitHub",
+                        f"'{member.runner_group}' is spelled '{spelt}' in {dotted(first)}; use the same spelling as on"
+                        " GitHub in both places",
                     )
                 holder = sets.setdefault((connection, group, scale_set_of(pool_name, member).casefold()), loc)
                 if holder != loc:
@@ -316,15 +323,14 @@ class _Check:
         if distinct and holder[:2] == loc[:2]:
             return
         why = (
-            "expected each scale set in one pool"
+            "A scale set can only belong to one pool"
             if same_cluster
-            else "GitHub identifies a scale set by runner group and name and allows one session for it: with both"
-            " installed, one listener is always refused (409, already has an active session). Give each cluster its"
-            " own runner group with the steps that 'arc-monitor check --all-contexts' prints, not by editing"
-            " spec.runnerGroup"
+            else "GitHub allows one session per runner group and name, so one listener will always be rejected (409,"
+            " already has an active session). Give each cluster its own runner group by following the steps from"
+            " 'arc-monitor check --all-contexts'. Don't edit spec.runnerGroup"
         )
-        what = f"scale set '{name}' in runner group '{group_name_of(member)}' is also {dotted(holder)}"
-        yield self.flaw(loc, f"{what}: {why}", key=True)
+        what = f"scale set '{name}' in runner group '{group_name_of(member)}' is already used by {dotted(holder)}"
+        yield self.flaw(loc, f"{what}. {why}", key=True)
 
     def timing(self) -> Iterator[Flaw]:
         """Check that the lease covers a poll and two requests (Patroni's rule), and freshness covers a poll."""
@@ -333,28 +339,31 @@ class _Check:
         if needed > timing.lease:
             yield self.flaw(
                 self._newest(section, "lease", "poll", "request_timeout"),
-                f"poll + 2 x request_timeout is {format_duration(timing.poll)} + 2 x"
-                f" {format_duration(timing.request_timeout)} = {format_duration(needed)}, more than the lease of"
-                f" {format_duration(timing.lease)}: slow responses would cost leadership; expected lease:"
-                f" {format_duration(needed)} or more, or a shorter poll or request_timeout",
+                f"the lease ({format_duration(timing.lease)}) is shorter than poll + 2 x request_timeout"
+                f" ({format_duration(timing.poll)} + 2 x {format_duration(timing.request_timeout)} ="
+                f" {format_duration(needed)}). Slow responses could cause a loss of leadership. Set lease to"
+                f" {format_duration(needed)} or more, or shorten poll or request_timeout",
             )
         if timing.freshness <= timing.poll:
             yield self.flaw(
                 self._newest(section, "freshness", "poll"),
                 f"freshness ({format_duration(timing.freshness)}) must be longer than poll"
-                f" ({format_duration(timing.poll)}), or all data are outdated before the next poll",
+                f" ({format_duration(timing.poll)}), or data will go stale before the next poll",
             )
 
     def addresses(self) -> Iterator[Flaw]:
         """Check that each server has its own address, and that only operators with a token can act."""
         web, hook = self.root.web, self.root.webhook
         if web.metrics_listen is not None and web.metrics_listen == web.listen:
-            yield self.flaw(("web", "metrics_listen"), "is the same as listen; expected another address, or none")
+            yield self.flaw(
+                ("web", "metrics_listen"), "same address as web.listen; use a different address, or remove this key"
+            )
         if hook.secret_file is not None and hook.listen in {web.listen, web.metrics_listen}:
-            yield self.flaw(("webhook", "listen"), "is also the address of 'web'; expected another one")
+            yield self.flaw(("webhook", "listen"), "address already used in the 'web' section; use a different one")
         if web.actions and web.token_file is None:
             yield self.flaw(
-                ("web", "actions"), "needs web.token_file: without a token, every reader could switch pools"
+                ("web", "actions"),
+                "requires web.token_file; without it, anyone who can open the page could switch pools",
             )
 
     def receivers(self) -> Iterator[Flaw]:
@@ -364,9 +373,7 @@ class _Check:
             (("notify", "webhook"), self.root.notify.webhook),
         ):
             if section is not None and section.basic_auth is not None and section.token_file is not None:
-                yield self.flaw(
-                    (*loc, "basic_auth"), "expected one kind of credentials, found token_file too", key=True
-                )
+                yield self.flaw((*loc, "basic_auth"), "can't be combined with token_file; remove one of them", key=True)
 
     def _newest(self, section: TimingSection, *keys: str) -> Loc:
         written = [key for key in keys if key in section.model_fields_set]
@@ -396,18 +403,18 @@ def _timing(settings: Settings) -> Iterator[str]:
     if timing.request_timeout > timing.poll:
         yield (
             f"timing.request_timeout: {format_duration(timing.request_timeout)} is longer than poll"
-            f" ({format_duration(timing.poll)}); a poll that runs into it skips the next one"
+            f" ({format_duration(timing.poll)}), so a request that times out causes the next poll to be skipped"
         )
     if timing.freshness < timing.poll + timing.request_timeout:
         yield (
             f"timing.freshness: {format_duration(timing.freshness)} is shorter than poll + request_timeout"
-            f" ({format_duration(timing.poll + timing.request_timeout)}); a late response is outdated before it"
-            " counts, so a hanging API server or GitHub is unknown and never unreachable"
+            f" ({format_duration(timing.poll + timing.request_timeout)}). Data goes stale before a request times out,"
+            " so a hung API server or GitHub shows as unknown instead of unreachable"
         )
     if timing.quiet_start < timing.lease + timing.request_timeout:
         yield (
-            f"timing.quiet_start: {format_duration(timing.quiet_start)} is shorter than lease + request_timeout; a new"
-            " leader may act while a request of the old one is still in progress"
+            f"timing.quiet_start: {format_duration(timing.quiet_start)} is shorter than lease + request_timeout, so a"
+            " new leader could act while the previous leader still has a request in flight"
         )
 
 
@@ -418,8 +425,8 @@ def _status_page(settings: Settings) -> Iterator[str]:
     for name, access in settings.connections.items():
         if access.url.host.endswith(".ghe.com"):
             yield (
-                f"status_page.url: {page} covers github.com and not {access.url.host} (connection '{name}'); set it to"
-                " the address of that tenant's page, or to ''"
+                f"status_page.url: {page} covers github.com, not {access.url.host} (connection '{name}'). Set it to"
+                " that tenant's status page, or to '' to disable it"
             )
 
 
@@ -428,9 +435,9 @@ def _web(web: WebSettings) -> Iterator[str]:
         return
     if not web.token_file:
         if not web.local_only:
-            yield "web: no token_file; anyone who can reach the address can read names of clusters and repositories"
+            yield "web: token_file is not set, so anyone who can reach the address can see cluster and repository names"
     elif not web.cert_file:
-        yield "web.token_file: without web.tls a token crosses the network in plain text unless your proxy speaks TLS"
+        yield "web.token_file: web.tls is not set, so tokens are sent in plain text unless a proxy terminates TLS"
 
 
 def _pools(settings: Settings) -> Iterator[str]:
@@ -440,15 +447,15 @@ def _pools(settings: Settings) -> Iterator[str]:
         where = f"pools.{pool.name}"
         if not settings.connections[pool.connection].sentinel_repositories:
             yield (
-                f"{where}: connection '{pool.connection}' has no sentinel_repositories; without them or webhooks,"
-                " queued jobs are unknown while a cluster is unreachable"
+                f"{where}: connection '{pool.connection}' has no sentinel_repositories. Without them or webhooks,"
+                " queued jobs can't be seen while a cluster is unreachable"
             )
         # With a variable as the gate, a workflow can always name the parked scale set itself.
         if not pool.canary_repositories and not pool.members[0].gate.variable:
-            yield f"{where}: no canary_repositories; a parked member can't be tested before it is needed"
+            yield f"{where}: canary_repositories is not set, so a closed standby can't be tested before you need it"
         regions = {settings.fleet.clusters[member.cluster].region for member in pool.members}
         if len(pool.members) > 1 and len(regions) == 1:
-            yield f"{where}: every member is in region '{regions.pop()}'; they fail together"
+            yield f"{where}: all members are in region '{regions.pop()}', so a regional outage would take them all down"
         yield from _pace(pool, where, settings.fleet.timing.poll)
 
 
@@ -457,13 +464,13 @@ def _pace(pool: Pool, where: str, poll: float) -> Iterator[str]:
     if policy.clear_after < policy.confirm_after:
         yield (
             f"{where}: clear_after ({format_duration(policy.clear_after)}) is shorter than confirm_after"
-            f" ({format_duration(policy.confirm_after)}); a flapping member soon counts as healthy again"
+            f" ({format_duration(policy.confirm_after)}), so a flapping member may be marked healthy too soon"
         )
     readings = policy.confirm_readings * poll
     if readings > policy.confirm_after:
         yield (
-            f"{where}: {policy.confirm_readings} readings take {format_duration(readings)}, longer than confirm_after"
-            f" ({format_duration(policy.confirm_after)}), which therefore has no effect"
+            f"{where}: confirm_after ({format_duration(policy.confirm_after)}) has no effect, because confirm_readings"
+            f" ({policy.confirm_readings}) takes {format_duration(readings)} at the current poll interval"
         )
     if policy.serve is Serve.ONE and sum(place.eligible for place in pool.places) < 2:
-        yield f"{where}: fewer than two members are eligible; a switch could not be reversed"
+        yield f"{where}: fewer than two members are eligible, so a switch couldn't be reversed"

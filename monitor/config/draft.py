@@ -41,11 +41,12 @@ _REGIONS = (
     re.compile(r"\.([a-z0-9]+)\.azmk8s\.io\b"),  # AKS names a context after the cluster alone
 )
 _HEADER = """\
-# arc-monitor's configuration, written for the clusters that were found. Mode observe changes nothing.
+# arc-monitor configuration, generated from your clusters. Pools start in observe mode (monitoring only).
 #
-# 'arc-monitor run' reads this file, 'arc-monitor check' tests all connections and permissions, and
-# 'arc-monitor config example' explains every key."""
-_QUESTIONS = "#\n# Lines that begin with '# ?' mark missing information."
+# 'arc-monitor check' tests connections and permissions.
+# 'arc-monitor run' starts the daemon.
+# 'arc-monitor config example' documents every key."""
+_QUESTIONS = "#\n# Lines that begin with '# ?' need your input."
 
 
 @dataclass(frozen=True, slots=True)
@@ -284,13 +285,13 @@ def _join(pool: _Pool, member: _Member) -> None:
     """Add a member, or a comment on why it can't be one."""
     here = next((one for one in pool.members if one.cluster == member.cluster), None)
     twin = next((one for one in pool.members if one.group.casefold() == member.group.casefold()), None)
-    group = f"runner group {member.group}" if member.group else "the same repository"
+    group = f"the same runner group ({member.group})" if member.group else "the same repository"
     if twin is not None:
-        where = "twice in" if twin is here else f"in {twin.cluster} and in"
+        where = "twice in" if twin is here else f"in both {twin.cluster} and"
         pool.questions.append(
-            f"{member.scale_set} is installed {where} {member.cluster} for {group}, and GitHub allows one listener for"
-            " both. Give each cluster its own runner group with the steps that 'arc-monitor check' prints, not by"
-            " editing spec.runnerGroup. Then add the member here."
+            f"{member.scale_set} is installed {where} {member.cluster} with {group}, so only one listener can connect."
+            " Give each cluster its own runner group by following the steps from 'arc-monitor check'. Don't edit"
+            " spec.runnerGroup. Then add the member here."
         )
     elif here is not None:
         pool.questions.append(f"{member.cluster} also has {member.scale_set} in runner group {member.group}.")
@@ -305,12 +306,14 @@ def _github(
         yield f"  {name}:"
         yield from _address(url)
         if file := answers.token_files.get(name):
-            yield f"    # ? create this file: gh auth token --hostname {url.host} > {file}"
-            yield "    # a GitHub App of its own is better for a daemon that runs for long"
+            yield f"    # ? Create this file: gh auth token --hostname {url.host} > {file}"
+            yield "    # For a long-running daemon, use a dedicated GitHub App instead."
             yield f"    token_file: {flow(file)}"
         else:
             if not token_file:
-                yield "    # ? a file with a token that can read self-hosted runners, and Actions of repositories"
+                yield (
+                    "    # ? Set this to a file containing a token with read access to self-hosted runners and Actions."
+                )
             yield f"    token_file: {flow(token_file or TOKEN_FILE)}"
         yield from _watched(url, [pool.name for pool in pools if pool.connection == name], answers.users.get(name))
 
@@ -322,7 +325,7 @@ def _address(url: GitHubUrl) -> Iterator[str]:
     except ValueError as error:
         parts = urlsplit(url.url)
         host = parts.netloc.rpartition("@")[2]
-        yield f"    # ? not the URL of the scale sets: {error}"
+        yield f"    # ? This differs from the URL that the scale sets use, which is invalid here: {error}"
         yield f"    url: {flow(f'https://{host}{parts.path}')}"
     else:
         yield f"    url: {flow(url.url)}"
@@ -332,14 +335,14 @@ def _watched(url: GitHubUrl, pools: Sequence[str], users: Mapping[str, Mapping[s
     """Return the lines on sentinel repositories."""
     chosen = sentinels(users or {}, pools)
     if not chosen:
-        yield "    # ? one to three busy repositories whose jobs use the pools: their waiting jobs show user impact"
+        yield "    # ? List one to three busy repositories that use these pools. Their queued jobs show user impact."
         yield "    #sentinel_repositories: [web, api]"
         return
     owner = f"{url.owner}/" if url.scope is not Scope.ENTERPRISE else ""
-    yield "    # the busiest repositories whose jobs use the pools; their waiting jobs show user impact"
+    yield "    # The busiest repositories that use these pools. Their queued jobs show user impact."
     yield f"    sentinel_repositories: {flow([one.removeprefix(owner) for one in chosen])}"
     if unused := [pool for pool in pools if not set(chosen) & set((users or {}).get(pool, ()))]:
-        yield f"    # ? no recent job was found for {listed(unused)}; add a repository that uses it"
+        yield f"    # ? No recent jobs found for {listed(unused)}. Add a repository that runs jobs there."
 
 
 def sentinels(users: Mapping[str, Mapping[str, float]], pools: Iterable[str]) -> tuple[str, ...]:
@@ -365,7 +368,7 @@ def sentinels(users: Mapping[str, Mapping[str, float]], pools: Iterable[str]) ->
 
 def _clusters(clusters: Sequence[FoundCluster]) -> Iterator[str]:
     if any(cluster.metrics for cluster in clusters):
-        yield "  # listener_metrics shows how long jobs wait and how they end; it needs the right to get pods/proxy"
+        yield "  # listener_metrics provides queue times and job results. It requires get permission on pods/proxy."
     regions = [region_of(cluster.context, cluster.server) for cluster in clusters]
     for number, (cluster, region) in enumerate(zip(clusters, regions, strict=True)):
         reach = {"region": region} if region else {}
@@ -373,18 +376,18 @@ def _clusters(clusters: Sequence[FoundCluster]) -> Iterator[str]:
         metrics = {"listener_metrics": True} if cluster.metrics else {}
         yield f"  {flow(cluster.name)}: {flow(reach | {'context': cluster.context} | metrics)}"
         if not number and len(clusters) > 1 and not all(regions):
-            yield "    # ? add 'region: NAME' to clusters that fail together"
+            yield "    # ? Add the same 'region: NAME' to clusters that can fail together."
 
 
 def _missing(reasons: Mapping[str, str]) -> Iterator[str]:
     """Account for each context that has no cluster here; contexts with the same reason share a line."""
     for reason in dict.fromkeys(reasons.values()):
         contexts = ", ".join(plain(context) for context, why in reasons.items() if why == reason)
-        yield f"  # ? not watched: {contexts}: {' '.join(plain(reason).split())}"
+        yield f"  # ? Skipped {contexts}: {' '.join(plain(reason).split())}"
 
 
 def _recommended() -> Iterator[str]:
-    yield "# Recommended once pools are in mode auto. To use a key, remove the '#' before it and before 'defaults'."
+    yield "# Recommended for pools in auto mode. To enable a setting, uncomment it and the 'defaults' line."
     yield "#defaults:"
     for setting in (OVERFLOW, RESCUE):
         yield f"  # Gain: {setting.gain}"
@@ -398,7 +401,9 @@ def _pool(pool: _Pool, urls: Mapping[str, GitHubUrl], answers: GitHubAnswers) ->
     if len(urls) > 1:
         yield f"    github: {flow(pool.connection)}"
     if scope is Scope.REPOSITORY:
-        yield "    # a repository has no runner groups: a variable that workflows use in runs-on replaces them"
+        yield (
+            "    # Repositories don't have runner groups, so workflows select the scale set with a variable in runs-on."
+        )
         yield "    gate: runs-on-variable"
         yield f"    variable: {re.sub(r'[^A-Z0-9]+', '_', pool.name.upper()).strip('_')}_RUNNER"
     served = _served(pool, answers)
@@ -406,17 +411,20 @@ def _pool(pool: _Pool, urls: Mapping[str, GitHubUrl], answers: GitHubAnswers) ->
     canaries = _canaries(reaches)
     if len(reaches) > 1 and canaries is None:
         if len(set(reaches)) > 1:
-            yield "    # ? the runner groups serve different repositories; which ones should serve the same?"
+            yield (
+                "    # ? These runner groups allow different repositories. Check whether their access lists should"
+                " match."
+            )
         elif reaches[0].visibility is Visibility.ALL:
-            yield "    serve: all  # the runner groups serve every repository"
+            yield "    serve: all  # the runner groups allow all repositories"
         else:
-            yield "    serve: all  # the runner groups serve the same repositories"
+            yield "    serve: all  # the runner groups allow the same repositories"
     yield "    members:"
     for member in [member for member, _ in served] or pool.members:
         yield f"      - {flow(_keys(member, pool.name))}"
     yield from (f"    # ? {question}" for question in pool.questions)
     if canaries:
-        yield "    # have access to every member, so that a standby can be tested"
+        yield "    # These keep access to every member, so that a standby can be tested."
         yield f"    canary_{'organizations' if scope is Scope.ENTERPRISE else 'repositories'}: {flow(canaries)}"
 
 

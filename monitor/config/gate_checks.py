@@ -22,8 +22,8 @@ from monitor.model.urls import GitHubUrl, Scope
 _VARIABLE, _MOVE = GateStrategy.RUNS_ON_VARIABLE, GateStrategy.SCALE_SET_GROUP
 
 _WHY_ORGANISATION = (
-    "a runner group belongs to an organisation, and gates are runner groups: give the organisation's URL"
-    " (https://{host}/{owner}) and register the scale sets there, or use gate: runs-on-variable"
+    "Repositories don't have runner groups. Register the scale sets with the organisation and use its URL"
+    " (https://{host}/{owner}), or set gate: runs-on-variable"
 )
 
 
@@ -65,12 +65,12 @@ class _Gates:
                 why = _WHY_ORGANISATION.format(host=url.host, owner=url.owner)
                 yield self.flaw(
                     ("github", connection, "url"),
-                    f"this is a repository's URL ({url.owner}/{url.repository}); {why}",
+                    f"this is a repository URL ({url.owner}/{url.repository}). {why}",
                 )
             if pool.gate is _VARIABLE and url.scope is Scope.ENTERPRISE:
                 yield self.flaw(
                     ("pools", name, "gate"),
-                    "an enterprise has no Actions variables; expected a connection to an organisation or a repository",
+                    "enterprises don't have Actions variables; use an organisation or repository connection",
                 )
 
     def pools(self) -> Iterator[Flaw]:
@@ -80,14 +80,15 @@ class _Gates:
             if pool.gate is _MOVE and not section.actions_service:
                 yield self.flaw(
                     (*loc, "gate"),
-                    f"gate: scale-set-group needs the Actions service; expected github.{connection}.actions_service:"
-                    " true",
+                    f"scale-set-group requires the Actions service; set github.{connection}.actions_service: true",
                 )
             if pool.gate is _VARIABLE:
                 yield from self._variable_pool(loc, name, pool)
             elif pool.variable is not None:
                 yield self.flaw(
-                    (*loc, "variable"), f"is only for gate: runs-on-variable, not for {pool.gate}", key=True
+                    (*loc, "variable"),
+                    f"only valid with gate: runs-on-variable, but this pool uses {pool.gate}",
+                    key=True,
                 )
             yield from self._last_resort(loc, name, pool, url)
             yield from self._members(loc, pool, url)
@@ -95,15 +96,20 @@ class _Gates:
 
     def _variable_pool(self, loc: Loc, name: str, pool: PoolSection) -> Iterator[Flaw]:
         if pool.variable is None:
-            yield self.flaw(loc, "gate: runs-on-variable needs variable, the name of the variable in runs-on", key=True)
+            yield self.flaw(
+                loc,
+                "gate: runs-on-variable requires the 'variable' key; set it to the variable that workflows use in"
+                " runs-on",
+                key=True,
+            )
         policy = merged_policy(self.root, pool)
         if policy["serve"] is Serve.ALL:
-            yield self.flaw((*loc, "gate"), "a variable has one scale set at a time as its value; expected serve: one")
+            yield self.flaw((*loc, "gate"), "a variable can only point to one scale set at a time; set serve: one")
         if policy["order"] is Order.FENCE_FIRST:
             yield self.flaw(
                 (*loc, "gate"),
-                "one write to the variable opens a member and shuts the other one, so fence-first is impossible;"
-                " expected order: make-before-break",
+                "fence-first is not possible, because a single variable update opens one member and closes the other;"
+                " set order: make-before-break",
             )
         seen: dict[str, Loc] = {}
         for index, member in enumerate(pool.members):
@@ -112,66 +118,70 @@ class _Gates:
             if other != where:
                 yield self.flaw(
                     where,
-                    f"scale set '{scale_set_of(name, member)}' is also {dotted(other)}, so the variable could not"
-                    " select one of them; expected a different scale_set for each member",
+                    f"scale set '{scale_set_of(name, member)}' is already used by {dotted(other)}, so the variable"
+                    " can't distinguish them; give each member a different scale_set",
                     key=True,
                 )
 
     def _last_resort(self, loc: Loc, name: str, pool: PoolSection, url: GitHubUrl) -> Iterator[Flaw]:
         if pool.last_resort is None:
             if pool.last_resort_cost is not None:
-                yield self.flaw((*loc, "last_resort_cost"), "says what last_resort costs, which is missing", key=True)
+                yield self.flaw((*loc, "last_resort_cost"), "only valid together with last_resort", key=True)
             return
         where: Loc = (*loc, "last_resort")
         if pool.gate is not _VARIABLE:
             yield self.flaw(
                 where,
-                f"is only for gate: runs-on-variable, not for {pool.gate}: there, runs-on names the scale set itself,"
-                " so no setting at GitHub can send its jobs to other runners",
+                f"only valid with gate: runs-on-variable. With {pool.gate}, runs-on names the scale set directly, so"
+                " its jobs can't be redirected to other runners",
                 key=True,
             )
         elif not url.hosted and not loopback(url.host):
             yield self.flaw(where, f"{url.host} is a GitHub Enterprise Server, which has no GitHub-hosted runners")
         if pool.last_resort.casefold() in {scale_set_of(name, one).casefold() for one in pool.members}:
             yield self.flaw(
-                where, f"'{pool.last_resort}' is a member's scale set; expected a label of GitHub-hosted runners"
+                where, f"'{pool.last_resort}' is one of the pool's scale sets; expected a GitHub-hosted runner label"
             )
         if HOSTED in self.root.clusters:
             yield self.flaw(
                 ("clusters", HOSTED),
-                f"'{HOSTED}' stands for the last resort of pool '{name}'; expected another name",
+                f"'{HOSTED}' is reserved for the last_resort of pool '{name}'; rename the cluster",
                 key=True,
             )
 
     def _members(self, loc: Loc, pool: PoolSection, url: GitHubUrl) -> Iterator[Flaw]:
         if pool.gate is not _MOVE and pool.parking_group is not None:
             yield self.flaw(
-                (*loc, "parking_group"), f"is only for gate: scale-set-group, not for {pool.gate}", key=True
+                (*loc, "parking_group"),
+                f"only valid with gate: scale-set-group, but this pool uses {pool.gate}",
+                key=True,
             )
         for index, member in enumerate(pool.members):
             where = (*loc, "members", index)
             if member.runner_group is None and pool.gate is not _VARIABLE:
                 yield self.flaw(
                     (*where, "runner_group"),
-                    "is missing; expected the runner group that its scale set belongs to: one for each cluster",
+                    "missing key; expected the scale set's runner group (one per cluster)",
                     key=True,
                 )
             grouped = member.runner_group not in {None, DEFAULT_GROUP}
             if pool.gate is _VARIABLE and grouped and url.scope is Scope.REPOSITORY:
                 yield self.flaw(
                     (*where, "runner_group"),
-                    "a repository's scale sets have no runner groups; leave it out",
+                    "repository scale sets don't have runner groups; remove this key",
                 )
             if pool.gate is _MOVE and not parking_group_of(pool, member):
                 yield self.flaw(
                     where,
-                    "gate: scale-set-group needs parking_group, a runner group that serves no repository, here or in"
-                    " the pool",
+                    "gate: scale-set-group requires a parking_group on the member or the pool; use a runner group with"
+                    " no repository access",
                     key=True,
                 )
             if pool.gate is not _MOVE and member.parking_group is not None:
                 yield self.flaw(
-                    (*where, "parking_group"), f"is only for gate: scale-set-group, not for {pool.gate}", key=True
+                    (*where, "parking_group"),
+                    f"only valid with gate: scale-set-group, but this pool uses {pool.gate}",
+                    key=True,
                 )
 
     def _canaries(self, loc: Loc, pool: PoolSection, url: GitHubUrl) -> Iterator[Flaw]:
@@ -180,20 +190,20 @@ class _Gates:
             key = "canary_repositories" if pool.canary_repositories else "canary_organizations"
             yield self.flaw(
                 (*loc, key),
-                "this gate needs no canaries: a workflow can always use the parked member's scale set in runs-on; leave"
-                " it out",
+                "not needed with gate: runs-on-variable, because a workflow can name the standby's scale set in"
+                " runs-on; remove this key",
                 key=True,
             )
         elif enterprise and pool.canary_repositories:
             yield self.flaw(
                 (*loc, "canary_repositories"),
-                "an enterprise's runner groups serve organisations; expected canary_organizations",
+                "enterprise runner groups grant access to organisations; use canary_organizations instead",
                 key=True,
             )
         elif pool.canary_organizations and not enterprise:
             yield self.flaw(
                 (*loc, "canary_organizations"),
-                "is only for an enterprise's URL; expected canary_repositories",
+                "only valid with an enterprise URL; use canary_repositories instead",
                 key=True,
             )
 
@@ -215,16 +225,16 @@ class _Gates:
                 if home is not None:
                     yield self.flaw(
                         where,
-                        f"parking group '{group}' is the runner group of {dotted(home)}; expected one that serves"
-                        " no repository",
+                        f"parking group '{group}' is already the runner group of {dotted(home)}; use a group with no"
+                        " repository access",
                         key=where is loc,
                     )
                 other = parked.setdefault((connection, group.casefold(), scale_set.casefold()), loc)
                 if other != loc:
                     yield self.flaw(
                         where,
-                        f"'{scale_set}' of {dotted(other)} also has the parking group '{group}', and GitHub allows"
-                        " each name once per group; expected a different parking_group for each cluster",
+                        f"{dotted(other)} also parks '{scale_set}' in '{group}', but scale set names must be unique"
+                        " within a group; use a different parking_group for each cluster",
                         key=where is loc,
                     )
 
@@ -238,5 +248,5 @@ class _Gates:
             if other != name:
                 yield self.flaw(
                     ("pools", name, "variable"),
-                    f"'{pool.variable}' is already the gate of pool '{other}'; expected one variable per pool",
+                    f"'{pool.variable}' is already used by pool '{other}'; each pool needs its own variable",
                 )

@@ -39,7 +39,7 @@ def load(path: str | Path) -> Settings:
         with Path(path).open("rb") as file:
             content = file.read(MAX_BYTES + 1)
     except OSError as error:
-        raise _error(source, [Flaw(Place(1, 1), (), f"can't be read: {error.strerror or error}")]) from None
+        raise _error(source, [Flaw(Place(1, 1), (), f"can't read the file: {error.strerror or error}")]) from None
     return replace(parse(content, source), digest=digest_of(content))
 
 
@@ -53,14 +53,14 @@ def parse(text: str | bytes, source: str) -> Settings:
     flaws = list(document.flaws)
     root: Root | None = None
     if document.value is None and not flaws:
-        flaws.append(Flaw(Place(1, 1), (), "is empty; 'arc-monitor config example' prints one to start from"))
+        flaws.append(Flaw(Place(1, 1), (), "the file is empty; run 'arc-monitor config example' for a starting point"))
     elif isinstance(document.value, dict):
         # As in Compose files, these hold anchors for other sections.
         document.value = {key: value for key, value in document.value.items() if not key.startswith(_OWN)}
         root, more = _validate(document)
         flaws += [*variables(document), *more]
     elif not flaws:
-        flaws.append(Flaw(Place(1, 1), (), "expected a mapping with github, clusters and pools"))
+        flaws.append(Flaw(Place(1, 1), (), "expected a mapping with the keys github, clusters and pools"))
     if flaws or root is None:
         raise _error(source, flaws)
     return replace(settings_of(root, source), parts=parts_of(root))
@@ -224,8 +224,8 @@ def _portable(value: Any) -> Any:
 def differences(own: Mapping[str, str], leaders: Mapping[str, str]) -> tuple[str, ...]:
     """Return how a replica's configuration differs from the leader's, given the parts of both."""
     return (
-        *(f"{key} is only in the leader's" for key in sorted(leaders.keys() - own.keys())),
-        *(f"{key} is not in the leader's" for key in sorted(own.keys() - leaders.keys())),
+        *(f"{key} is only configured on the leader" for key in sorted(leaders.keys() - own.keys())),
+        *(f"{key} is not configured on the leader" for key in sorted(own.keys() - leaders.keys())),
         *(f"{key} is different" for key in sorted(own.keys() & leaders.keys()) if own[key] != leaders[key]),
     )
 
@@ -244,8 +244,9 @@ def applicable(running: Settings, wanted: Settings) -> tuple[Settings, tuple[str
         kept.append("timing.lease")
         if timing.poll + 2 * timing.request_timeout > now.lease:
             raise Permanent(
-                f"{wanted.source}: timing.lease stays {format_duration(now.lease)} until a restart, and poll +"
-                " 2 x request_timeout must not be longer; restart, or change them back"
+                f"{wanted.source}: poll + 2 x request_timeout exceeds the current timing.lease"
+                f" ({format_duration(now.lease)}), which only changes on restart. Restart the daemon, or revert the"
+                " change"
             )
         timing = replace(timing, lease=now.lease, quiet_start=now.quiet_start)  # quiet_start depends on lease
     return replace(
@@ -274,7 +275,7 @@ def awaited(running: Settings, wanted: Settings, switches: tuple[Intent, ...]) -
         for name in switch.pools:
             pool, other = running.fleet.pools.get(name), wanted.fleet.pools.get(name)
             if pool is not None and (other is None or _place(pool, running) != _place(other, wanted)):
-                return f"switch {switch.id} of pool {name} is running"
+                return f"switch {switch.id} is in progress for pool {name}"
     return ""
 
 

@@ -30,8 +30,8 @@ _EXPECTED = {
     "bool_type": "expected true or false",
     "bool_parsing": "expected true or false",
     "tuple_type": "expected a list, such as [a, b]",
-    "dict_type": "expected a mapping, 'key: value'",
-    "model_type": "expected a mapping, 'key: value'",
+    "dict_type": "expected a mapping ('key: value')",
+    "model_type": "expected a mapping ('key: value')",
 }
 
 
@@ -91,12 +91,12 @@ def flaw_of(error: ErrorDetails, document: Document) -> Flaw | None:
         return None
     if kind == "missing":
         field = _fields(loc[:-1]).get(str(loc[-1]), "")
-        return Flaw(document.place(loc, key=True), loc, f"is missing; expected {field}".rstrip())
+        return Flaw(document.place(loc, key=True), loc, f"missing key; expected {field}".rstrip())
     if kind == "extra_forbidden":
         place, known = document.place(loc, key=True), _fields(loc[:-1])
         name, colon, value = str(loc[-1]).partition(":")
         if colon and value and name in known:
-            return Flaw(place, loc, f"a space is missing after the colon; write '{name}: {value}'")
+            return Flaw(place, loc, f"missing space after the colon; write '{name}: {value}'")
         return Flaw(place, loc, "unknown key", lambda: did_you_mean(str(loc[-1]), known))
     return Flaw(document.place(loc, key=len(loc) < len(error["loc"])), loc, _sentence(kind, given, context))
 
@@ -109,12 +109,12 @@ def _sentence(kind: str, given: Any, context: dict[str, Any]) -> str:
         hint = did_you_mean(given, words) if isinstance(given, str) else ""
         return f"expected {one_of(words)}, found {found(given)}" + (hint if "mean" in hint else "")
     if kind == "too_short":
-        return "expected at least one, found none"
+        return "expected at least one entry"
     bounds = {"greater_than": "more than", "greater_than_equal": "at least", "less_than_equal": "at most"}
     if kind in bounds:
         (limit,) = (context[name] for name in ("gt", "ge", "le") if name in context)
         return f"expected {bounds[kind]} {limit}, found {found(given)}"
-    return f"{_EXPECTED.get(kind, 'cannot be used here')}, found {found(given)}"
+    return f"{_EXPECTED.get(kind, 'invalid value')}, found {found(given)}"
 
 
 def _fields(loc: Loc) -> dict[str, str]:

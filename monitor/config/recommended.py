@@ -18,12 +18,12 @@ class Recommended:
 OVERFLOW = Recommended(
     "overflow",
     Overflow.ON_LOAD,
-    "Jobs start sooner, because the standby also opens while the active cluster is full or slow.",
-    "At peak times you pay for runners in the standby, and jobs run there without an outage.",
+    "Jobs start sooner, because the standby also opens when the active cluster is full or slow.",
+    "You pay for standby runners at peak times, and jobs run there even without an outage.",
 )
 RESCUE = Recommended(
     "rescue",
     RescueMode.AUTO,
-    "Jobs stranded on a failed cluster are re-run without an operator, instead of waiting for up to a day.",
-    "The daemon cancels workflow runs and needs 'Actions: write'. Limit it with automation.rescue_repositories.",
+    "Jobs stranded on a failed cluster are re-run automatically instead of staying queued for up to a day.",
+    "The daemon cancels workflow runs and needs 'Actions: write'. Restrict it with automation.rescue_repositories.",
 )

@@ -39,16 +39,17 @@ _PLAIN = re.compile(r"[A-Za-z0-9_./~][A-Za-z0-9_./~@ -]*(:[A-Za-z0-9_./~@-]+)*")
 _NOT_TEXT = re.compile(r"~|null|true|false|yes|no|on|off|y|n|[-+.]?[0-9][0-9_.:eExXa-fA-F+-]*", re.IGNORECASE)
 
 _HEADER = """\
-# arc-monitor's configuration: what to watch, and which changes are allowed.
+# arc-monitor configuration: what to monitor, and what arc-monitor is allowed to change.
 #
-# The file contains every key. A line such as '#poll: 15s' is an optional key with its default, or
-# with an example if it has none. Remove the # to set it.
+# This file lists every key. Optional keys are commented out, like '#poll: 15s', and show their
+# default or an example value. Uncomment a key to set it.
 # Durations: 250ms, 15s, 2m, 1h, 1h30m, or a number of seconds. Relative paths are relative to this
 # file; ~ is your home directory.
 #
-# 'arc-monitor config validate' lists the errors in this file with their lines;
-# 'arc-monitor run' starts the daemon, and 'arc-monitor explain arc-monitor' shows what it can't read.
-# 'arc-monitor config schema' prints a JSON schema for editors.
+# 'arc-monitor config validate' checks this file for errors.
+# 'arc-monitor run' starts the daemon.
+# 'arc-monitor explain arc-monitor' shows any data sources that the daemon can't read.
+# 'arc-monitor config schema' prints a JSON Schema for editors.
 """
 
 _DATA: dict[str, Any] = {

@@ -72,15 +72,15 @@ def _size(value: Any) -> int:
 
 def _positive(seconds: float) -> float:
     if seconds <= 0:
-        raise ValueError("expected a duration above zero")
+        raise ValueError("expected a duration greater than zero")
     return seconds
 
 
 def _name(text: str) -> str:
     if not _NAME.fullmatch(text):
         raise ValueError(
-            f"{shortened(text)} is not a valid name; expected letters, digits, '.', '_' or '-', starting with a"
-            " letter or digit, 63 at most"
+            f"{shortened(text)} is not a valid name; use up to 63 letters, digits, '.', '_' or '-', starting with a"
+            " letter or digit"
         )
     return text
 
@@ -88,24 +88,23 @@ def _name(text: str) -> str:
 def _kubernetes_name(text: str) -> str:
     if not _KUBERNETES.fullmatch(text):
         raise ValueError(
-            f"{shortened(text)} is not a valid name in Kubernetes; expected lower-case letters, digits and '-', 63 at"
-            " most"
+            f"{shortened(text)} is not a valid Kubernetes name; use up to 63 lowercase letters, digits or '-'"
         )
     return text
 
 
 def _text(text: str) -> str:
     if not text.strip():
-        raise ValueError("expected some text, found none")
+        raise ValueError("must not be empty")
     if _CONTROL.search(text):
-        raise ValueError("expected one line of printable text")
+        raise ValueError("expected a single line of printable text")
     return text.strip()
 
 
 def _no_token(text: str) -> str:
     if TOKEN.match(text):
         raise ValueError(
-            "this looks like a token; put it into a file that only this process can read, and use its path"
+            "this looks like a token. Store it in a file that only arc-monitor can read, and use that file's path"
         )
     return text
 
@@ -114,13 +113,13 @@ def _path(text: str) -> str:
     """Refuse text that may be a secret, as errors show the path of an unreadable file."""
     if "://" in text or _BARE_SECRET.fullmatch(text):
         raise ValueError(
-            "expected a file's path, found a URL or what looks like a secret; put it into a file that only this process"
-            " can read, and use its path"
+            "expected a file path, but this looks like a URL or a secret. Store it in a file that only arc-monitor can"
+            " read, and use that file's path"
         )
     try:
         Path(text).expanduser()
     except RuntimeError:
-        raise ValueError(f"there is no home directory for {shortened(text.split('/', maxsplit=1)[0])}") from None
+        raise ValueError(f"can't find the home directory for {shortened(text.split('/', maxsplit=1)[0])}") from None
     return text
 
 
@@ -132,14 +131,14 @@ def _environment(text: str) -> str:
 
 def _repository(text: str) -> str:
     if not _REPOSITORY.fullmatch(text):
-        raise ValueError(f"expected a repository's name, or owner/name, found {shortened(text)}")
+        raise ValueError(f"expected a repository name or owner/name, found {shortened(text)}")
     return text
 
 
 def _repository_pattern(text: str) -> str:
     if not _REPOSITORY_PATTERN.fullmatch(text):
         raise ValueError(
-            f"expected a repository's name, owner/name, or a pattern such as acme/*, found {shortened(text)}"
+            f"expected a repository name, owner/name, or a pattern such as acme/*, found {shortened(text)}"
         )
     return text
 
@@ -147,14 +146,15 @@ def _repository_pattern(text: str) -> str:
 def _variable(text: str) -> str:
     if not _VARIABLE.fullmatch(text) or text.startswith("GITHUB_"):
         raise ValueError(
-            f"expected a variable's name (capitals, digits, '_', not starting with GITHUB_), found {shortened(text)}"
+            "expected a variable name (uppercase letters, digits and '_', not starting with GITHUB_), found"
+            f" {shortened(text)}"
         )
     return text
 
 
 def _runner_label(text: str) -> str:
     if not _RUNNER_LABEL.fullmatch(text):
-        raise ValueError(f"expected one label for runs-on, such as ubuntu-latest, found {shortened(text)}")
+        raise ValueError(f"expected a single runs-on label, such as ubuntu-latest, found {shortened(text)}")
     return text
 
 
@@ -167,7 +167,7 @@ def _listen(text: str) -> str:
 
 def _web_url(text: str) -> str:
     if not re.fullmatch(r"https?://[^\s/@]+(/[^\s]*)?", text):
-        raise ValueError("expected a URL such as https://alertmanager.example:9093, without user and password in it")
+        raise ValueError("expected a URL such as https://alertmanager.example:9093, without a username or password")
     return text.rstrip("/")
 
 
@@ -179,7 +179,7 @@ def _workflow(text: str) -> str:
 
 def _label(text: str) -> str:
     if not _LABEL.fullmatch(text):
-        raise ValueError(f"expected a label's name (letters, digits and '_'), found {shortened(text)}")
+        raise ValueError(f"expected a label name (letters, digits and '_'), found {shortened(text)}")
     return text
 
 
@@ -239,11 +239,11 @@ class Section(BaseModel):
 class AppSection(Section):
     """A GitHub App."""
 
-    id: Text = Field(description="the App's client id (Iv23...), or its app id")
-    installation: int = Field(gt=0, description="id of its installation in the organisation")
-    private_key_file: FilePath = Field(description="PEM file with its private key")
+    id: Text = Field(description="The App's client ID (Iv23...) or App ID.")
+    installation: int = Field(gt=0, description="The ID of the App's installation in the organisation.")
+    private_key_file: FilePath = Field(description="The path to the App's private key (PEM).")
     further_key_files: tuple[FilePath, ...] = Field(
-        default=(), description="further keys, tried in order if GitHub refuses the first one during a key rotation"
+        default=(), description="Fallback keys for key rotation, tried in order if GitHub rejects the first key."
     )
 
 
@@ -251,24 +251,23 @@ class GitHubSection(Section):
     """One organisation, enterprise or repository on one GitHub."""
 
     url: PublicText = Field(
-        description="The organisation: https://github.com/acme, https://acme.ghe.com/acme, or"
-        " https://ghes.example/acme; or an enterprise, https://github.com/enterprises/acme, or a repository,"
+        description="The URL of an organisation, enterprise or repository. Examples: https://github.com/acme,"
+        " https://acme.ghe.com/acme, https://ghes.example/acme, https://github.com/enterprises/acme,"
         " https://github.com/acme/web."
     )
     token_file: FilePath | None = Field(
         default=None,
-        description="Credentials: exactly one of token_file, token_env and app. A file with a token, read again after"
-        " a change.",
+        description="File containing a GitHub token, reloaded when it changes. Set exactly one of token_file,"
+        " token_env or app.",
         examples=["/etc/arc-monitor/token"],
     )
     token_env: EnvironmentName | None = Field(
-        default=None, description="Environment variable that holds a token.", examples=["GITHUB_TOKEN"]
+        default=None, description="Environment variable containing a GitHub token.", examples=["GITHUB_TOKEN"]
     )
     app: AppSection | None = Field(
         default=None,
-        description="A GitHub App: id (its client id or app id), installation (its id in the organisation) and"
-        " private_key_file (PEM). further_key_files are tried if GitHub refuses that one, during a key"
-        " rotation.",
+        description="GitHub App credentials: id (client ID or App ID), installation (installation ID) and"
+        " private_key_file (PEM). During key rotation, further_key_files are tried if GitHub rejects the first key.",
         examples=[
             {
                 "id": "Iv23liExample",
@@ -280,18 +279,19 @@ class GitHubSection(Section):
     )
     sentinel_repositories: tuple[RepositoryName, ...] = Field(
         default=(),
-        description="Repositories whose queued jobs are watched. They show the jobs that never reach a cluster, and"
-        " confirm that an unreachable one is down.",
+        description="Repositories to monitor for queued jobs. They reveal jobs that never reach a cluster, and help"
+        " confirm that an unreachable cluster is down.",
     )
     ca_file: FilePath | None = Field(
         default=None,
-        description="PEM bundle for a GitHub Enterprise Server with its own authority. Default: the system's.",
+        description="CA bundle (PEM) for a GitHub Enterprise Server with a private CA. Default: the system trust"
+        " store.",
         examples=["/etc/arc-monitor/ghes-ca.pem"],
     )
     actions_service: bool = Field(
         default=False,
-        description="Read scale sets from the Actions service too: whether each still exists, its group, and how"
-        " many jobs wait for it. Off by default, as it needs write permission for self-hosted runners.",
+        description="Also query the Actions service for each scale set's existence, runner group and number of queued"
+        " jobs. Off by default because it requires write access to self-hosted runners.",
     )
 
 
@@ -300,20 +300,20 @@ class ClusterSection(Section):
 
     region: Name | None = Field(
         default=None,
-        description="Clusters of a region fail together, and can be switched or drained together. Default: the"
-        " cluster's name.",
+        description="Region name. Clusters in the same region are assumed to fail together, and can be switched or"
+        " drained together. Default: the cluster name.",
     )
     kubeconfig: FilePath | None = Field(
         default=None,
-        description="Default: the file that KUBECONFIG names, or ~/.kube/config.",
+        description="Path to the kubeconfig file. Default: $KUBECONFIG or ~/.kube/config.",
         examples=["~/.kube/config"],
     )
     context: Text | None = Field(
-        default=None, description="Context of the kubeconfig. Default: its current one.", examples=["eu-west"]
+        default=None, description="Kubeconfig context. Default: the current context.", examples=["eu-west"]
     )
     in_cluster: bool = Field(
         default=False,
-        description="Use the pod's own service account instead of a kubeconfig: for the cluster that arc-monitor"
+        description="Use the pod's service account instead of a kubeconfig. Set this for the cluster that arc-monitor"
         " runs in.",
     )
     controller_namespace: Text | None = Field(
@@ -326,9 +326,8 @@ class ClusterSection(Section):
     )
     listener_metrics: bool = Field(
         default=False,
-        description="Read the listeners' metrics on assigned and running jobs through the API server. Needs permission"
-        " to get pods/proxy, and metrics.listenerAddr in the values of ARC's controller"
-        " chart.",
+        description="Scrape job metrics from the listeners through the API server. Requires get permission on"
+        " pods/proxy, and metrics.listenerAddr in the ARC controller's Helm values.",
     )
 
 
@@ -340,99 +339,109 @@ class PolicySection(Section):
 
     mode: Mode = Field(
         default=_POLICY.mode,
-        description="observe: changes nothing. propose: a switch waits for 'arc-monitor approve'. auto: switches"
+        description="observe: monitor only. propose: wait for 'arc-monitor approve' before switching. auto: switch"
         " automatically.",
     )
     serve: Serve = Field(
         default=_POLICY.serve,
-        description="one: one member is open, the others are standbys. all: every member is open, a failed one is"
-        " shut.",
+        description="one: active/standby, with one member open at a time. all: active/active, with every member open"
+        " until it fails.",
     )
     order: Order = Field(
         default=_POLICY.order,
-        description="make-before-break opens the target first, so that jobs can always run. fence-first"
-        " shuts the source first, for jobs that must never run in two clusters.",
+        description="make-before-break: open the target first, so that jobs can always run. fence-first: close the"
+        " source first, for jobs that must never run in two clusters at once.",
     )
     overflow: Overflow = Field(
         default=_POLICY.overflow,
-        description="When mode auto opens a ready standby next to the active member. on-failure: when the active"
-        " member looks stalled or down. on-load: also when it is full or slow. never: only a failover opens it.",
+        description="When to open a ready standby alongside the active member in auto mode. on-failure: when the"
+        " active member appears stalled or down. on-load: also when it is full or slow. never: only during a failover.",
     )
     rescue: RescueMode = Field(
         default=_POLICY.rescue,
-        description="Who re-runs jobs that are stranded on a closed member. manual: an operator, with 'arc-monitor"
-        " stranded --rescue'. auto: the daemon, except in mode observe; needs the permission 'Actions: write'.",
+        description="How jobs stranded on a closed member are re-run. manual: with 'arc-monitor stranded --rescue'."
+        " auto: by the daemon, except in observe mode; requires the 'Actions: write' permission.",
     )
     confirm_after: Duration = Field(
-        default=_POLICY.confirm_after, description="A fault must last this long ...", examples=["2m"]
+        default=_POLICY.confirm_after,
+        description="How long a problem must last before it is confirmed.",
+        examples=["2m"],
     )
     confirm_readings: int = Field(
         default=_POLICY.confirm_readings,
         ge=1,
         le=1000,
-        description="... and be seen in so many readings before it counts.",
+        description="Number of polls that must show a problem before it is confirmed.",
     )
-    clear_after: Duration = Field(default=_POLICY.clear_after, description="A recovery must last this long ...")
+    clear_after: Duration = Field(
+        default=_POLICY.clear_after,
+        description="How long a recovery must last before the problem is considered resolved.",
+    )
     clear_readings: int = Field(
         default=_POLICY.clear_readings,
         ge=1,
         le=1000,
-        description="... and be seen in so many readings before it counts.",
+        description="Number of polls that must show a recovery before the problem is considered resolved.",
     )
     cooldown: Duration = Field(
-        default=_POLICY.cooldown, description="Minimum time between two automatic switches of the pool."
+        default=_POLICY.cooldown, description="Minimum time between automatic switches of the pool."
     )
     max_switches_per_day: int = Field(
         default=_POLICY.max_switches_per_day,
         ge=0,
         le=1000,
-        description="Most automatic switches of the pool in 24 hours.",
+        description="Maximum number of automatic switches of the pool in 24 hours.",
     )
     proposal_expires: PositiveDuration = Field(
-        default=_POLICY.proposal_expires, description="A proposal without an answer expires after this time."
+        default=_POLICY.proposal_expires, description="How long a proposal waits for approval before it expires."
     )
     verify_within: PositiveDuration = Field(
         default=_POLICY.verify_within,
-        description="A job must start at the target within this time, or the switch ends as incomplete.",
+        description="How long to wait for a job to start on the target before the switch is marked incomplete.",
     )
     failback: Failback = Field(
         default=_POLICY.failback,
-        description="manual: a pool returns only by 'arc-monitor switchover --back'. auto: in mode auto a pool returns"
-        " automatically to the member that a failover left ...",
+        description="How a pool returns to its original member after a failover. manual: with 'arc-monitor switchover"
+        " --back'. auto: automatically (in auto mode only), subject to failback_after and failback_window.",
     )
     failback_after: PositiveDuration = Field(
-        default=_POLICY.failback_after, description="... once that member has been healthy for this long ..."
+        default=_POLICY.failback_after,
+        description="How long the original member must be healthy before an automatic failback.",
     )
     failback_window: Hours = Field(
         default=_POLICY.failback_window,
-        description="... within these hours, in UTC. Empty: at any time.",
+        description="Hours (UTC) in which an automatic failback can start. If empty, any time is allowed.",
         examples=["Mon-Fri 09:00-16:00"],
     )
     drill_every: Duration = Field(
         default=_POLICY.drill_every,
-        description="In mode auto and if everything is healthy, open the standby in addition to the active member"
-        " this often, wait for a job to start there, and shut it again. 0: no scheduled drills ...",
+        description="Interval between scheduled drills; 0 disables them. A drill opens the standby, waits for a job to"
+        " start on it, and closes it again. Scheduled drills only run in auto mode, when everything is healthy.",
         examples=["7d"],
     )
     drill_window: Hours = Field(
         default=_POLICY.drill_window,
-        description="... within these hours, in UTC. Empty: at any time.",
+        description="Hours (UTC) in which a scheduled drill can start. If empty, any time is allowed.",
         examples=["Tue 10:00-12:00"],
     )
     objective_within: Duration = Field(
         default=_POLICY.objective_within,
-        description="The pool's objective: jobs start within this time, rounded down to 10s, 20s, 30s, 40s, 1m, 90s,"
-        " 2m, 3m, 5m, 10m, 20m or 1h. 0: thresholds.queue_age ...",
+        description="Queue time objective for the pool. Rounded down to 10s, 20s, 30s, 40s, 1m, 90s, 2m, 3m, 5m, 10m,"
+        " 20m or 1h. If 0, thresholds.queue_age is used.",
         examples=["1m"],
     )
     objective_percent: Number = Field(
-        default=_POLICY.objective_percent, gt=0, le=100, description="... for this percentage of the jobs."
+        default=_POLICY.objective_percent,
+        gt=0,
+        le=100,
+        description="Percentage of jobs that should start within objective_within.",
     )
     runner_hour_price: Number = Field(
         default=_POLICY.runner_hour_price,
         ge=0,
         le=1_000_000,
-        description="Cost of one runner per hour, in your currency, for 'arc-monitor report --since'. 0: none.",
+        description="Cost of one runner hour in your currency, used by 'arc-monitor report --since'. If 0, costs are"
+        " not reported.",
         examples=[Decimal("0.12")],
     )
 
@@ -440,20 +449,20 @@ class PolicySection(Section):
 class MemberSection(Section):
     """A pool in a cluster."""
 
-    cluster: Text = Field(description="one of the clusters above")
+    cluster: Text = Field(description="The name of a cluster defined under 'clusters'.")
     runner_group: Text | None = Field(
         default=None,
-        description="the runner group of its scale set: one for each cluster; optional only with runs-on-variable",
+        description="Runner group, one per cluster. Required unless gate is runs-on-variable.",
     )
     scale_set: Text | None = Field(
-        default=None, description="name of the scale set (runnerScaleSetName); default: the pool's name"
+        default=None, description="Scale set name (runnerScaleSetName). Default: the pool name."
     )
     namespace: Text | None = Field(
-        default=None, description="namespace of its AutoscalingRunnerSet; default: any namespace"
+        default=None, description="Namespace of the AutoscalingRunnerSet. Default: any namespace."
     )
-    eligible: bool = Field(default=True, description="false for a member that must never be the target of a switch")
+    eligible: bool = Field(default=True, description="Set to false to never switch to this member.")
     parking_group: Text | None = Field(
-        default=None, description="its own parking group; default: the pool's (scale-set-group)"
+        default=None, description="Overrides the pool's parking_group (scale-set-group only)."
     )
 
 
@@ -461,53 +470,56 @@ class PoolSection(PolicySection):
     """The target of ``runs-on`` in workflows, served by one or more members."""
 
     github: Text | None = Field(
-        default=None, description="Name of the connection above; optional if there is only one.", examples=["acme"]
+        default=None,
+        description="Name of a connection defined under 'github'. Optional if there is only one.",
+        examples=["acme"],
     )
     gate: GateStrategy = Field(
         default=GateStrategy.RUNNER_GROUP_ACCESS,
-        description="The control at GitHub that opens and shuts members. runner-group-access: the access list of a"
-        " member's runner group. scale-set-group: the scale set moves between its runner group and a parking group"
-        " (needs actions_service). runs-on-variable: an Actions variable that workflows use in runs-on.",
+        description="The GitHub setting used to open and close members. runner-group-access: edit the access list of"
+        " the member's runner group. scale-set-group: move the scale set between its runner group and a parking group"
+        " (requires actions_service). runs-on-variable: set an Actions variable that workflows use in runs-on.",
     )
     parking_group: Text | None = Field(
         default=None,
-        description="For scale-set-group: a runner group that serves only canaries, for shut scale sets."
-        " Scale sets with the same name need different ones.",
+        description="For scale-set-group: the runner group that holds closed scale sets. Only canary repositories"
+        " should have access to it. Scale sets with the same name need separate parking groups.",
         examples=["arc-parked"],
     )
     variable: VariableName | None = Field(
         default=None,
-        description="For runs-on-variable: the variable whose value is the open member's scale set.",
+        description="For runs-on-variable: the Actions variable that holds the name of the active scale set.",
         examples=["LINUX_RUNNER"],
     )
     last_resort: RunnerLabel | None = Field(
         default=None,
-        description="For runs-on-variable: label of GitHub-hosted runners that get the pool's jobs while none of its"
-        " members can run them. They can't reach private networks, and GitHub bills them. Default: none.",
+        description="For runs-on-variable: the GitHub-hosted runner label to fall back to when no member can run jobs."
+        " These runners can't reach private networks, and GitHub bills for them. Default: no fallback.",
         examples=["ubuntu-latest"],
     )
     last_resort_cost: Text | None = Field(
         default=None,
-        description="What they cost you, as text that is shown wherever they are proposed or used.",
+        description="Cost of the last_resort runners, as free text. Shown whenever they are proposed or in use.",
         examples=["$0.006 a minute"],
     )
     members: tuple[MemberSection, ...] = Field(
-        min_length=1, description="Members that serve the pool, in order of preference. The keys of a member:"
+        min_length=1,
+        description="The pool's scale sets, one per cluster, in order of preference. Each member has these keys:",
     )
     canary_repositories: tuple[RepositoryName, ...] = Field(
         default=(),
-        description="Repositories that may use a member even while it is shut, so that a parked member can be tested.",
+        description="Repositories that keep access to a closed member, so that a standby can be tested.",
     )
     canary_workflow: WorkflowName | None = Field(
         default=None,
-        description="A workflow of one of the canary repositories, as REPOSITORY/FILE@REF. It is dispatched in a"
-        " drill, and if no job start was seen for 30s after a switch has opened a member, with the inputs"
-        " 'runner_group' and 'runs_on'; needs the permission 'Actions: write'.",
+        description="Workflow in a canary repository, as REPOSITORY/FILE@REF. It is dispatched during drills, and when"
+        " no job starts within 30s of a switch opening a member. It must accept the inputs 'runner_group' and"
+        " 'runs_on'. Requires the 'Actions: write' permission.",
         examples=["runner-canary/try-runner.yaml@main"],
     )
     canary_organizations: tuple[Name, ...] = Field(
         default=(),
-        description="The same for an enterprise's runner groups, which serve organisations.",
+        description="Like canary_repositories, but for enterprise runner groups, which grant access to organisations.",
         examples=[["acme-canary"]],
     )
 
@@ -518,15 +530,15 @@ _WEB = WebSettings()
 class TlsSection(Section):
     """Certificate and key."""
 
-    cert_file: FilePath = Field(description="certificate, followed by those of its authorities")
-    key_file: FilePath = Field(description="its unencrypted key")
+    cert_file: FilePath = Field(description="The path to the certificate chain (PEM).")
+    key_file: FilePath = Field(description="The path to the unencrypted private key (PEM).")
 
 
 class BasicAuthSection(Section):
     """User name and password for a receiver of alerts."""
 
-    username: Text = Field(description="user name")
-    password_file: FilePath = Field(description="file with the password")
+    username: Text = Field(description="The username.")
+    password_file: FilePath = Field(description="The path to a file containing the password.")
 
 
 class WebSection(Section):
@@ -534,55 +546,58 @@ class WebSection(Section):
 
     listen: Listen = Field(
         default=f"{_WEB.host}:{_WEB.port}",
-        description="host:port. The pages show names of clusters and repositories, so restrict access accordingly.",
+        description="Address to listen on, as host:port. The pages show cluster and repository names, so restrict"
+        " access accordingly.",
     )
     metrics_listen: Listen | None = Field(
         default=None,
-        description="Separate address for /metrics, /healthz and /readyz; /metrics is then served only there."
-        " Token and certificate apply there too.",
+        description="Separate address for /metrics, /healthz and /readyz. If set, /metrics is only served there. The"
+        " same tokens and certificate apply.",
         examples=["0.0.0.0:9632"],
     )
     token_file: FilePath | None = Field(
         default=None,
-        description="File with the tokens that readers must send, one per line, read again after a change. Use two"
-        " lines during a rotation. Default: anyone who can reach the address may read.",
+        description="File containing the accepted tokens, one per line, reloaded when it changes. List two tokens"
+        " during rotation. Default: no authentication.",
         examples=["/etc/arc-monitor/web-token"],
     )
     open_paths: tuple[Literal["/metrics", "/healthz", "/readyz", "/api/v1/explain"], ...] = Field(
         default=_WEB.open_paths,  # type: ignore[arg-type]  # the model's default is made of these
-        description="Paths that need no token: any of /metrics, /healthz, /readyz and /api/v1/explain. The"
-        " last one explains jobs to developers; without a token_file it is off unless it is listed here.",
+        description="Paths that don't require a token: any of /metrics, /healthz, /readyz and /api/v1/explain."
+        " Developers use /api/v1/explain to look up their jobs. Without a token_file, it is disabled unless listed"
+        " here.",
     )
     open_to: Literal["all", "local"] = Field(
         default="all",
-        description="Who may read the page and the API while there is no token_file: all clients that reach the"
-        " address, or local ones, on the same machine or through kubectl port-forward. /metrics, /healthz and /readyz"
-        " are open to all.",
+        description="Who can access the status page and API when token_file is not set. all: any client. local: only"
+        " clients on the same machine or using kubectl port-forward. This doesn't restrict /metrics, /healthz or"
+        " /readyz.",
     )
     actions: bool = Field(
         default=_WEB.actions,
-        description="Let operators approve proposals and start the switch that ends an outage from the page, and from"
-        " links in notifications, which are valid once and for 15 minutes. Needs token_file; everyone with a token can"
-        " act.",
+        description="Let operators approve proposals and start the recommended switch from the status page or a"
+        " notification link. Links are single-use and expire after 15 minutes. Requires token_file; anyone with a"
+        " token can take these actions.",
     )
     tls: TlsSection | None = Field(
         default=None,
-        description="PEM files with the certificate (followed by those of its authorities) and its key; read again"
-        " after a renewal. Default: plain HTTP.",
+        description="Certificate chain and private key (PEM), reloaded after renewal. Default: plain HTTP.",
         examples=[{"cert_file": "/etc/arc-monitor/tls/tls.crt", "key_file": "/etc/arc-monitor/tls/tls.key"}],
     )
     max_connections: int = Field(
         default=_WEB.max_connections,
         ge=8,
         le=10_000,
-        description="Most concurrent connections per address. Each further one replaces an older one, idle ones first.",
+        description="Maximum concurrent connections per listen address. At the limit, a new connection replaces an"
+        " older one, starting with idle ones.",
     )
     request_timeout: PositiveDuration = Field(
-        default=_WEB.request_timeout, description="Time to receive a complete request before the connection is closed."
+        default=_WEB.request_timeout,
+        description="How long a client has to send a complete request before its connection is closed.",
     )
     answer_timeout: PositiveDuration = Field(
         default=_WEB.answer_timeout,
-        description="Time for the client to read a response before the connection is closed.",
+        description="How long a client has to read a response before its connection is closed.",
     )
 
 
@@ -594,13 +609,13 @@ class WebhookSection(Section):
 
     secret_file: FilePath | None = Field(
         default=None,
-        description="File with the webhook's secret, one per line, read again after a change. Use two lines during a"
-        " rotation. Default: webhooks are off.",
+        description="File containing the webhook secret, reloaded when it changes. List two secrets, one per line,"
+        " during rotation. Default: webhooks are disabled.",
         examples=["/etc/arc-monitor/webhook-secret"],
     )
     listen: Listen = Field(
         default=f"{_SETTINGS.host}:{_SETTINGS.port}",
-        description="host:port that serves POST /webhooks/CONNECTION over plain HTTP; use a proxy for TLS.",
+        description="Address for POST /webhooks/CONNECTION, as host:port. It serves plain HTTP; use a proxy for TLS.",
     )
 
 
@@ -610,72 +625,76 @@ _WEBHOOK = WebhookAccess("")
 
 
 class SlackBotSection(Section):
-    """A bot of Slack with the scope ``chat:write``, which is a member of the channel."""
+    """A Slack bot that has the ``chat:write`` scope and is a member of the channel."""
 
-    token_file: FilePath = Field(description="file with the bot's token, xoxb-...")
-    channel: Text = Field(description="id of the channel, such as C0123456789")
+    token_file: FilePath = Field(description="The path to a file containing the bot token (xoxb-...).")
+    channel: Text = Field(description="The channel ID, such as C0123456789.")
 
 
 class SlackSection(Section):
     """Slack, through an incoming webhook."""
 
-    url_file: FilePath = Field(description="file with the webhook's URL, which is a secret")
+    url_file: FilePath = Field(description="The path to a file containing the incoming webhook URL, which is a secret.")
     severity: Severity = Field(
         default=_SLACK.severity,
-        description="alerts below this severity are not sent",
+        description="Minimum severity to send.",
     )
     bot: SlackBotSection | None = Field(
         default=None,
-        description="token_file and channel of a bot, which keeps one message for each incident up to date, with all"
-        " news in its thread; the webhook is used if Slack refuses the bot",
+        description="Optional bot (token_file and channel) that keeps one message per incident up to date and posts"
+        " updates in its thread. The webhook is used as a fallback if Slack rejects the bot.",
     )
 
 
 class PagerDutySection(Section):
     """PagerDuty, through its Events API v2."""
 
-    key_file: FilePath = Field(description="file with the integration key")
-    url: WebUrl = Field(default=_PAGERDUTY.url, description="the EU's is https://events.eu.pagerduty.com")
+    key_file: FilePath = Field(description="The path to a file containing the integration key.")
+    url: WebUrl = Field(
+        default=_PAGERDUTY.url,
+        description="Events API URL. For the EU service region, use https://events.eu.pagerduty.com.",
+    )
     severity: Severity = Field(
         default=_PAGERDUTY.severity,
-        description="alerts below this severity are not sent",
+        description="Minimum severity to send.",
     )
 
 
 class NotifyWebhookSection(Section):
-    """A receiver of JSON in the format of Alertmanager's webhook."""
+    """A receiver of JSON in Alertmanager's webhook format."""
 
-    url: WebUrl = Field(description="address of the receiver")
-    token_file: FilePath | None = Field(default=None, description="file with a bearer token")
+    url: WebUrl = Field(description="The URL of the receiver.")
+    token_file: FilePath | None = Field(default=None, description="File containing a bearer token.")
     basic_auth: BasicAuthSection | None = Field(
-        default=None, description="username and password_file, instead of a token"
+        default=None, description="Basic authentication (username and password_file), instead of a token."
     )
-    ca_file: FilePath | None = Field(default=None, description="PEM bundle; default: the system's")
-    tls: TlsSection | None = Field(default=None, description="client certificate, for a receiver that requires one")
+    ca_file: FilePath | None = Field(default=None, description="CA bundle (PEM). Default: the system trust store.")
+    tls: TlsSection | None = Field(default=None, description="Client certificate, if the receiver requires one.")
     severity: Severity = Field(
         default=_WEBHOOK.severity,
-        description="alerts below this severity are not sent",
+        description="Minimum severity to send.",
     )
 
 
 class NotifySection(Section):
-    """Receivers of each alert when it begins and when it ends."""
+    """Receivers that are notified when an alert fires and when it resolves."""
 
     slack: SlackSection | None = Field(
         default=None,
-        description="Slack: url_file (a file with the incoming webhook's URL), severity (info, ticket or page: lower"
-        " alerts are not sent). To update one message for each incident, add a bot:"
+        description="Slack. url_file contains the incoming webhook URL, and severity is the minimum severity to send"
+        " (info, ticket or page). For one continuously updated message per incident, add bot:"
         " {token_file: /etc/arc-monitor/slack-bot, channel: C0123456789}.",
         examples=[{"url_file": "/etc/arc-monitor/slack-url", "severity": "ticket"}],
     )
     pagerduty: PagerDutySection | None = Field(
         default=None,
-        description="PagerDuty Events v2: key_file (a file with the integration key), url, severity.",
+        description="PagerDuty Events API v2. Keys: key_file (contains the integration key), url and severity.",
         examples=[{"key_file": "/etc/arc-monitor/pagerduty-key", "severity": "page"}],
     )
     webhook: NotifyWebhookSection | None = Field(
         default=None,
-        description="JSON in the format of Alertmanager's webhook: url, token_file, ca_file, severity.",
+        description="Generic webhook that receives JSON in Alertmanager's format. Keys: url, token_file, ca_file and"
+        " severity.",
         examples=[{"url": "https://hooks.example/arc-monitor", "severity": "info"}],
     )
 
@@ -687,64 +706,64 @@ _LOG_SETTINGS = LogSettings()
 class StatusPageSection(Section):
     """GitHub's status page."""
 
-    url: PageUrl = Field(default=_STATUS_PAGE_ACCESS.url, description="A Statuspage; ghe.com tenants have their own.")
+    url: PageUrl = Field(
+        default=_STATUS_PAGE_ACCESS.url, description="URL of the status page. Tenants on ghe.com have their own."
+    )
     components: tuple[Text, ...] = Field(
         default=_STATUS_PAGE_ACCESS.components,
-        description="The relevant components, by id or name: Actions and API Requests.",
+        description="Components to monitor, by ID or name. Default: Actions and API Requests.",
     )
-    poll: PositiveDuration = Field(
-        default=_STATUS_PAGE_ACCESS.poll, description="Interval between two polls of the page."
-    )
+    poll: PositiveDuration = Field(default=_STATUS_PAGE_ACCESS.poll, description="How often to poll the status page.")
 
 
 class AlertmanagerSection(Section):
-    """Alertmanagers that get alerts directly."""
+    """Alertmanager instances to push alerts to."""
 
     urls: Distinct[WebUrl] = Field(
         default=(),
-        description="All peers of the cluster, not a load balancer. Empty: alerts are not pushed.",
+        description="URLs of all Alertmanager peers; don't use a load balancer. If empty, alerts are not pushed.",
         examples=[["http://alertmanager-0.monitoring:9093"]],
     )
     token_file: FilePath | None = Field(
         default=None,
-        description="File with a bearer token, for a proxy in front of them.",
+        description="File containing a bearer token, for a proxy in front of Alertmanager.",
         examples=["/etc/arc-monitor/alertmanager-token"],
     )
     basic_auth: BasicAuthSection | None = Field(
         default=None,
-        description="Alertmanager's basic authentication: username and password_file.",
+        description="Basic authentication: username and password_file.",
         examples=[{"username": "arc-monitor", "password_file": "/etc/arc-monitor/alertmanager-password"}],
     )
     ca_file: FilePath | None = Field(
         default=None,
-        description="PEM bundle. Default: the system's.",
+        description="CA bundle (PEM). Default: the system trust store.",
         examples=["/etc/arc-monitor/alertmanager-ca.pem"],
     )
     tls: TlsSection | None = Field(
         default=None,
-        description="Client certificate, for an Alertmanager that requires one.",
+        description="Client certificate, if Alertmanager requires one.",
         examples=[{"cert_file": "/etc/arc-monitor/client.crt", "key_file": "/etc/arc-monitor/client.key"}],
     )
     labels: dict[LabelName, str] = Field(
         default={},
-        description="Labels for every alert. Repeat Prometheus' external_labels here, so that a pushed alert and the"
-        " same one from a rule are deduplicated.",
+        description="Labels added to every alert. Include your Prometheus external_labels, so that Alertmanager can"
+        " deduplicate pushed alerts and those from alerting rules.",
         examples=[{"team": "ci"}],
     )
     page_url: WebUrl | None = Field(
         default=None,
-        description="Public address of the status page, for links in alerts.",
+        description="External URL of arc-monitor's status page, used for links in alerts.",
         examples=["https://arc-monitor.example"],
     )
     grafana_url: WebUrl | None = Field(
         default=None,
-        description="Public address of the Grafana with arc-monitor's dashboards, for links in alerts and in the"
-        " chart's rules.",
+        description="External URL of the Grafana instance that hosts the dashboards, used for links in alerts and in"
+        " the Helm chart's rules.",
         examples=["https://grafana.example"],
     )
     incidents: bool = Field(
         default=False,
-        description="Push one alert for each incident, ArcMonitorIncident, instead of one for each fault.",
+        description="Push a single ArcMonitorIncident alert per incident instead of one alert per problem.",
     )
 
 
@@ -753,21 +772,21 @@ class LogSection(Section):
 
     level: Literal["debug", "info", "warning", "error"] = Field(
         default=_LOG_SETTINGS.level,  # type: ignore[arg-type]  # the model's default is one of these words
-        description="debug, info, warning or error.",
+        description="Log level: debug, info, warning or error.",
     )
     format: Literal["console", "json"] = Field(
         default=_LOG_SETTINGS.format,  # type: ignore[arg-type]
-        description="console or json.",
+        description="Log format: console or json.",
     )
 
 
 class TracingSection(Section):
-    """Export of spans of cycles, polls, requests and switches."""
+    """Trace export for cycles, polls, requests and switches."""
 
     endpoint: WebUrl | None = Field(
         default=None,
-        description="An OTLP collector over HTTP, without /v1/traces. Default: no traces. Headers,"
-        " certificates and sampling are set by OpenTelemetry's own environment variables.",
+        description="OTLP/HTTP collector URL, without /v1/traces. Use the standard OpenTelemetry environment variables"
+        " for headers, certificates and sampling. Default: tracing is disabled.",
         examples=["http://otel-collector.monitoring:4318"],
     )
 
@@ -775,15 +794,15 @@ class TracingSection(Section):
 class KubernetesStoreSection(Section):
     """Location in the management cluster, the only API server that arc-monitor writes to."""
 
-    namespace: KubernetesName = Field(description="namespace of the Lease and the ConfigMaps")
+    namespace: KubernetesName = Field(description="The namespace for the Lease and ConfigMaps.")
     name: KubernetesName = Field(
-        default="arc-monitor", description="name of the Lease, and prefix of every ConfigMap's name"
+        default="arc-monitor", description="Name of the Lease, and prefix for the ConfigMap names."
     )
     kubeconfig: FilePath | None = Field(
-        default=None, description="default: the file that KUBECONFIG names, or ~/.kube/config"
+        default=None, description="Path to the kubeconfig file. Default: $KUBECONFIG or ~/.kube/config."
     )
-    context: Text | None = Field(default=None, description="context of the kubeconfig")
-    in_cluster: bool = Field(default=False, description="use the pod's own service account instead of a kubeconfig")
+    context: Text | None = Field(default=None, description="Kubeconfig context.")
+    in_cluster: bool = Field(default=False, description="Use the pod's service account instead of a kubeconfig.")
 
 
 class StoreSection(Section):
@@ -791,15 +810,15 @@ class StoreSection(Section):
 
     sqlite: FilePath | None = Field(
         default=None,
-        description="A file on a local disk, for one daemon on one machine. Commands that act need it too, so they must"
-        f" run on that machine. Default, unless kubernetes is set: {DEFAULT_FILE}.",
+        description="SQLite file on a local disk, for a single daemon. Commands that make changes use this file, so"
+        f" they must run on the same machine. Default: {DEFAULT_FILE}, unless kubernetes is set.",
         examples=[DEFAULT_FILE],
     )
     kubernetes: KubernetesStoreSection | None = Field(
         default=None,
-        description="Instead of a file, for several replicas and for commands from anywhere: a Lease and ConfigMaps in"
-        " one namespace of the management cluster. Keys: namespace, name (of the Lease; arc-monitor), and in_cluster,"
-        " or kubeconfig and context. See docs/replicas.md.",
+        description="Store state in a Lease and ConfigMaps in the management cluster. Use this to run several"
+        " replicas, or to run commands from other machines. Keys: namespace, name (default: arc-monitor), and either"
+        " in_cluster or kubeconfig and context. See docs/replicas.md.",
         examples=[{"namespace": "arc-monitor", "in_cluster": True}],
     )
 
@@ -814,14 +833,14 @@ class RecordingSection(Section):
 
     path: FilePath | None = Field(
         default=None,
-        description="A file on a local disk. Default: recording.db beside the store's SQLite file; none with a"
-        " store in Kubernetes.",
+        description="File on a local disk. Default: recording.db next to the SQLite store, or no recording with a"
+        " Kubernetes store.",
         examples=["/var/lib/arc-monitor/recording.db"],
     )
-    max_age: PositiveDuration = Field(default=_RECORDING.max_age, description="Older data are deleted.")
+    max_age: PositiveDuration = Field(default=_RECORDING.max_age, description="How long to keep recorded data.")
     max_size: Size = Field(
         default=_RECORDING.max_size,
-        description="If the file is larger, the oldest data are deleted in parts of ten minutes.",
+        description="Maximum file size. Above it, the oldest data is deleted in 10-minute chunks.",
         examples=["1GiB"],
     )
 
@@ -831,88 +850,96 @@ _THRESHOLDS = Thresholds()
 
 
 class TimingSection(Section):
-    """Intervals, timeouts, and the allowed age of observations."""
+    """Polling intervals, timeouts and data freshness."""
 
     poll: PositiveDuration = Field(
-        default=_TIMING.poll, description="Interval between two polls of one cluster or GitHub connection."
+        default=_TIMING.poll, description="How often to poll each cluster and GitHub connection."
     )
     cycle: PositiveDuration | None = Field(
         default=None,
-        description="Interval between two assessments of the observations. Default: poll / 3.",
+        description="How often to evaluate the polled data. Default: poll / 3.",
         examples=["5s"],
     )
     request_timeout: PositiveDuration | None = Field(
         default=None,
-        description="Timeout of a single request to GitHub or a cluster. Default: 10s, or two thirds of poll if that is"
-        " less.",
+        description="Timeout for a single request to GitHub or a cluster. Default: 10s or two thirds of poll,"
+        " whichever is shorter.",
         examples=["10s"],
     )
     lease: PositiveDuration = Field(
         default=_TIMING.lease,
-        description="Duration of leadership without renewal. At least poll + 2 x request_timeout, so that slow"
-        " responses do not cost it.",
+        description="Leader lease duration. Must be at least poll + 2 x request_timeout, so that slow responses don't"
+        " cause a loss of leadership.",
     )
     quiet_start: Duration | None = Field(
         default=None,
-        description="No switch starts this soon after a start or a change of leader. Default: the longer of"
-        " 3 x poll and lease + request_timeout.",
+        description="How long to hold off switches after startup or a leader change. Default: 3 x poll or lease +"
+        " request_timeout, whichever is longer.",
         examples=["70s"],
     )
     freshness: PositiveDuration | None = Field(
         default=None,
-        description="Older observations count as unknown. Default: 3 x poll.",
+        description="Data older than this is treated as unknown. Default: 3 x poll.",
         examples=["45s"],
     )
     late: PositiveDuration | None = Field(
         default=None,
-        description="After a cycle this late, or a clock jump of this size, observations count as unreliable for"
-        " blind_hold. Default: the longer of 2s and poll / 2.",
+        description="If a cycle is delayed or the clock jumps by this much, data is treated as unreliable for"
+        " blind_hold. Default: 2s or poll / 2, whichever is longer.",
         examples=["7500ms"],
     )
     blind_hold: Duration | None = Field(
         default=None,
-        description="Time without switches after unreliable observations. Default: the longer of 30s and 2 x poll.",
+        description="How long to hold off switches after data was unreliable. Default: 30s or 2 x poll, whichever is"
+        " longer.",
         examples=["30s"],
     )
 
 
 class ThresholdsSection(Section):
-    """Limits from which a reading is a symptom."""
+    """Thresholds for detecting problems."""
 
     churn_restarts: int = Field(
-        default=_THRESHOLDS.churn_restarts, ge=2, le=1000, description="So many starts of a listener ..."
+        default=_THRESHOLDS.churn_restarts,
+        ge=2,
+        le=1000,
+        description="Number of listener starts within churn_window that counts as a crash loop.",
     )
     churn_window: PositiveDuration = Field(
-        default=_THRESHOLDS.churn_window, description="... within this time are a crash loop."
+        default=_THRESHOLDS.churn_window, description="Time window for churn_restarts."
     )
     listener_absent: PositiveDuration = Field(
-        default=_THRESHOLDS.listener_absent, description="A listener without a pod for this long is missing."
+        default=_THRESHOLDS.listener_absent,
+        description="How long a listener can have no pod before it is reported as missing.",
     )
     listener_silent: PositiveDuration = Field(
         default=_THRESHOLDS.listener_silent,
-        description="A running listener without log lines for this long hangs; it polls GitHub every 50s.",
+        description="How long a running listener can log nothing before it is reported as hung. A healthy listener"
+        " polls GitHub every 50s.",
     )
     session_grace: PositiveDuration = Field(
-        default=_THRESHOLDS.session_grace, description="Time for a session to expire after its listener was killed."
+        default=_THRESHOLDS.session_grace,
+        description="How long to allow for a session to expire after its listener is killed.",
     )
     pending_after: PositiveDuration = Field(
         default=_THRESHOLDS.pending_after,
-        description="Runners that are pending for this long while jobs wait for them will not start.",
+        description="How long runners can stay pending, while jobs are queued, before they are considered stuck.",
     )
     queue_age: PositiveDuration = Field(
-        default=_THRESHOLDS.queue_age, description="A job that waits longer than this for a runner is user impact."
+        default=_THRESHOLDS.queue_age, description="Queue time above which a job counts as delayed."
     )
     serving_window: PositiveDuration = Field(
         default=_THRESHOLDS.serving_window,
-        description="A job that started within this time proves that a member serves.",
+        description="A member is considered to be running jobs if one started within this window.",
     )
     correlation_window: PositiveDuration = Field(
         default=_THRESHOLDS.correlation_window,
-        description="Faults in several members that begin within this time are one fault, which no switch can fix.",
+        description="Problems that start on several members within this window are treated as one shared outage, which"
+        " failover can't fix.",
     )
     learn_starts: bool | None = Field(
         default=None,
-        description="Fit pending_after to how long the runners of each scale set usually take to start. Default: unless"
+        description="Adjust pending_after to each scale set's usual runner startup time. Default: true, unless"
         " pending_after, queue_age or serving_window is set.",
         examples=[True],
     )
@@ -927,34 +954,37 @@ class AutomationSection(Section):
 
     kill_switch_file: FilePath | None = Field(
         default=None,
-        description="While this file exists, arc-monitor writes nothing to GitHub, not even for an operator; its"
-        " first line is shown as the reason.",
+        description="While this file exists, all writes to GitHub are disabled, including those from operator"
+        " commands. Its first line is shown as the reason.",
         examples=["/etc/arc-monitor/STOP"],
     )
     max_at_once: int = Field(
         default=_PACE.max_at_once,
         ge=1,
         le=1000,
-        description="Most automatic switches that change gates at the same time.",
+        description="Maximum number of automatic switches that can change gates at the same time.",
     )
     region_gap: Duration = Field(
         default=_PACE.region_gap,
-        description="For this long after an automatic switch left a region, a switch out of another region is only"
-        " proposed.",
+        description="After an automatic switch away from one region, switches away from other regions require approval"
+        " for this long.",
     )
     rescue_repositories: tuple[RepositoryPattern, ...] = Field(
         default=_RESCUE.repositories,
-        description="Repositories whose runs may be cancelled and re-run if a job is stranded; * matches any text."
-        " Needs the permission 'Actions: write'. Default: all for pools with 'rescue: auto', none for the others.",
+        description="Repositories whose runs can be cancelled and re-run when a job is stranded; * is a wildcard."
+        " Requires the 'Actions: write' permission. Default: all repositories for pools with 'rescue: auto', otherwise"
+        " none.",
         examples=[("acme/web", "acme/service-*")],
     )
-    rescue_max_age: PositiveDuration = Field(default=_RESCUE.max_age, description="Older runs are not re-run.")
+    rescue_max_age: PositiveDuration = Field(
+        default=_RESCUE.max_age, description="Runs older than this are not re-run."
+    )
     rescue_max_runs: int | None = Field(
         default=None,
         ge=1,
         le=1000,
-        description=f"Most runs to re-run. Default: {_RESCUE.runs_per_command} per 'arc-monitor stranded --rescue', and"
-        f" {_RESCUE.runs_per_switch} per switch with 'rescue: auto'.",
+        description=f"Maximum number of runs to re-run. Default: {_RESCUE.runs_per_command} per 'arc-monitor stranded"
+        f" --rescue', and {_RESCUE.runs_per_switch} per switch with 'rescue: auto'.",
         examples=[50],
     )
 
@@ -968,57 +998,61 @@ def _no_path(value: Any) -> Any:
 
 
 class Root(Section):
-    """The whole file."""
+    """The arc-monitor configuration file."""
 
     github: dict[Name, GitHubSection] = Field(
         min_length=1,
-        description="The organisations on GitHub where the scale sets are registered, each with a name of your choice.",
+        description="The GitHub organisations that your scale sets are registered with, keyed by a name of your"
+        " choice.",
     )
     clusters: dict[Name, ClusterSection] = Field(
         min_length=1,
-        description="The Kubernetes clusters with ARC, each with a name of your choice. They are never written to.",
+        description="The Kubernetes clusters that run ARC, keyed by a name of your choice. Access to them is"
+        " read-only.",
     )
     pools: dict[Name, PoolSection] = Field(
         min_length=1,
-        description="What workflows use in runs-on, and the scale sets that serve it. Any key of 'defaults'"
-        " may be set here too, for this pool only.",
+        description="The runner pools. Each pool maps a runs-on label to its scale sets, and can override any key in"
+        " 'defaults'.",
     )
-    defaults: PolicySection = Field(default=PolicySection(), description="The default policy of all pools.")
+    defaults: PolicySection = Field(default=PolicySection(), description="Default policy for all pools.")
     timing: TimingSection = Field(
-        default=TimingSection(), description="Intervals, timeouts, and the allowed age of observations."
+        default=TimingSection(), description="Polling intervals, timeouts and data freshness."
     )
     thresholds: ThresholdsSection = Field(
         default=ThresholdsSection(),
-        description="Limits from which a reading is a symptom; docs/detection.md has the evidence for each value.",
+        description="Thresholds for detecting problems. See docs/detection.md for the reasoning behind each default.",
     )
     automation: AutomationSection = Field(
         default=AutomationSection(),
-        description="Limits of automation across all pools, and permissions for stranded jobs.",
+        description="Automation limits across all pools, including limits on re-running stranded jobs.",
     )
     status_page: Annotated[StatusPageSection, BeforeValidator(_off)] = Field(
         default=StatusPageSection(),
-        description="GitHub's status page, or 'off' (a GitHub Enterprise Server has none).",
+        description="GitHub's status page. Set to 'off' to disable it; GitHub Enterprise Server doesn't have one.",
     )
     alertmanager: AlertmanagerSection = Field(
         default=AlertmanagerSection(),
-        description="Alertmanagers that get alerts directly, without waiting for a scrape.",
+        description="Push alerts directly to Alertmanager, without waiting for a Prometheus scrape.",
     )
     notify: NotifySection = Field(
         default=NotifySection(),
-        description="Further receivers, for installations without Alertmanager; labels and links are as above.",
+        description="Additional receivers, for installations without Alertmanager. They use the labels and links from"
+        " 'alertmanager'.",
     )
-    web: WebSection = Field(default=WebSection(), description="Metrics, API and status page; see docs/operations.md.")
+    web: WebSection = Field(default=WebSection(), description="Metrics, API and status page. See docs/operations.md.")
     webhook: WebhookSection = Field(
         default=WebhookSection(),
-        description="GitHub's workflow_job webhooks, which show for the whole organisation how long jobs wait and"
-        " where they start; docs/github.md has the setup at GitHub.",
+        description="Receive workflow_job webhooks from GitHub, to see queue times and where jobs start across the"
+        " whole organisation. See docs/github.md for setup.",
     )
-    store: StoreSection = Field(default=StoreSection(), description="Storage of state that survives a restart.")
+    store: StoreSection = Field(default=StoreSection(), description="Where to store state across restarts.")
     recording: Annotated[RecordingSection, BeforeValidator(_no_path)] = Field(
         default=RecordingSection(),
-        description="Observations and decisions for 'arc-monitor replay' and reports; 'off' turns it off.",
+        description="Record observations and decisions for 'arc-monitor replay' and reports. Set to 'off' to disable.",
     )
     tracing: TracingSection = Field(
-        default=TracingSection(), description="OpenTelemetry traces; needs 'pip install .[otel]' in a checkout."
+        default=TracingSection(),
+        description="OpenTelemetry tracing. Requires the otel extra: run 'pip install .[otel]' in a checkout.",
     )
-    log: LogSection = Field(default=LogSection(), description="The log goes to standard error.")
+    log: LogSection = Field(default=LogSection(), description="Logging. Logs are written to standard error.")

@@ -127,10 +127,10 @@ def github_url(url: str) -> GitHubUrl:
     except ValueError:
         raise ValueError("expected a URL such as https://github.com/acme") from None
     if secret:
-        raise ValueError("expected a URL without user and password in it; name a token_file instead")
+        raise ValueError("the URL must not contain a username or password; use token_file instead")
     parsed = GitHubUrl.parse(url)
     if parts.scheme == "http" and not loopback(parsed.host):
-        raise ValueError("expected https: with http the token would be sent unencrypted")
+        raise ValueError("expected an https URL; http would send the token unencrypted")
     return parsed
 
 

@@ -29,13 +29,15 @@ def parse_duration(text: str) -> float:
     written = text.strip()
     if not _WHOLE.match(written):
         likely = _likely(written)
-        hint = f"; write {likely}" if likely else ""
+        hint = f"; did you mean {likely}?" if likely else ""
         raise ValueError(f"expected {EXPECTED}, found {shortened(written)}{hint}")
     seconds = sum(float(number) * _UNITS[unit or "s"] for number, unit in _PART.findall(written))
     if seconds > LONGEST:
         raise ValueError(f"expected at most a year, found {shortened(written)}")
     if 0 < seconds < SHORTEST:
-        raise ValueError(f"expected at least {format_duration(SHORTEST)}, found {shortened(written)}; 1m is a minute")
+        raise ValueError(
+            f"expected at least {format_duration(SHORTEST)}, found {shortened(written)}; for minutes, use m"
+        )
     return round(seconds, 6)
 
 
@@ -66,7 +68,7 @@ def format_duration(seconds: float) -> str:
 def shortened(text: str) -> str:
     """Return ``text`` quoted for a message: without control characters, shortened, and never a GitHub token."""
     if TOKEN.search(text):
-        return "what looks like a token"
+        return "something that looks like a token"
     return repr(text if len(text) <= 40 else f"{text[:37]}...")
 
 

@@ -88,7 +88,7 @@ class Document:
 
     def _value(self, node: yaml.Node, loc: Loc) -> Any:
         if node.tag not in _TAGS:
-            self._flaw(node, loc, "tags are not supported; write only the value")
+            self._flaw(node, loc, "YAML tags are not supported; remove the tag")
         if isinstance(node, yaml.MappingNode):
             return {key: self._value(value, (*loc, key)) for key, (_, value) in self._entries(node, loc).items()}
         if isinstance(node, yaml.SequenceNode):
@@ -110,12 +110,12 @@ class Document:
         merged: list[yaml.Node] = []
         for key, value in node.value:
             if not isinstance(key, yaml.ScalarNode):
-                self._flaw(key, loc, "a key must be plain text")
+                self._flaw(key, loc, "keys must be strings")
             elif key.value == "<<" and not key.style:
                 merged += value.value if isinstance(value, yaml.SequenceNode) else [value]
             elif key.value in own:
                 first = own[key.value][0].start_mark.line + 1
-                self._flaw(key, (*loc, key.value), f"duplicate key; the first one is on line {first}")
+                self._flaw(key, (*loc, key.value), f"duplicate key; first defined on line {first}")
             else:
                 if odd := odd_character(key.value):
                     self._flaw(key, (*loc, key.value), f"found {odd}")
@@ -125,7 +125,7 @@ class Document:
                 for name, entry in self._entries(other, loc).items():
                     own.setdefault(name, entry)
             else:
-                self._flaw(other, loc, "'<<' takes a mapping, or a list of them")
+                self._flaw(other, loc, "'<<' requires a mapping or a list of mappings")
         self._mappings[node] = own
         return own
 
