@@ -8,8 +8,8 @@ from typing import Annotated
 import typer
 
 from monitor.cli.options import (
-    ACT,
-    LOOK,
+    CHANGES_HEADING,
+    READ_ONLY_HEADING,
     AsOption,
     ConfigOption,
     DryRunOption,
@@ -42,8 +42,8 @@ DrainOption = Annotated[bool, typer.Option("--wait-drain", help="Wait for runnin
 def register(app: typer.Typer) -> None:
     """Add the commands to the root."""
     for command in (switchover, failover, drain, resume, undo, drill, pause, unpause, approve, deny):
-        app.command(rich_help_panel=ACT)(command)
-    app.command(rich_help_panel=LOOK)(stranded)
+        app.command(rich_help_panel=CHANGES_HEADING)(command)
+    app.command(rich_help_panel=READ_ONLY_HEADING)(stranded)
 
 
 def switchover(
@@ -57,7 +57,7 @@ def switchover(
     end_overflow: Annotated[
         bool, typer.Option("--end-overflow", help="Close the standby and stop shedding load.")
     ] = False,
-    lasting: Annotated[
+    period: Annotated[
         str,
         typer.Option(
             "--for",
@@ -89,9 +89,9 @@ def switchover(
             )
         verb = Verb.OVERFLOW if overflow else Verb.OVERFLOW_END
         arguments["to"] = to
-        if lasting:
-            arguments["until"] = str(float(arguments.get("at", time.time())) + duration(lasting, "--for"))
-    elif lasting:
+        if period:
+            arguments["until"] = str(float(arguments.get("at", time.time())) + duration(period, "--for"))
+    elif period:
         raise UsageError("--for requires --overflow or --end-overflow")
     elif back:
         if target or to or source:
@@ -135,7 +135,7 @@ def failover(
 
 def drain(
     target: Annotated[str, typer.Argument(help="Cluster, region or POOL@CLUSTER to drain.")],
-    lasting: Annotated[
+    period: Annotated[
         str, typer.Option("--for", metavar="DURATION", help="Resume automatically after this long, such as 4h.")
     ] = "",
     at: AtOption = "",
@@ -158,9 +158,9 @@ def drain(
     if not reason.strip():
         raise UsageError("drain requires --reason, so that the on-call engineer can see why")
     arguments = _arguments(reason=reason, force=force, at=at, wait=wait)
-    if lasting:
+    if period:
         began = float(arguments.get("at", time.time()))
-        arguments["until"] = str(began + duration(lasting, "--for"))
+        arguments["until"] = str(began + duration(period, "--for"))
     act(config, Verb.DRAIN, target, arguments, yes=yes, dry_run=dry_run, output=output, timeout=timeout, by=by)
 
 
@@ -270,7 +270,7 @@ PoolArgument = Annotated[str, typer.Argument(help="Pool name. Default: all pools
 
 def pause(
     pool: PoolArgument = "",
-    lasting: Annotated[
+    period: Annotated[
         str, typer.Option("--for", metavar="DURATION", help="How long to pause, such as 30m or 2h.")
     ] = "1h",
     reason: ReasonOption = "",
@@ -287,7 +287,7 @@ def pause(
     """
     if not reason.strip():
         raise UsageError("pause requires --reason, so that the on-call engineer can see why")
-    until = time.time() + duration(lasting, "--for")
+    until = time.time() + duration(period, "--for")
     arguments = {"until": str(until), "reason": reason}
     if not (pool or yes or dry_run):
         # No plan is requested, so that a pause can be stored even while no daemon is running.

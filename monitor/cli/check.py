@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from monitor.cli.options import (
-    LOOK,
+    READ_ONLY_HEADING,
     AllContextsOption,
     ConfigOption,
     ContextsOption,
@@ -20,8 +20,8 @@ from monitor.cli.options import (
     UsageError,
     find_config,
     load_settings,
-    refuse_beside_config,
     refuse_options,
+    refuse_with_config,
 )
 from monitor.model.errors import Permanent, Unauthorised
 
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 def register(app: typer.Typer) -> None:
     """Add the command to the root."""
-    app.command(rich_help_panel=LOOK)(check)
+    app.command(rich_help_panel=READ_ONLY_HEADING)(check)
 
 
 def check(
@@ -59,13 +59,13 @@ def check(
         why = "it only applies when checking a configuration file. Did you mean --all-contexts?"
         refuse_options(why, all=everything)
         try:
-            wanted = look_for(contexts, kubeconfig, token_file, every=every)
+            wanted = select_targets(contexts, kubeconfig, token_file, every=every)
         except Unauthorised as error:
             raise Permanent(
                 str(error) if contexts or every else f"{missing}. Can't use the kubeconfig either: {error}"
             ) from None
-        _look(wanted, output)
-    refuse_beside_config(config, kubeconfig=kubeconfig, token_file=token_file)
+        _print_discovery(wanted, output)
+    refuse_with_config(config, kubeconfig=kubeconfig, token_file=token_file)
     import asyncio
 
     from monitor.cli.options import print_data, print_table
@@ -90,7 +90,7 @@ def _missing(config: Path | None) -> str:
     return ""
 
 
-def look_for(
+def select_targets(
     contexts: Sequence[str] | None, kubeconfig: Path | None, token_file: Path | None, github: str = "", *, every: bool
 ) -> "Wanted":
     """Return what to inspect; without ``contexts`` the current one, or all of them with ``every``.
@@ -110,7 +110,7 @@ def look_for(
     return Wanted(chosen, every, path, token, github)
 
 
-def find_out(wanted: "Wanted") -> "Discovery":
+def run_discovery(wanted: "Wanted") -> "Discovery":
     """Inspect the clusters, with progress on a terminal; see ``discovery.discover``."""
     import asyncio
 
@@ -129,12 +129,12 @@ def find_out(wanted: "Wanted") -> "Discovery":
         return asyncio.run(discover(wanted, SystemClock(), REAL, lambda text: status.update(plain(text))))
 
 
-def _look(wanted: "Wanted", output: Output) -> None:
+def _print_discovery(wanted: "Wanted", output: Output) -> None:
     """Print what is installed in the clusters and what is wrong, and exit with the result."""
     from monitor.cli.options import print_data, print_lines
     from monitor.report.discovery import data, lines, problems
 
-    found = find_out(wanted)
+    found = run_discovery(wanted)
     wrong = problems(found)
     if output is Output.TABLE:
         print_lines(lines(found, wrong, next_commands(found, wanted)))

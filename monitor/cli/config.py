@@ -46,21 +46,21 @@ def init(
 
     An existing file is never overwritten.
     """
-    from monitor.cli.check import find_out, look_for
+    from monitor.cli.check import run_discovery, select_targets
 
     if not contexts and not every:
         raise UsageError("specify the clusters with --all-contexts, or with --context NAME for each one")
     if file != Path("-") and file.exists():
         raise _exists(file)
-    wanted = look_for(contexts, kubeconfig, token_file, github, every=every)
-    found = find_out(wanted)
+    wanted = select_targets(contexts, kubeconfig, token_file, github, every=every)
+    found = run_discovery(wanted)
     for context, one in found.left_out.items():
         print(f"{context}: skipped: {one.reason}", file=sys.stderr)
     for note in found.notes:
         print(note, file=sys.stderr)
     if found.settings is None:
-        look = wanted.command("check", () if every else wanted.contexts)
-        raise Permanent(f"no runner scale sets found, so nothing was written. For details, run {look}")
+        check = wanted.command("check", () if every else wanted.contexts)
+        raise Permanent(f"no runner scale sets found, so nothing was written. For details, run {check}")
     if file == Path("-"):
         print(found.text, end="")
         return
@@ -118,10 +118,10 @@ def validate(
     from monitor.config import advise, load
     from monitor.decide.forecast import groups, obstacles
 
-    path = _meant(file, config)
+    path = _config_path(file, config)
     settings = _piped() if path == Path("-") else load(path)
-    barred = [f"pools.{one.pool}: {one}" for one in obstacles(settings.fleet).values()]
-    for advice in (*advise(settings), *barred):
+    blocked = [f"pools.{one.pool}: {one}" for one in obstacles(settings.fleet).values()]
+    for advice in (*advise(settings), *blocked):
         print(f"{path}: advice: {advice}")
     for group in groups(settings.fleet):
         print(f"{path}: {group}")
@@ -134,7 +134,7 @@ def _sizes(settings: "Settings") -> str:
     return ", ".join(count(len(found), noun) for noun, found in sizes.items())
 
 
-def _meant(file: Path | None, config: Path | None) -> Path:
+def _config_path(file: Path | None, config: Path | None) -> Path:
     """Return the file from either argument; raise UsageError if both are given."""
     if file and config:
         raise UsageError(f"specify either {file} or --config {config}, not both")
@@ -181,4 +181,4 @@ def show(file: FileArgument = None, config: ConfigOption = None) -> None:
     from monitor.config import load
     from monitor.config import show as text
 
-    print(text(load(_meant(file, config))), end="")
+    print(text(load(_config_path(file, config))), end="")

@@ -41,12 +41,12 @@ SOURCE = "generated configuration"
 LISTEN_FOR = 6.0
 """Seconds to wait for the cause of a crash loop: ARC recreates such a listener every few seconds."""
 
-LOOK_AGAIN = 0.5
+REPOLL_INTERVAL = 0.5
 
 AT_ONCE = 12
 """Clusters that are read at the same time: each may start a login program, which must answer within seconds."""
 
-Tell = Callable[[str], None]
+OnProgress = Callable[[str], None]
 """Shows progress: what is being done, in a few words."""
 
 
@@ -76,7 +76,7 @@ class Wanted:
         return f"arc-monitor {name}{given}{chosen}"
 
 
-async def discover(wanted: Wanted, clock: Clock, seams: Seams, tell: Tell = lambda _: None) -> Discovery:
+async def discover(wanted: Wanted, clock: Clock, seams: Seams, on_progress: OnProgress = lambda _: None) -> Discovery:
     """Inspect the clusters, and GitHub if there is a token.
 
     Raises:
@@ -94,14 +94,14 @@ async def discover(wanted: Wanted, clock: Clock, seams: Seams, tell: Tell = lamb
             found = await facts_of(access, transports[access.name], probes[access.name], timing, clock)
         waiting.discard(access.name)
         left = f"; waiting for {listed(sorted(waiting))}" if waiting else ""
-        tell(f"Read {len(accesses) - len(waiting)} of {count(len(accesses), 'cluster')}{left}")
+        on_progress(f"Read {len(accesses) - len(waiting)} of {count(len(accesses), 'cluster')}{left}")
         return found
 
     try:
         facts = {one.name: one for one in await asyncio.gather(*map(read, accesses))}
         absent = {name: one for name in facts if (one := left_out(facts[name], wanted.github)) is not None}
         seen = {name: one.observation for name, one in facts.items() if one.observation and _has_arc(absent.get(name))}
-        for name, other in twins_of(seen).items():
+        for name, other in duplicates_of(seen).items():
             there = f"{facts[name].access.context} and {facts[other].access.context} are the same cluster"
             absent[name] = LeftOut(Absence.TWIN, there)
         seen = {name: one for name, one in seen.items() if _has_arc(absent.get(name))}
@@ -124,10 +124,10 @@ async def discover(wanted: Wanted, clock: Clock, seams: Seams, tell: Tell = lamb
             )
             for name, offered in zip(used, metrics, strict=True)
         )
-        found = await _ask_github(drafted, found, wanted, clock, seams, tell)
+        found = await _ask_github(drafted, found, wanted, clock, seams, on_progress)
         alive = {name: probes[name] for name in seen}
         unread = [context for context, one in out.items() if one.why is Absence.UNREADABLE]
-        return replace(await judge(found, alive, clock, tell), compare=_compare(wanted, unread))
+        return replace(await judge(found, alive, clock, on_progress), compare=_compare(wanted, unread))
     finally:
         await asyncio.gather(*(probe.close() for probe in probes.values()))
 
@@ -163,7 +163,7 @@ async def poll(
     return dict(zip(probes, found, strict=True))
 
 
-def twins_of(clusters: Mapping[str, ClusterObservation]) -> dict[str, str]:
+def duplicates_of(clusters: Mapping[str, ClusterObservation]) -> dict[str, str]:
     """Return clusters that were found under a second name, with the first one: they have a pod in common."""
     first: dict[str, str] = {}
     found: dict[str, str] = {}
@@ -176,7 +176,12 @@ def twins_of(clusters: Mapping[str, ClusterObservation]) -> dict[str, str]:
 
 
 async def _ask_github(
-    drafted: Sequence[FoundCluster], found: Discovery, wanted: Wanted, clock: Clock, seams: Seams, tell: Tell
+    drafted: Sequence[FoundCluster],
+    found: Discovery,
+    wanted: Wanted,
+    clock: Clock,
+    seams: Seams,
+    on_progress: OnProgress,
 ) -> Discovery:
     """Return ``found`` with GitHub's observations, and the configuration completed with what GitHub knows."""
     # A kubeconfig often has several contexts for a cluster, so they leave no question if all were asked for.
@@ -189,7 +194,7 @@ async def _ask_github(
     logins = {} if wanted.token_file else await _logins(settings)
     asked = [one for name, one in settings.connections.items() if wanted.token_file or name in logins]
     for access in asked:
-        tell(f"Reading {access.url.url}")
+        on_progress(f"Reading {access.url.url}")
         async with _client(access, logins.get(access.name), clock, seams) as client:
             seen = await _poll_github(client, access, settings, clock)
             refused = seen.signal.answer is Answer.UNKNOWN and seen.signal.cause is UnknownCause.UNAUTHORISED
@@ -197,14 +202,14 @@ async def _ask_github(
                 why = f"GitHub rejected the token in {wanted.token_file} for {access.url.url}"
                 raise Permanent(f"{why}: {seen.signal.detail}")
             if refused:
-                notes.append(_permit(access, logins[access.name], seen.signal.detail))
+                notes.append(_access_note(access, logins[access.name], seen.signal.detail))
             else:
                 github[access.name] = seen
             if not refused and seen.signal.answer is not Answer.OK:
                 continue
             pools = [pool for pool in settings.fleet.pools.values() if pool.connection == access.name]
             groups = _groups_of(pools, seen)
-            tell(f"Reading recent workflow runs from {access.url.url}")
+            on_progress(f"Reading recent workflow runs from {access.url.url}")
             users = await read_users(client, access.url, groups, JobRouting.of(pools, labels), clock.now())
         answers = answers.plus(access.name, seen.groups, users)
     files = token_files({name: login for name, login in logins.items() if not isinstance(login, EnvironmentToken)})
@@ -230,7 +235,7 @@ def token_files(logins: Mapping[str, GhToken]) -> dict[str, str]:
     return {name: "github-token" if len(hosts) == 1 else f"{login.host}-token" for name, login in logins.items()}
 
 
-def _permit(access: GitHubAccess, login: GhToken, why: str) -> str:
+def _access_note(access: GitHubAccess, login: GhToken, why: str) -> str:
     """Return what the token of ``gh`` lacks. Its login has no right to read an organisation's runners by default."""
     if isinstance(login, EnvironmentToken):
         return f"The token in your environment can't list the runners of {access.url.url}: {why}."
@@ -270,7 +275,9 @@ async def _poll_github(
     return await RestProbe(access, client, pools, clock, settings.fleet.timing, None).complete(labels)
 
 
-async def judge(found: Discovery, probes: Mapping[str, KubernetesProbe], clock: Clock, tell: Tell) -> Discovery:
+async def judge(
+    found: Discovery, probes: Mapping[str, KubernetesProbe], clock: Clock, on_progress: OnProgress
+) -> Discovery:
     """Apply the rules; repeat for a while if a listener crashes for an unknown reason."""
     if found.settings is None:
         return found
@@ -282,8 +289,8 @@ async def judge(found: Discovery, probes: Mapping[str, KubernetesProbe], clock: 
         memory, assessment = assess_once(memory, snapshot, fleet)
         if now - began >= LISTEN_FOR or not _unexplained(memory, fleet.thresholds):
             return replace(found, clusters=clusters, memory=memory, assessment=assessment)
-        tell("Waiting for logs from a crashing listener")
-        await clock.sleep(LOOK_AGAIN)
+        on_progress("Waiting for logs from a crashing listener")
+        await clock.sleep(REPOLL_INTERVAL)
         clusters = await poll(probes, {name: suspects(memory, name) for name in clusters})
 
 

@@ -19,8 +19,8 @@ from monitor.assess.job_options import installed_in, with_records
 from monitor.assess.job_place import explain
 from monitor.assess.job_routing import missing_labels
 from monitor.assess.matching import group_of
-from monitor.cli.check import look_for
-from monitor.cli.discovery import AT_ONCE, SOURCE, judge, twins_of
+from monitor.cli.check import select_targets
+from monitor.cli.discovery import AT_ONCE, SOURCE, duplicates_of, judge
 from monitor.cli.options import (
     Exit,
     Output,
@@ -102,16 +102,16 @@ async def find(address: JobAddress, sources: Sources, clock: Clock, seams: Seams
         name: KubernetesProbe(one, seams.kube(one, timing), clock, timing) for name, one in sources.clusters.items()
     }
     try:
-        reading, place = await _look(reader, address, probes, sources, clock)
+        reading, place = await _locate(reader, address, probes, sources, clock)
         if place.stuck and reading.job and await reader.has_moved_on(reading.job):
             # It started or ended between the reads of GitHub and of the clusters.
-            reading, place = await _look(reader, address, probes, sources, clock)
+            reading, place = await _locate(reader, address, probes, sources, clock)
         return reading, place
     finally:
         await asyncio.gather(client.close(), *(probe.close() for probe in probes.values()))
 
 
-async def _look(
+async def _locate(
     reader: JobReader, address: JobAddress, probes: Mapping[str, KubernetesProbe], sources: Sources, clock: Clock
 ) -> tuple[JobReading, JobPlace]:
     """Read GitHub, then the clusters: they are not asked for a job that does not exist."""
@@ -138,7 +138,7 @@ async def _clusters(
     unread = {name: one.reason for name, one in found.items() if one.reason}
     trace = next((one.trace for one in found.values() if one.trace), None)
     seen = {name: seen for name, one in found.items() if (seen := one.observation) and seen.scale_sets is not None}
-    seen = {name: one for name, one in seen.items() if name not in twins_of(seen)}
+    seen = {name: one for name, one in seen.items() if name not in duplicates_of(seen)}
     judged = Discovery({}, seen, {}, settings=_settings(seen, sources))
     if job.status == "queued" and seen:
         judged = await judge(judged, {name: probes[name] for name in seen}, clock, lambda _: None)
@@ -322,7 +322,7 @@ def explain_job(
     sources = Sources(settings, token_file=token, records=_records(find_config(config), clock) if settings else {})
     if settings is None:
         try:
-            wanted = look_for(contexts, kubeconfig, None, every=every)
+            wanted = select_targets(contexts, kubeconfig, None, every=every)
             sources = replace(sources, contexts=wanted.contexts, kubeconfig=wanted.kubeconfig)
         except Unauthorised:
             if contexts or every or kubeconfig:

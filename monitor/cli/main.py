@@ -19,7 +19,7 @@ from monitor.observe.open_files import allow_many
 
 _EXITS = "Exit codes: " + ", ".join(f"{code.value} {code.name.lower().replace('_', '-')}" for code in Exit) + "."
 
-_NAMELESS = "(unknown)"
+_UNKNOWN_OWNER = "(unknown)"
 
 
 class Root(Group):
@@ -43,12 +43,12 @@ class Root(Group):
         try:
             answer = super().invoke(ctx)
         except BrokenPipeError:
-            _let_go()
+            _discard_output()
             raise typer.Exit(Exit.OK) from None
         except typer.Exit:
-            _hand_over()
+            _flush_output()
             raise
-        _hand_over()
+        _flush_output()
         return answer
 
 
@@ -104,29 +104,29 @@ def main() -> None:
     try:
         sys.exit(app(prog_name=_typed_name(), standalone_mode=False) or Exit.OK)
     except TyperException as error:
-        _complain(_misread(error))
+        _print_error(_usage_message(error))
         sys.exit(error.exit_code)
     except UsageError as error:
-        _complain(str(error))
+        _print_error(str(error))
         sys.exit(Exit.USAGE)
     except Refused as error:
-        _complain(f"refused ({error.code}): {error.reason}")
+        _print_error(f"refused ({error.code}): {error.reason}")
         sys.exit(Exit.REFUSED)
     except ConfigError as error:
         # Like compilers: every line begins with file and line, for editors and CI.
         print(error, file=sys.stderr)
         sys.exit(Exit.ERROR)
     except MonitorError as error:
-        _complain(str(error))
+        _print_error(str(error))
         sys.exit(Exit.ERROR)
     except PermissionError as error:
-        _complain(_closed(error))
+        _print_error(_permission_message(error))
         sys.exit(Exit.ERROR)
     except OSError as error:
         if error.errno != errno.ENOSPC:
             raise
-        _let_go()
-        _complain("can't write the output: the disk is full")
+        _discard_output()
+        _print_error("can't write the output: the disk is full")
         sys.exit(Exit.ERROR)
 
 
@@ -146,14 +146,14 @@ def _escape_unprintable() -> None:
         sys.stdout.reconfigure(errors="backslashreplace")
 
 
-def _misread(error: TyperException) -> str:
+def _usage_message(error: TyperException) -> str:
     """Return the parser's error in one line, with a hint to the help."""
-    said = " ".join(error.format_message().replace("Value error, ", "").split()).rstrip(".")
+    message = " ".join(error.format_message().replace("Value error, ", "").split()).rstrip(".")
     command = getattr(getattr(error, "ctx", None), "command_path", "arc-monitor")
-    return f"{said[:1].lower()}{said[1:]}; see {command} --help"
+    return f"{message[:1].lower()}{message[1:]}; see {command} --help"
 
 
-def _closed(error: PermissionError) -> str:
+def _permission_message(error: PermissionError) -> str:
     """Describe a file that this user can't access, its owner, and the user to run the command as."""
     from monitor.cli.submit import operator
 
@@ -163,8 +163,8 @@ def _closed(error: PermissionError) -> str:
     if not places:
         return f"{text}. Run this command as a user with access"
     owners = [_name(places[0].owner), _name(places[0].group)]
-    able = next((one for one in owners if one not in {"root", _NAMELESS}), "")
-    sudo = f"sudo -u {able}" if able else "sudo"
+    account = next((one for one in owners if one not in {"root", _UNKNOWN_OWNER}), "")
+    sudo = f"sudo -u {account}" if account else "sudo"
     return (
         f"{text}. {places[0]} is owned by user {owners[0]} and group {owners[1]}. Run this command as a user with"
         f" access, for example with {sudo}"
@@ -175,25 +175,25 @@ def _name(look_up: Callable[[], str]) -> str:
     try:
         return look_up()
     except (KeyError, NotImplementedError):  # no such user, or Windows
-        return _NAMELESS
+        return _UNKNOWN_OWNER
 
 
-def _hand_over() -> None:
+def _flush_output() -> None:
     try:
         if sys.stdout is not None:
             sys.stdout.flush()
     except BrokenPipeError:
-        _let_go()
+        _discard_output()
 
 
-def _let_go() -> None:
+def _discard_output() -> None:
     """Discard buffered output after the reader has closed the pipe, so that the interpreter exits without an error."""
-    nowhere = os.open(os.devnull, os.O_WRONLY)
-    os.dup2(nowhere, sys.stdout.fileno())
-    os.close(nowhere)
+    devnull = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(devnull, sys.stdout.fileno())
+    os.close(devnull)
 
 
-def _complain(text: str) -> None:
+def _print_error(text: str) -> None:
     print(f"arc-monitor: {text}", file=sys.stderr)
 
 

@@ -124,8 +124,8 @@ def past(text: str, now: float, option: str) -> float:
     return (instant if instant.tzinfo else instant.replace(tzinfo=UTC)).timestamp()
 
 
-LOOK = "Read-only commands"
-ACT = "Commands that make changes (through the daemon)"
+READ_ONLY_HEADING = "Read-only commands"
+CHANGES_HEADING = "Commands that make changes (through the daemon)"
 """Headings for the commands in ``--help``."""
 
 USUAL_PLACES = ("config.yaml", "/etc/arc-monitor/config.yaml")
@@ -262,7 +262,7 @@ def refuse_options(why: str, /, **options: object) -> None:
         raise UsageError(f"can't use {' or '.join(given)}: {why}")
 
 
-def refuse_beside_config(config: Path | None, /, **options: object) -> None:
+def refuse_with_config(config: Path | None, /, **options: object) -> None:
     """Raise UsageError if there is a configuration, and options were given that only apply without one."""
     try:
         found = find_config(config)

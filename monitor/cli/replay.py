@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from monitor.cli.options import (
-    LOOK,
+    READ_ONLY_HEADING,
     ConfigOption,
     Output,
     OutputOption,
@@ -113,7 +113,7 @@ UntilOption = Annotated[
 
 def register(app: typer.Typer) -> None:
     """Add the command to the root."""
-    app.command(rich_help_panel=LOOK)(replay)
+    app.command(rich_help_panel=READ_ONLY_HEADING)(replay)
 
 
 def replay(

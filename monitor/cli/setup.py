@@ -5,12 +5,19 @@ from typing import Annotated
 
 import typer
 
-from monitor.cli.options import LOOK, AllContextsOption, ContextsOption, GitHubTokenOption, KubeconfigOption, UsageError
+from monitor.cli.options import (
+    READ_ONLY_HEADING,
+    AllContextsOption,
+    ContextsOption,
+    GitHubTokenOption,
+    KubeconfigOption,
+    UsageError,
+)
 
 
 def register(app: typer.Typer) -> None:
     """Add the command to the root."""
-    app.command(rich_help_panel=LOOK)(setup)
+    app.command(rich_help_panel=READ_ONLY_HEADING)(setup)
 
 
 def setup(
@@ -51,7 +58,7 @@ def setup(
 
     from rich.console import Console
 
-    from monitor.cli.check import look_for
+    from monitor.cli.check import select_targets
     from monitor.cli.setup_plan import write_plan
     from monitor.components import REAL
     from monitor.model.settings import LogSettings
@@ -66,7 +73,7 @@ def setup(
         raise UsageError(f"--layout must be one of {', '.join(Layout)}")
     if bool(app_id) != bool(app_installation):
         raise UsageError("--app-id and --app-installation must be used together")
-    wanted = look_for(contexts, kubeconfig, token_file, github, every=every)
+    wanted = select_targets(contexts, kubeconfig, token_file, github, every=every)
     asked = Choices(Layout(layout) if layout else None, (), app_id, app_installation)
     configure(LogSettings(level="error"))
     with Console(stderr=True, markup=False, highlight=False).status("Reading clusters") as status:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import msgspec
 
-from monitor.cli.discovery import Tell, Wanted, discover
+from monitor.cli.discovery import OnProgress, Wanted, discover
 from monitor.cli.setup_folder import PlanFolder, shipped_files
 from monitor.components import Seams
 from monitor.config import parse
@@ -44,7 +44,7 @@ class _Repository(msgspec.Struct):
 
 
 async def write_plan(
-    wanted: Wanted, asked: Choices, path: Path, clock: Clock, seams: Seams, tell: Tell = lambda _: None
+    wanted: Wanted, asked: Choices, path: Path, clock: Clock, seams: Seams, on_progress: OnProgress = lambda _: None
 ) -> list[str]:
     """Write the plan into the folder at ``path``, and return the lines to print.
 
@@ -55,7 +55,7 @@ async def write_plan(
     choices = replace(folder.choices, layout=asked.layout or folder.choices.layout)
     if asked.app_id:
         choices = replace(choices, app_id=asked.app_id, app_installation=asked.app_installation)
-    found = await discover(wanted, clock, seams, tell)
+    found = await discover(wanted, clock, seams, on_progress)
     access = _connection(found, wanted)
     survey = _survey(found, wanted, access)
     survey = replace(survey, clusters=tuple(_with_steady_metrics(each, folder) for each in survey.clusters))

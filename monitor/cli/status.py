@@ -12,7 +12,7 @@ import typer
 from monitor import __version__
 from monitor.cli.options import (
     CA_VARIABLE,
-    LOOK,
+    READ_ONLY_HEADING,
     TOKEN_VARIABLE,
     AllContextsOption,
     CaFileOption,
@@ -30,8 +30,8 @@ from monitor.cli.options import (
     print_data,
     print_lines,
     print_table,
-    refuse_beside_config,
     refuse_options,
+    refuse_with_config,
 )
 from monitor.model.errors import MonitorError, Permanent
 from monitor.model.text import duration
@@ -56,7 +56,7 @@ _FULL_HISTORY = 2_000
 def register(app: typer.Typer) -> None:
     """Add the commands to the root."""
     for command in (status, explain, history, report):
-        app.command(rich_help_panel=LOOK)(command)
+        app.command(rich_help_panel=READ_ONLY_HEADING)(command)
 
 
 def status(
@@ -104,15 +104,15 @@ def _watch(config: Path | None, remote: "Remote", output: Output, *, long: bool,
     console = Console()
     if output is not Output.TABLE or not console.is_terminal:
         raise UsageError("--watch requires a terminal and table output. In scripts, poll with -o json instead")
-    document, trouble = newest(config, remote), ""
+    document, read_error = newest(config, remote), ""
     with Live(console=console, screen=True, auto_refresh=False) as live:
         while True:
-            live.update(_table(document, trouble or _staleness(document), long=long, every=every), refresh=True)
+            live.update(_table(document, read_error or _staleness(document), long=long, every=every), refresh=True)
             time.sleep(WATCH_EVERY)
             try:
-                document, trouble = newest(config, remote), ""
+                document, read_error = newest(config, remote), ""
             except MonitorError as error:
-                trouble = f"last updated {duration(age(document))} ago: {error}"
+                read_error = f"last updated {duration(age(document))} ago: {error}"
 
 
 def explain(
@@ -185,7 +185,7 @@ def explain(
         from monitor.cli.job import explain_job
 
         if not (contexts or every or url):
-            refuse_beside_config(config, kubeconfig=kubeconfig)
+            refuse_with_config(config, kubeconfig=kubeconfig)
         explain_job(subject, config, remote, contexts or (), every, kubeconfig, github_token_file, output)
     refuse_options(f"{subject} is not a job URL", **for_job)
     _explain_verdict(newest(config, remote), subject, output)
@@ -315,11 +315,11 @@ def report(
     if bool(switch) == bool(since):
         raise UsageError("specify either a switch or incident ID, or a period such as --since 7d")
     if since:
-        _written(_review(config, _seconds(since), form), file)
+        _write_report(_review(config, _seconds(since), form), file)
         return
     settings = load_settings(config)
     if onset_of(switch) is not None:
-        _written(asyncio.run(_incident(settings, switch, form)), file)
+        _write_report(asyncio.run(_incident(settings, switch, form)), file)
         return
     intent, entries, pools, later = asyncio.run(_switch(settings, switch))
     if form is ReportForm.JSON:
@@ -328,7 +328,7 @@ def report(
         course = _course(settings, intent)
         text = incident(intent, entries, course, pools, later)
         text = page(intent, text, course) if form is ReportForm.HTML else text
-    _written(text, file)
+    _write_report(text, file)
 
 
 def _review(config: Path | None, seconds: float, form: ReportForm) -> str:
@@ -375,7 +375,7 @@ async def _incident(settings: "Settings", incident: str, form: ReportForm) -> st
     return alone(f"Incident {incident}", rendered(text)) if form is ReportForm.HTML else text
 
 
-def _written(text: str, file: Path | None) -> None:
+def _write_report(text: str, file: Path | None) -> None:
     """Print a report, or write it to a file."""
     if file is None:
         print(text)
@@ -401,10 +401,10 @@ def _course(settings: "Settings", intent: "Intent") -> "RecordedTimeline":
         return RecordedTimeline()
 
 
-def _table(document: "StatusDocument", doubt: str, *, long: bool, every: bool) -> "RenderableType":
+def _table(document: "StatusDocument", warning: str, *, long: bool, every: bool) -> "RenderableType":
     from monitor.report.status_table import overview, status_table
 
-    return status_table(document, doubt) if long else overview(document, doubt, every=every)
+    return status_table(document, warning) if long else overview(document, warning, every=every)
 
 
 def _warn_if_stale(document: "StatusDocument") -> bool:

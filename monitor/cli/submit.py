@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from monitor.model.ports import Store
     from monitor.model.settings import Settings
 
-_ASK_EVERY = 0.2
+_POLL_INTERVAL = 0.2
 
 TAKEN_UP_WITHIN = 10.0
 """Seconds to wait for a request to be processed if no daemon seems to be running."""
@@ -108,11 +108,11 @@ def _wait_for(config: Path | None, request: Request, timeout: float) -> Request:
     try:
         return asyncio.run(_submit(settings, request, timeout))
     except KeyboardInterrupt:
-        typer.echo(f"\narc-monitor: stopped waiting. {_fate(request)}", err=True)
+        typer.echo(f"\narc-monitor: stopped waiting. {_pending_note(request)}", err=True)
         raise typer.Exit(Exit.NO_ANSWER) from None
 
 
-def _fate(request: Request) -> str:
+def _pending_note(request: Request) -> str:
     """Describe what happens to a stored request without an answer."""
     if request.dry_run:
         return f"Request {request.id} is a dry run and won't change anything."
@@ -132,8 +132,8 @@ def operator(given: str = "") -> str:
         if not given.strip() or not given.isprintable():
             raise UsageError(f"--as: expected a name, found {given!r}")
         return given.strip()
-    if behind := os.environ.get("SUDO_USER"):
-        return behind
+    if sudo_user := os.environ.get("SUDO_USER"):
+        return sudo_user
     import getpass
     import socket
 
@@ -178,17 +178,17 @@ async def _submit(settings: "Settings", request: Request, limit: float) -> Reque
 async def _wait(store: "Store", request: Request, deadline: float) -> Request:
     import asyncio
 
-    said, began = "", time.monotonic()
+    printed, began = "", time.monotonic()
     while True:
         found = await store.request(request.id) or request
         if found.state in {RequestState.DONE, RequestState.REFUSED} or _scheduled(found) or time.monotonic() > deadline:
             return found
         if found.state is RequestState.NEW and time.monotonic() > began + TAKEN_UP_WITHIN and not await _alive(store):
             return found
-        if found.answer and found.answer != said:
-            said = found.answer
-            typer.echo(said, err=True)
-        await asyncio.sleep(_ASK_EVERY)
+        if found.answer and found.answer != printed:
+            printed = found.answer
+            typer.echo(printed, err=True)
+        await asyncio.sleep(_POLL_INTERVAL)
 
 
 def _found(request: Request) -> dict[str, object]:
@@ -212,7 +212,7 @@ def _answer(request: Request, output: Output) -> None:
     if request.state in {RequestState.NEW, RequestState.RUNNING} and not _scheduled(request):
         typer.echo(
             "arc-monitor: timed out waiting for the daemon. Check that it is running and is the leader."
-            f" {_fate(request)}",
+            f" {_pending_note(request)}",
             err=True,
         )
         raise typer.Exit(Exit.NO_ANSWER)

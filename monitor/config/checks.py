@@ -185,11 +185,11 @@ class _Check:
         regions: dict[str, tuple[str, str]] = {}
         for name, cluster in self.root.clusters.items():
             region = cluster.region or name
-            spelt, first = regions.setdefault(region.casefold(), (region, name))
-            if region != spelt:
+            spelling, first = regions.setdefault(region.casefold(), (region, name))
+            if region != spelling:
                 yield self.flaw(
                     ("clusters", name, "region"),
-                    f"'{region}' is spelled '{spelt}' in clusters.{first}; use the same spelling, or a different name",
+                    f"'{region}' is spelled '{spelling}' in clusters.{first}; use the same spelling, or a different name",
                 )
             if region != name and region in self.root.clusters:
                 yield self.flaw(
@@ -250,7 +250,7 @@ class _Check:
             yield from self._owned((*loc, "canary_repositories", index), repository, url)
 
     def _workflow(self, loc: Loc, pool: PoolSection) -> Iterator[Flaw]:
-        """Check that the repository of a canary workflow has access to shut members."""
+        """Check that the repository of a canary workflow has access to closed members."""
         repository = (pool.canary_workflow or "").partition("/")[0]
         if repository and repository not in {each.rpartition("/")[2] for each in pool.canary_repositories}:
             message = (
@@ -305,11 +305,11 @@ class _Check:
                 loc: Loc = ("pools", pool_name, "members", index)
                 name = group_name_of(member)
                 group = name.casefold()
-                spelt, first = groups.setdefault((connection, group), (name, loc))
-                if spelt != name:
+                spelling, first = groups.setdefault((connection, group), (name, loc))
+                if spelling != name:
                     yield self.flaw(
                         (*loc, "runner_group"),
-                        f"'{member.runner_group}' is spelled '{spelt}' in {dotted(first)}; use the same spelling as on"
+                        f"'{member.runner_group}' is spelled '{spelling}' in {dotted(first)}; use the same spelling as on"
                         " GitHub in both places",
                     )
                 holder = sets.setdefault((connection, group, scale_set_of(pool_name, member).casefold()), loc)

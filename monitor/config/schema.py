@@ -226,7 +226,7 @@ class Section(BaseModel):
 
     @model_validator(mode="before")
     @classmethod
-    def _nothing_is_unwritten(cls, value: Any) -> Any:
+    def _drop_empty_keys(cls, value: Any) -> Any:
         """Treat a key without a value as missing, as if every line below it were commented out."""
         if value is None:
             return {}

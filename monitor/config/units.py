@@ -13,7 +13,7 @@ TOKEN = re.compile(r"gh[a-z]_|github_pat_")
 _UNITS = {"d": 86400.0, "h": 3600.0, "m": 60.0, "s": 1.0, "ms": 0.001}
 _PART = re.compile(r"(\d+(?:\.\d+)?)(ms|s|m|h|d)?", re.ASCII)
 _WHOLE = re.compile(PATTERN, re.ASCII)
-_SPELT = re.compile(
+_SPELLED_OUT = re.compile(
     r"(\d+(?:[.,]\d+)?)\s*(ms|milliseconds?|seconds?|secs?|s|minutes?|mins?|m|hours?|hrs?|h|days?|d)(?![a-z])",
     re.IGNORECASE,
 )
@@ -43,8 +43,8 @@ def parse_duration(text: str) -> float:
 
 def _likely(written: str) -> str:
     """Return the duration that was probably meant by ``5 min``, ``1,5h`` or ``PT5M``; empty if that is unclear."""
-    parts = _SPELT.findall(written)
-    rest = _SPELT.sub("", written.upper().removeprefix("PT") if written[:2].upper() == "PT" else written)
+    parts = _SPELLED_OUT.findall(written)
+    rest = _SPELLED_OUT.sub("", written.upper().removeprefix("PT") if written[:2].upper() == "PT" else written)
     if not parts or rest.strip(" ,"):
         return ""
     text = "".join(f"{number.replace(',', '.')}{_WORDS.get(unit.lower(), unit.lower()[:1])}" for number, unit in parts)

@@ -167,23 +167,23 @@ async def _use(transport: KubeTransport, right: Right) -> str:
     plural, _, part = right.resource.partition("/")
     resource = Resource(right.api_group, "v1" if right.api_group in {"", "apps"} else "v1alpha1", plural)
     path = resource.path(right.namespace)
-    said = f"{right.verb} {right.resource}"
+    action = f"{right.verb} {right.resource}"
     if part:
         # Permissions are checked before names: 403 without the permission, otherwise 404 as the pod does not exist.
         answer = await transport.get(f"{path}/{_NO_SUCH_POD}/{part}", {})
-        return _judged(answer, said, allowed={200, 400, 404})
+        return _require_status(answer, action, allowed={200, 400, 404})
     if right.verb == "watch":
         params = {"watch": "true", "labelSelector": LISTENER_SELECTOR, "timeoutSeconds": "1", "resourceVersion": "0"}
         async with transport.stream(path, params) as stream:
-            return _judged(stream.answer, said, allowed={200})
+            return _require_status(stream.answer, action, allowed={200})
     selector = {list_reader.PODS.plural: LISTENER_SELECTOR, list_reader.DEPLOYMENTS.plural: CONTROLLER_SELECTOR}.get(
         plural
     )
     answer = await transport.get(path, {"limit": "1"} | ({"labelSelector": selector} if selector else {}))
-    return _judged(answer, said, allowed={200})
+    return _require_status(answer, action, allowed={200})
 
 
-def _judged(answer: KubeAnswer, said: str, allowed: set[int]) -> str:
+def _require_status(answer: KubeAnswer, action: str, allowed: set[int]) -> str:
     if answer.status in allowed:
         return "tried"
-    raise _error(of_status(answer, said))
+    raise _error(of_status(answer, action))

@@ -29,7 +29,7 @@ TIMEOUTS = 3.0
 
 T = TypeVar("T")
 
-_LATE = "timed out"
+_TIMED_OUT = "timed out"
 
 
 async def in_time(work: Awaitable[T], limit: float) -> T | None:
@@ -57,7 +57,7 @@ async def tried(work: Awaitable[str], limit: float) -> Tried:
     except MonitorError as error:
         return Tried(False, str(error))
     except TimeoutError:
-        return Tried(False, _LATE)
+        return Tried(False, _TIMED_OUT)
 
 
 LEAST_SPACE = 100 * 1024 * 1024

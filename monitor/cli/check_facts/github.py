@@ -154,16 +154,16 @@ async def connection_facts(
             hourly=(counted, sum(cost.free for cost in costs)),
         )
         if seen is None or seen.signal.answer is not Answer.OK:
-            quiet = Tried(None, "skipped because the GitHub API check failed")
-            sentinels = dict.fromkeys(full_names(access), quiet)
-            return replace(facts, sentinels=sentinels, service=quiet if access.actions_service else None)
+            skipped = Tried(None, "skipped because the GitHub API check failed")
+            sentinels = dict.fromkeys(full_names(access), skipped)
+            return replace(facts, sentinels=sentinels, service=skipped if access.actions_service else None)
         used = {member.gate.group.casefold() for pool in pools if pool.connection == name for member in pool.members}
         groups = [group for key, group in (seen.groups or {}).items() if key.casefold() in used]
         parked = {member.gate.parking_group.casefold() for pool in pools for member in pool.members}
         mine = [pool for pool in pools if pool.connection == name]
         scopes = token.scopes if token is not None else None
         facts = replace(facts, canaries=await canary_facts(client, mine, scopes, limit))
-        facts = await _deeper(facts, seen, client, parked, repository_keys(settings, name), limit)
+        facts = await _with_details(facts, seen, client, parked, repository_keys(settings, name), limit)
         facts = await in_time(_with_lists(facts, client, groups, mine, clock), limit) or facts
         activity = await in_time(
             read_activity(client, access.url, seen, groups, full_names(access), timing.poll), limit
@@ -178,7 +178,7 @@ async def connection_facts(
         await probe.close()
 
 
-async def _deeper(
+async def _with_details(
     facts: ConnectionFacts,
     seen: GitHubObservation,
     client: GitHubClient,
@@ -330,18 +330,21 @@ async def _versions(client: GitHubClient, access: GitHubAccess) -> dict[int, tup
 
 
 def _service(seen: GitHubObservation, parked: set[str]) -> Tried:
-    """Return the poll's result for the Actions service. A scale set in a parking group belongs to a shut gate."""
+    """Return the poll's result for the Actions service. A scale set in a parking group belongs to a closed gate."""
     signal = seen.service
     if signal is None:
         return Tried(None, "no pool on this connection has a scale set")
     if signal.answer is not Answer.OK:
         reasons = "; ".join(gap.reason for gap in seen.gaps if gap.part == "scale_sets")
-        ours = signal.answer is Answer.UNKNOWN and signal.cause not in {UnknownCause.UNAUTHORISED, UnknownCause.LOCAL}
-        return Tried(None if ours else False, reasons or signal.detail)
+        inconclusive = signal.answer is Answer.UNKNOWN and signal.cause not in {
+            UnknownCause.UNAUTHORISED,
+            UnknownCause.LOCAL,
+        }
+        return Tried(None if inconclusive else False, reasons or signal.detail)
     read = seen.scale_sets or ()
-    astray = [one for one in read if one.elsewhere and one.elsewhere.casefold() not in parked]
+    misplaced = [one for one in read if one.elsewhere and one.elsewhere.casefold() not in parked]
     wrong = [f"scale set {one.name} not found in runner group {one.group}" for one in read if one.found is None]
-    wrong += [f"scale set {one.name} is in runner group {one.elsewhere} instead of {one.group}" for one in astray]
+    wrong += [f"scale set {one.name} is in runner group {one.elsewhere} instead of {one.group}" for one in misplaced]
     unread = [gap.reason for gap in seen.gaps if gap.part == "scale_sets"]
     if wrong:
         return Tried(False, "; ".join(wrong))
