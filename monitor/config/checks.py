@@ -189,7 +189,8 @@ class _Check:
             if region != spelling:
                 yield self.flaw(
                     ("clusters", name, "region"),
-                    f"'{region}' is spelled '{spelling}' in clusters.{first}; use the same spelling, or a different name",
+                    f"'{region}' is spelled '{spelling}' in clusters.{first}; use the same spelling, or a different"
+                    " name",
                 )
             if region != name and region in self.root.clusters:
                 yield self.flaw(
@@ -309,8 +310,8 @@ class _Check:
                 if spelling != name:
                     yield self.flaw(
                         (*loc, "runner_group"),
-                        f"'{member.runner_group}' is spelled '{spelling}' in {dotted(first)}; use the same spelling as on"
-                        " GitHub in both places",
+                        f"'{member.runner_group}' is spelled '{spelling}' in {dotted(first)}; use the same spelling as"
+                        " on GitHub in both places",
                     )
                 holder = sets.setdefault((connection, group, scale_set_of(pool_name, member).casefold()), loc)
                 if holder != loc:
