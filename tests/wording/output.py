@@ -1,0 +1,56 @@
+"""Collect the text that users see while a scenario is played."""
+
+from collections.abc import Iterator
+
+import msgspec
+
+from monitor.model.status import Status
+from monitor.report.document.build import document
+from monitor.report.explain import text as explain
+from monitor.report.incident.report import incident
+from monitor.report.notify.collect import alerts_of
+
+
+class Output:
+    """Follows the cycles of a daemon, and renders its reports whenever the situation changes.
+
+    Attributes:
+        texts: the distinct texts of the status document, ``explain``, the alerts and the incident reports.
+    """
+
+    def __init__(self) -> None:
+        self.texts: set[str] = set()
+        self._seen: set[object] = set()
+
+    def see(self, status: Status) -> None:
+        situation = (
+            frozenset((finding.code, finding.subject) for finding in status.assessment.findings),
+            tuple(verdict.health for verdict in status.assessment.verdicts.values()),
+            tuple((each.code, *(block.code for block in each.blocks)) for each in status.decisions.values()),
+            tuple(switch.phase for switch in status.switches),
+        )
+        if situation not in self._seen:
+            self._seen.add(situation)
+            self.texts.update(_texts(status))
+
+
+def _texts(status: Status) -> Iterator[str]:
+    shown = document(status)
+    yield from _strings(msgspec.to_builtins(shown))
+    for pool in shown.pools:
+        yield from (line.text for line in explain.text(explain.answer(shown, pool.name)) if not line.whole)
+    for alert in alerts_of(status, {}, status.at):
+        yield from alert.annotations.values()
+    for switch in status.switches:
+        if not switch.running:
+            yield incident(switch, status.history, pools=status.pools)
+
+
+def _strings(value: object) -> Iterator[str]:
+    if isinstance(value, dict):
+        value = list(value.values())
+    if isinstance(value, list | tuple):
+        for item in value:
+            yield from _strings(item)
+    elif isinstance(value, str) and " " in value:
+        yield value
