@@ -23,6 +23,7 @@ from monitor.decide.overflow_moves import requested_end, requested_overflow, rou
 from monitor.decide.restore import closed_by_others
 from monitor.decide.returns import refuse_short_stay
 from monitor.decide.situation import DAY, Situation
+from monitor.decide.wording import full_stop, reason_of, switch_state
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, Member, Pool
 from monitor.model.ports import Clock, Store
@@ -60,17 +61,17 @@ def superseded_switches(request: Request, situation: Situation) -> list[Intent]:
 def refuse_garbled(request: Request, now: float) -> None:
     """Refuse an invalid request, so that it can't raise errors later."""
     if request.verb is Verb.UNKNOWN:
-        raise Refused("bad-request", "this daemon does not support that command: the client is newer than the daemon")
+        raise Refused("bad-request", "The daemon doesn't support this command. Upgrade it to match the client.")
     needed = _NEEDED.get(request.verb, "")
     if needed and not request.arguments.get(needed):
-        raise Refused("bad-request", f"{request.verb} needs the argument {needed!r}")
-    for name, said in (("at", request.at), *((name, request.arguments.get(name) or 0.0) for name in ("at", "until"))):
+        raise Refused("bad-request", f"The {request.verb} request is missing the argument {needed!r}.")
+    for name, value in (("at", request.at), *((name, request.arguments.get(name) or 0.0) for name in ("at", "until"))):
         try:
-            near = float(said) <= now + AHEAD
+            near = float(value) <= now + AHEAD
         except ValueError:
-            raise Refused("bad-request", f"{name!r} must be seconds since 1970, not {said!r}") from None
+            raise Refused("bad-request", f"{name!r} must be a Unix timestamp, not {value!r}.") from None
         if not near:
-            raise Refused("bad-request", f"{name!r} is more than a year ahead")
+            raise Refused("bad-request", f"{name!r} is more than a year in the future.")
 
 
 def sender_behind(request: Request, looked_before: float | None, now: float) -> float:
@@ -140,13 +141,11 @@ def decided_switch(
     if decision.code in set(Routine):
         kind = Routine(decision.code).kind
         wanted = routine_move(fleet, situation, kind, pool.member((*decision.source, *decision.target)[0]))
-        reason = decision.sentence.removeprefix("proposed: ").partition(": ")[2]
     else:
         kind = SwitchKind.FAILBACK if decision.back else SwitchKind.FAILOVER
         target = decision.target[0] if decision.target else ""
         wanted = plan_move(fleet, situation.pools, pool, decision.source[0], target, assessment)
-        reason = decision.sentence
-    undoes = decision.returns or decision.undoes
+    reason, undoes = reason_of(decision, pool), decision.returns or decision.undoes
     return wanted, Cause(kind, "arc-monitor", reason, decision.code, automatic=True, undoes=undoes)
 
 
@@ -204,10 +203,10 @@ class CommandPlanner:
         if not found or named or request.arguments.get("force") == "true":
             overrides = tuple(dict.fromkeys((*found, *switch.cause.overrides)))
             return replace(switch, effect=effect, cause=replace(switch.cause, overrides=overrides))
-        way = "--force does it anyway"
+        way = "Use --force to proceed anyway."
         if request.verb is Verb.APPROVE:
-            way = f"arc-monitor failover {switch.move.pools[0]} --force does it anyway"
-        return replace(switch, effect=effect, refused=Refused(BlockCode.SHARED_GATE, f"{'; '.join(found)}; {way}"))
+            way = f"To proceed anyway: arc-monitor failover {switch.move.pools[0]} --force"
+        return replace(switch, effect=effect, refused=Refused(BlockCode.SHARED_GATE, " ".join((*found, way))))
 
     async def resumed(
         self, member: Member, assessment: Assessment, situation: Situation, cause: Cause, *, force: bool
@@ -225,9 +224,8 @@ class CommandPlanner:
         for intent in reversed(situation.intents):
             asked = await self._store.request(intent.request) if intent.request else None
             if asked is not None and (asked.verb, asked.target) == (Verb.APPROVE, proposal_id):
-                now = "is running" if intent.outcome is None else f"ended {intent.outcome}"
-                return f"{intent.by} has approved {proposal_id} already: {intent.kind} {intent.id} {now}"
-        return f"no proposal {proposal_id!r} is waiting; it may have expired"
+                return f"{intent.by} already approved {proposal_id}. {switch_state(intent)}"
+        return f"There is no pending proposal {proposal_id!r}. It may have expired."
 
     async def _approve(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         proposal = situation.proposal(request.target, self._clock.now())
@@ -238,9 +236,13 @@ class CommandPlanner:
         if proposal.code == Routine.OVERFLOW and decision.relief is not None:
             decision = decision.relief
         if decision.proposal != proposal.id:
-            why = "; ".join(block.sentence for block in decision.blocks) or decision.sentence
-            other = f"; proposed now: arc-monitor approve {decision.proposal}" if decision.proposal else ""
-            raise Refused("not-wanted-now", f"{proposal.id} is not the current decision: {why}{other}")
+            why = " ".join(block.sentence for block in decision.blocks) or decision.sentence
+            other = (
+                f" To approve the current proposal: arc-monitor approve {decision.proposal}"
+                if decision.proposal
+                else ""
+            )
+            raise Refused("not-wanted-now", f"Proposal {proposal.id} doesn't apply right now. {full_stop(why)}{other}")
         wanted, cause = decided_switch(self._fleet, decision, latest.assessment, situation)
         return [PlannedSwitch(wanted, replace(cause, by=request.by, automatic=False))]
 
@@ -259,12 +261,14 @@ class CommandPlanner:
         now = self._clock.now()
         until = float(request.arguments.get("until") or now + OPERATOR_HOLD)
         if until > max(now, float(request.arguments.get("at") or 0.0)) + DAY + CLOCKS_AGREE:
-            raise Refused("bad-request", "--for is limited to 24h; to keep both open, set serve: all")
-        reason = request.arguments.get("reason") or f"requested by {request.by}"
+            raise Refused(
+                "bad-request", "--for is limited to 24h. To keep both clusters open permanently, set serve: all."
+            )
+        reason = request.arguments.get("reason") or f"Requested by {request.by}."
         return Cause(routine.kind, request.by, reason, routine.value, automatic=False, until=until)
 
     async def _switchover(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
-        cause = _cause(request, SwitchKind.SWITCHOVER, "planned switchover")
+        cause = _cause(request, SwitchKind.SWITCHOVER, "Planned switchover.")
         force = request.arguments.get("force") == "true"
         to, now = request.arguments["to"], self._clock.now()
 
@@ -279,8 +283,12 @@ class CommandPlanner:
     async def _failback(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         intent = await self._ended(request.target)
         if not intent.target or not intent.source or intent.kind.routine:
-            raise Refused("nothing-to-do", f"{intent.id} did not move from one cluster to another; see resume and undo")
-        cause = _cause(request, SwitchKind.FAILBACK, f"failback of {intent.id}", undoes=intent.id)
+            raise Refused(
+                "nothing-to-do",
+                f"Can't fail back {intent.id}, because it didn't move jobs between clusters."
+                " Use resume or undo instead.",
+            )
+        cause = _cause(request, SwitchKind.FAILBACK, f"Failback of {intent.id}.", undoes=intent.id)
         pool = self._pool(intent.pools[0])
         force = request.arguments.get("force") == "true"
         wanted = planned(
@@ -300,12 +308,12 @@ class CommandPlanner:
                 wanted = forced(self._fleet, pool, to, latest.assessment, situation, source=source)
             except Refused as error:
                 nowhere = Move((pool.name,), (), (), (), ())
-                stuck.append(PlannedSwitch(nowhere, _cause(request, SwitchKind.FAILOVER, "forced failover"), error))
+                stuck.append(PlannedSwitch(nowhere, _cause(request, SwitchKind.FAILOVER, "Manual failover."), error))
                 continue
             covered.update(wanted.pools)
             overrides = overruled(self._fleet, wanted, latest.assessment, situation, now)
             switches.append(
-                PlannedSwitch(wanted, _cause(request, SwitchKind.FAILOVER, "forced failover", overrides=overrides))
+                PlannedSwitch(wanted, _cause(request, SwitchKind.FAILOVER, "Manual failover.", overrides=overrides))
             )
         stuck = [switch for switch in stuck if not covered & {*switch.move.pools}]
         return [*switches, *stuck]
@@ -314,9 +322,9 @@ class CommandPlanner:
         members = members_named(self._fleet, request.target)
         if request.target in self._fleet.pools:
             names = ", ".join(member.name for member in members)
-            raise Refused("member-needed", f"name the member of {request.target} to drain: {names}")
+            raise Refused("member-needed", f"Specify which {request.target} scale set to drain: {names}.")
         force, until = request.arguments.get("force") == "true", request.arguments.get("until", "")
-        cause = _cause(request, SwitchKind.DRAIN, "drain", until=float(until) if until else None)
+        cause = _cause(request, SwitchKind.DRAIN, "Manual drain.", until=float(until) if until else None)
         return [
             # Empty without --force, as the request is refused then.
             PlannedSwitch(wanted, replace(cause, overrides=self._without_gate(wanted, latest.assessment, situation)))
@@ -337,14 +345,16 @@ class CommandPlanner:
         ]
         if not members:
             return self._restored(request, latest.assessment, situation) or self._taken_up(request, situation)
-        cause, force = _cause(request, SwitchKind.RESUME, "resume"), request.arguments.get("force") == "true"
+        cause, force = _cause(request, SwitchKind.RESUME, "Resumed manually."), request.arguments.get("force") == "true"
         switches: list[PlannedSwitch] = []
         for member in members:
             if any(member.pool in switch.move.pools and member.cluster in switch.move.target for switch in switches):
                 continue
             switch = await self.resumed(member, latest.assessment, situation, cause, force=force)
             if any({*switch.move.pools} & {*other.move.pools} for other in switches):
-                raise Refused("one-at-a-time", f"{member.pool} is fenced in several clusters; resume one at a time")
+                raise Refused(
+                    "one-at-a-time", f"{member.pool} is disabled in several clusters. Resume them one at a time."
+                )
             switches.append(switch)
         return switches
 
@@ -356,7 +366,7 @@ class CommandPlanner:
             covered = any(pool.name in switch.move.pools for switch in switches)
             if not covered and member in closed_by_others(self._fleet, pool, state, assessment):
                 wanted = planned(self._fleet, pool, member.cluster, assessment, situation, force=force)
-                switches.append(PlannedSwitch(wanted, _cause(request, SwitchKind.RESUME, "resume")))
+                switches.append(PlannedSwitch(wanted, _cause(request, SwitchKind.RESUME, "Resumed manually.")))
         return switches
 
     def _taken_up(self, request: Request, situation: Situation) -> list[PlannedSwitch]:
@@ -365,21 +375,22 @@ class CommandPlanner:
         states = [state_of(situation, name) for name in names]
         waiting = tuple(one.pool for one in states if one.phase is Phase.NEEDS_HUMAN and not one.intent)
         if not waiting:
-            raise Refused("nothing-to-do", f"nothing is drained or fenced in {request.target}")
+            raise Refused("nothing-to-do", f"Nothing is drained or disabled in {request.target}.")
         refuse_stopped(situation)
-        return [PlannedSwitch(Move(waiting, (), (), (), ()), _cause(request, SwitchKind.RESUME, "resume"))]
+        return [PlannedSwitch(Move(waiting, (), (), (), ()), _cause(request, SwitchKind.RESUME, "Resumed manually."))]
 
     async def _undo(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         origin = await self._ended(request.target)
         if origin.kind.routine:
             if origin.kind in {SwitchKind.OVERFLOW_END, SwitchKind.SHED_END}:
-                raise Refused("nothing-to-do", f"{origin.id} only restored the usual state of {listed(origin.pools)}")
+                raise Refused(
+                    "nothing-to-do",
+                    f"There is nothing to undo. {origin.id} only returned {listed(origin.pools)} to normal.",
+                )
             return await self._end_overflow(replace(request, target=origin.pools[0]), latest, situation)
         if origin.outcome not in {Outcome.DONE, Outcome.INCOMPLETE} or origin.kind is SwitchKind.DRILL:
-            raise Refused(
-                "nothing-to-do", f"{origin.kind} {origin.id} ended {origin.outcome}: there is nothing to undo"
-            )
-        cause = _cause(request, SwitchKind.UNDO, f"undo of {origin.id}", undoes=origin.id)
+            raise Refused("nothing-to-do", f"There is nothing to undo. {switch_state(origin)}")
+        cause = _cause(request, SwitchKind.UNDO, f"Undo of {origin.id}.", undoes=origin.id)
         force = request.arguments.get("force") == "true"
         for pool in origin.pools:
             self._pool(pool)
@@ -389,7 +400,7 @@ class CommandPlanner:
     async def _drill(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         pool, to = self._pool(request.target), request.arguments.get("to", "")
         wanted = drilling(self._fleet, pool, to, latest.assessment, situation, self._clock.now())
-        return [PlannedSwitch(wanted, _cause(request, SwitchKind.DRILL, "drill"))]
+        return [PlannedSwitch(wanted, _cause(request, SwitchKind.DRILL, "Manual drill."))]
 
     def _each(self, sources: Iterable[tuple[Pool, str]], wanted: Callable[[Pool, str], Move]) -> Iterable[Move]:
         """Yield the move of each pool that a name means; a pool that moves with another one is skipped."""
@@ -413,12 +424,12 @@ class CommandPlanner:
             if member.cluster in (*state.open, *state.shed) or self._opened_instead(member, state, assessment)
         ]
         if not open_here:
-            raise Refused("nothing-to-do", f"no pool is open in {name}")
+            raise Refused("nothing-to-do", f"No pool is active in {name}.")
         pools = [member.pool for member in open_here]
         twice = next((pool for pool in pools if pools.count(pool) > 1), "")
         if twice:
             where = ", ".join(member.cluster for member in open_here if member.pool == twice)
-            raise Refused("ambiguous", f"pool {twice} is open in several clusters of {name} ({where}); name one")
+            raise Refused("ambiguous", f"{twice} is open in several clusters in {name} ({where}). Specify one.")
         return [(self._fleet.pools[member.pool], member.cluster) for member in open_here]
 
     def _opened_instead(self, member: Member, state: PoolState, assessment: Assessment) -> bool:
@@ -429,14 +440,14 @@ class CommandPlanner:
     async def _ended(self, intent_id: str) -> Intent:
         intent = await self._store.intent(intent_id)
         if intent is None:
-            raise Refused("unknown-switch", f"no switch {intent_id!r} is recorded")
+            raise Refused("unknown-switch", f"Switch {intent_id!r} not found.")
         if intent.running:
-            raise Refused("switch-running", f"{intent.kind} {intent.id} is still running")
+            raise Refused("switch-running", switch_state(intent))
         return intent
 
     def _pool(self, name: str) -> Pool:
         if name not in self._fleet.pools:
-            raise Refused("unknown-target", f"no pool {name!r}; pools: {', '.join(self._fleet.pools)}")
+            raise Refused("unknown-target", f"Unknown pool {name!r}. Configured pools: {', '.join(self._fleet.pools)}.")
         return self._fleet.pools[name]
 
     async def _changed(self, origin: Intent, only: Member | None = None) -> Changed:

@@ -28,13 +28,14 @@ from monitor.act.stranded_jobs import Stranded
 from monitor.decide.moves import Effect
 from monitor.decide.premise import check_outage, check_pause, check_switches
 from monitor.decide.situation import Situation
+from monitor.decide.wording import full_stop, kind_name, step_label, switch_state, with_reason
 from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef
 from monitor.model.ports import Clock, Store
 from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest, without_line_breaks
 from monitor.model.rescue import is_rescue
 from monitor.model.switch import Course, HistoryEntry, Intent, Outcome, Pause, Proposal, StepAction
-from monitor.model.text import date, reach
+from monitor.model.text import count, date, listed, reach, span
 from monitor.model.verdict import Assessment, BlockCode
 from monitor.store.situation import read_situation
 
@@ -68,19 +69,23 @@ def rehearsal_lines(rehearsal: Preview, effect: Effect) -> list[str]:
         f" {word} {', '.join(names)}" for word, names in (("from", intent.source), ("to", intent.target)) if names
     )
     lines = [
-        f"{intent.kind} of {', '.join(intent.pools)}{way}",
-        *(f"  overrides: {reason}" for reason in intent.overrides),
+        f"{kind_name(intent.kind)} {'for' if intent.kind.routine else 'of'} {', '.join(intent.pools)}{way}",
+        *(f"  Warning: {reason}" for reason in intent.overrides),
         *(f"  {line}" for line in reach(effect.loses, effect.gets, effect.cut_off)),
-        *(f"  scope: {line}" for line in rehearsal.scope),
-        f"order: {intent.course}; steps: {', then '.join(step.name for step in intent.steps)}",
-        *(f"  before: {state.pool} is open in {', '.join(state.open) or 'no cluster'}" for state in intent.states),
+        *(f"  Scope: {line}" for line in rehearsal.scope),
+        f"Steps: {', then '.join(step_label(step.name) for step in intent.steps)}",
+        *(f"  Currently, {state.pool} is {_open_in(state.open)}." for state in intent.states),
     ]
     lines += [f"  {call}  {_body(call.body)}  # {call.why}" for _, call in rehearsal.calls]
     if intent.course is Course.VISIT:
-        lines.append("  after a job has started there, or the time is over: shut again as before")
+        lines.append("  The standby closes again once a job has started there or the drill times out.")
     elif not rehearsal.calls:
-        lines.append("  no request: every gate is as desired already")
+        lines.append("  No API calls are needed. All gates are already in the desired state.")
     return lines
+
+
+def _open_in(clusters: tuple[str, ...]) -> str:
+    return f"open in {listed(clusters)}" if clusters else "not open in any cluster"
 
 
 def drained(fleet: Fleet, request: Request, intents: Sequence[Intent], assessment: Assessment, now: float) -> Request:
@@ -97,7 +102,7 @@ def drained(fleet: Fleet, request: Request, intents: Sequence[Intent], assessmen
             for intent in intents for step in intent.steps
             if step.action is StepAction.SHUT and step.name in intent.finished}  # fmt: skip
     counts = {gate: _busy(fleet, gate, assessment) for gate in shut}
-    known = [count for count in counts.values() if count is not None]
+    known = [busy for busy in counts.values() if busy is not None]
     counted = max(sum(known), int(request.arguments.get("counted", "0")))
     arguments = {**request.arguments, "counted": str(counted)}
     # Counts from before the gates were shut do not show which jobs run behind them now.
@@ -106,33 +111,33 @@ def drained(fleet: Fleet, request: Request, intents: Sequence[Intent], assessmen
     waited = now - max(shut.values())
     late = _late(fleet, shut, assessment)
     if len(known) == len(counts) and not sum(known):
-        text = f"{counted} jobs were counted behind the shut gates; none is running {waited:.0f}s later"
+        text = f"Drained after {span(waited)}. No jobs are running now (peak: {counted})."
         code = "incomplete" if late else request.code
         return replace(request, code=code, answer=f"{request.answer}\n{text}{late}", arguments=arguments)
-    left = f"{sum(known)} jobs" if len(known) == len(counts) else "an unknown number of jobs"
+    left = count(sum(known), "job is still", "jobs are still") if len(known) == len(counts) else "Jobs may still be"
     if waited > DRAIN_WITHIN:
-        text = f"after {waited / 3600:.0f}h {left} are still running behind the shut gates"
+        text = f"{left} running {span(waited)} after the gates were closed."
         return replace(request, code="incomplete", answer=f"{request.answer}\n{text}{late}", arguments=arguments)
-    where = ", ".join(str(gate) for gate, count in counts.items() if count != 0)
-    text = f"the gates are as desired; {left} are still running in {where}"
+    where = ", ".join(str(gate) for gate, busy in counts.items() if busy != 0)
+    text = f"The gates are closed. {left} running in {where}."
     return replace(request, state=RequestState.RUNNING, code="", answer=text, arguments=arguments)
 
 
 def _busy(fleet: Fleet, gate: GateRef, assessment: Assessment) -> int | None:
     counts = [assessment.busy.get(member.name) for member in fleet.sharing(gate)]
-    known = [count for count in counts if count is not None]
+    known = [busy for busy in counts if busy is not None]
     return max(known) if known and len(known) == len(counts) else None
 
 
 def _late(fleet: Fleet, shut: Mapping[GateRef, float], assessment: Assessment) -> str:
     """Return a sentence on jobs that started long after their gate was shut; empty if there are none."""
     found = [
-        f"{member.name} {at - since:.0f}s after"
+        f" A job started on {member.name} {span(at - since)} after its gate was closed."
         for gate, since in shut.items()
         for member in fleet.sharing(gate)
         if (at := assessment.last_job_at.get(member.name)) is not None and at > since + SETTLED
     ]
-    return f"; a job started at {', '.join(found)} its gate was shut" if found else ""
+    return "".join(found)
 
 
 def _body(body: Mapping[str, object] | None) -> str:
@@ -144,6 +149,8 @@ log = structlog.get_logger(__name__)
 
 LAPSES_AFTER = 900.0
 """Seconds after which a request that no daemon has processed is refused."""
+
+_NOT_STARTED = "Not started for"
 
 _UNREAD = frozenset({BlockCode.GATE_UNKNOWN, "not-adopted"})
 """Refusals due to missing readings: a daemon that has just started retries these requests."""
@@ -213,15 +220,15 @@ class Commands:
                 return request  # the first readings are still missing
             return refused(request, error.code, error.reason)
         except Conflict as error:
-            return refused(request, "conflict", f"{error}; try again")
+            return refused(request, "conflict", f"{full_stop(error)} Try again.")
         except MonitorError as error:
             if request.state is RequestState.RUNNING and isinstance(error, Transient):
-                log.warning("request waits", request=request.id, verb=str(request.verb), reason=str(error))
+                log.warning("request delayed", request=request.id, verb=str(request.verb), reason=str(error))
                 return request
             return refused(request, "error", str(error))
         except Exception:  # an internal error in one request must not end the cycle
             log.exception("request failed", request=request.id, verb=str(request.verb))
-            return refused(request, "error", "internal error while handling the request; see the daemon log")
+            return refused(request, "error", "Internal error while handling the request. See the daemon's log.")
 
     async def _store_answer(self, request: Request, answered: Request, *, left_over: bool) -> None:
         """Store an answer. A refusal that the operator may not read at once is also added to history."""
@@ -232,7 +239,12 @@ class Commands:
                 entry = HistoryEntry(self._clock.now(), "", f"{request.verb} refused", text, by=request.by)
                 await self._store.record(entry)
         except MonitorError as error:  # continue with the others, and retry this one in the next cycle
-            log.warning("request not answered", request=request.id, verb=str(request.verb), reason=str(error))
+            log.warning(
+                "failed to store the response to a request",
+                request=request.id,
+                verb=str(request.verb),
+                reason=str(error),
+            )
             return
         log.info("request answered", request=request.id, verb=str(request.verb), by=request.by,
                  state=str(answered.state), answer=answered.answer)  # fmt: skip
@@ -253,7 +265,10 @@ class Commands:
         late = now - at if scheduled else min(now - (at or request.at), now - (looked_before or 0.0))
         # The operator may have left since, so no gate moves unexpectedly.
         if late > LAPSES_AFTER and request.verb not in _NO_LAPSE:
-            raise Refused("lapsed", f"due {late / 60:.0f}m ago, while no daemon was running; ask again")
+            raise Refused(
+                "lapsed",
+                f"The request expired. It was due {span(late)} ago, when no daemon was running. Submit it again.",
+            )
         if premise := request.arguments.get(PREMISE):
             await self._check_premise(request, premise, latest)
         if self._planner.knows(request.verb):
@@ -276,7 +291,7 @@ class Commands:
         if request.state is RequestState.RUNNING:
             return request
         when = datetime.fromtimestamp(due, UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
-        text = f"scheduled for {when}; arc-monitor deny {request.id} withdraws it"
+        text = f"Scheduled for {when}. To cancel: arc-monitor deny {request.id}"
         entry = HistoryEntry(
             self._clock.now(), "", f"{request.verb} scheduled", f"{request.target}: {text}", by=request.by
         )
@@ -290,7 +305,7 @@ class Commands:
             return await self._begin_the_rest(request, mine, latest, situation)
         same = await self._running_twin(request)
         if same:
-            text = f"requested already: {same}"
+            text = f"Already in progress: {same}"
             if request.dry_run:
                 return replace(request, state=RequestState.DONE, code="ok", answer=text, intent=same)
             return replace(request, state=RequestState.RUNNING, intent=same, answer=text)
@@ -322,27 +337,27 @@ class Commands:
 
     async def _take_back(self, request: Request, intent: Intent) -> Request:
         if request.dry_run:
-            end = "it will be rolled back, each gate to its previous state"
+            end = "It will be rolled back, restoring each gate to its previous state."
             if not {*intent.pools} <= self._fleet.pools.keys():
-                end = "it will end and leave its gates as they are, because the daemon's configuration lacks its pool"
-            text = f"{intent.kind} {intent.id} is running: {end}"
+                end = "Its pool is not in the daemon's configuration, so it will be stopped without changing any gates."
+            text = f"{switch_state(intent)} {end}"
             return replace(request, state=RequestState.DONE, code="ok", answer=text)
         await self._executor.take_back(intent, request.by)
-        return replace(request, state=RequestState.RUNNING, intent=intent.id, answer=f"undone: {intent.id}")
+        return replace(request, state=RequestState.RUNNING, intent=intent.id, answer=f"Rolling back {intent.id}.")
 
     async def _rehearsed(self, switches: list[PlannedSwitch], over: Sequence[Intent] = ()) -> str:
-        lines = [f"{intent.kind} {intent.id} ends without proof that jobs run there" for intent in over]
+        lines = [
+            f"{kind_name(intent.kind)} {intent.id} will end without waiting for a job to start." for intent in over
+        ]
         ended = [intent.id for intent in over]
         for switch in switches:
             if switch.refused is not None:
-                lines.append(f"not possible for {', '.join(switch.move.pools)}: {switch.refused}")
+                lines.append(f"Can't switch {listed(switch.move.pools)}. {switch.refused}")
             elif switch.lifts:
                 names = ", ".join(switch.move.pools)
                 where = ", ".join(switch.move.target)
-                what = (
-                    f"lift the fence of {names} in {where}" if where else f"keep the gates of {names} as desired again"
-                )
-                lines.append(f"{what}; no gate opens, no request is sent")
+                what = f"Re-enable {names} in {where} as a standby." if where else f"Resume automation for {names}."
+                lines.append(f"{what} No gates will change.")
             else:
                 preview = await self._starter.rehearse(switch.move, switch.cause, ended)
                 lines += [*rehearsal_lines(preview, switch.effect), *drills.outlook(self._fleet, preview.intent)]
@@ -359,7 +374,7 @@ class Commands:
             try:
                 switches = await self._planner.of(request, latest, situation)
             except MonitorError as error:
-                notes.append(f"not begun for {', '.join(missing)}: {error}")
+                notes.append(f"{_NOT_STARTED} {listed(missing)}: {error}")
         switches = [switch for switch in switches if switch.move.pools[0] in missing]
         return await self._begin_each(request, switches, [intent.id for intent in mine], notes)
 
@@ -392,7 +407,7 @@ class Commands:
                 if not begun and not notes and request.verb is not Verb.FAILOVER:
                     raise
                 refusal = refusal or error
-                notes.append(f"not begun for {', '.join(switch.move.pools)}: {error}")
+                notes.append(f"{_NOT_STARTED} {listed(switch.move.pools)}: {error}")
         if request.verb is Verb.APPROVE:
             await self._store.remove_proposal(request.target)
         if refusal is not None and not begun and request.verb is Verb.FAILOVER:
@@ -405,7 +420,7 @@ class Commands:
             request,
             state=RequestState.RUNNING,
             intent=ids,
-            answer=f"begun: {ids}",
+            answer=f"Started {ids}",
             arguments={**request.arguments, **failed},
         )
 
@@ -418,16 +433,15 @@ class Commands:
         ended = [intent for intent in intents if intent is not None]
         worst = next((item for item in ended if item.outcome is not Outcome.DONE), ended[0])
         text = "\n".join(
-            line
-            for item in ended
-            for line in (f"{item.kind} {item.id} {item.outcome}: {item.note}", *drills.by_member(item))
+            line for item in ended for line in (f"{switch_state(item)} {item.note}", *drills.by_member(item))
         )
         notes = request.arguments.get("notes", "")
         code = OUTCOME_CODES[worst.outcome or Outcome.ABANDONED]
         if request.verb is Verb.UNDO and worst.outcome is Outcome.ROLLED_BACK:
             code = "ok"
         if notes:
-            code, text = ("incomplete" if code == "ok" and "not begun" in notes else code), f"{text}\n{notes}"
+            skipped = _NOT_STARTED in notes or "not begun" in notes  # the latter was stored by older versions
+            code, text = ("incomplete" if code == "ok" and skipped else code), f"{text}\n{notes}"
         done = replace(request, state=RequestState.DONE, code=code, answer=text)
         if request.arguments.get("wait") != "true" or code not in {"ok", "incomplete"}:
             return done
@@ -441,11 +455,11 @@ class Commands:
 
     def _progress(self, intent: Intent) -> list[str]:
         members = drills.by_member(intent)
-        return [f"drill {intent.id} is running", *drills.outlook(self._fleet, intent), *members] if members else []
+        return [f"Drill {intent.id} is running.", *drills.outlook(self._fleet, intent), *members] if members else []
 
     async def _find_stranded(self, request: Request, latest: CycleResult) -> Request:
         if self._stranded is None:
-            raise Refused("not-available", "this daemon can't search for stranded jobs")
+            raise Refused("not-available", "This daemon can't search for stranded jobs.")
         return await self._stranded.answer(request, await self._situation(), latest.assessment)
 
     async def _situation(self) -> Situation:
@@ -457,7 +471,9 @@ class Commands:
         reason = request.arguments.get("reason", "")
         if not request.dry_run:
             await self._store.save_pause(Pause(request.target, request.by, reason, self._clock.now(), until))
-        return await self._noted(request, "paused", f"automation of {_which(request.target)} is paused: {reason}")
+        return await self._noted(
+            request, "paused", with_reason(f"Automation paused for {_which(request.target)}.", reason)
+        )
 
     async def _unpause(self, request: Request, _: CycleResult) -> Request:
         self._known_pool(request.target)
@@ -465,19 +481,22 @@ class Commands:
         ended = next((pause for pause in pauses if pause.pool == request.target), None)
         if ended is None:
             held = ", ".join(_which(pause.pool) for pause in pauses if pause.until > self._clock.now())
-            which = _which(request.target)
-            raise Refused("nothing-to-do", f"there is no pause of {which}; paused: {held or 'nothing'}")
+            none = f"{request.target} has no pause of its own." if request.target else "There is no global pause."
+            others = f"Automation is paused for {held}." if held else "Nothing is paused."
+            raise Refused("nothing-to-do", f"{none} {others}")
         if not request.dry_run:
             await self._store.remove_pause(request.target)
-        sentence = f"automation of {_which(request.target)} is resumed"
+        sentence = f"Automation resumed for {_which(request.target)}."
         if request.dry_run:
-            sentence += f"\nends the pause that {ended.owner} set at {date(ended.since)}: {ended.reason}"
+            sentence += "\n" + with_reason(
+                f"This ends the pause that {ended.owner} set at {date(ended.since)}.", ended.reason
+            )
         return await self._noted(request, "unpaused", sentence)
 
     async def _deny(self, request: Request, latest: CycleResult) -> Request:
         scheduled = await self._store.request(request.target)
         if scheduled is not None and scheduled.state is RequestState.RUNNING and not scheduled.intent:
-            text = f"{scheduled.verb} of {scheduled.target} was withdrawn by {request.by}"
+            text = f"The scheduled {scheduled.verb} of {scheduled.target} was cancelled by {request.by}."
             if not request.dry_run:
                 await self._store.answer(refused(scheduled, "withdrawn", text))
             return await self._noted(request, "withdrawn", text)
@@ -490,19 +509,26 @@ class Commands:
         if not request.dry_run:
             for denied in (proposal, *_same_switch(proposal, situation, latest)):
                 await self._store.save_proposal(replace(denied, denied_by=request.by))
-        return await self._noted(request, "denied", f"{proposal.id} is denied: {proposal.sentence}", proposal.pool)
+        return await self._noted(request, "denied", f"Denied {proposal.id} ({_proposed(proposal)}).", proposal.pool)
 
     async def _noted(self, request: Request, what: str, sentence: str, pool: str = "") -> Request:
         """Answer the request and add an entry to history; a dry run only describes what would happen."""
         if request.dry_run:
-            return replace(request, state=RequestState.DONE, code="ok", answer=f"would be done: {sentence}")
+            return replace(request, state=RequestState.DONE, code="ok", answer=f"Dry run: {sentence}")
         entry = HistoryEntry(self._clock.now(), pool or _pool_of(request), what, sentence, by=request.by)
         await self._store.record(entry)
         return replace(request, state=RequestState.DONE, code="ok", answer=sentence)
 
     def _known_pool(self, name: str) -> None:
         if name and name not in self._fleet.pools:
-            raise Refused("unknown-pool", f"no pool {name!r}; pools: {', '.join(self._fleet.pools)}")
+            raise Refused("unknown-pool", f"Unknown pool {name!r}. Configured pools: {', '.join(self._fleet.pools)}.")
+
+
+def _proposed(proposal: Proposal) -> str:
+    """Return what a proposal would change, such as ``switch of linux from eu-west to us-east``."""
+    places = (("from", proposal.source), ("to", proposal.target))
+    route = "".join(f" {word} {listed(clusters)}" for word, clusters in places if clusters)
+    return f"{'switch' if proposal.source else 'overflow'} of {proposal.pool}{route}"
 
 
 def _same_switch(proposal: Proposal, situation: Situation, latest: CycleResult) -> list[Proposal]:
@@ -520,7 +546,7 @@ def _check_plan(request: Request, plan: str) -> None:
     """Refuse a request for which the operator confirmed a different plan."""
     confirmed = request.arguments.get(REHEARSED)
     if confirmed and confirmed != digest(plan):
-        raise Refused("plan-changed", "the plan is no longer the one that was confirmed; look at it again")
+        raise Refused("plan-changed", "The plan has changed since you confirmed it. Review it again.")
 
 
 def _pool_of(request: Request) -> str:
@@ -528,4 +554,4 @@ def _pool_of(request: Request) -> str:
 
 
 def _which(pool: str) -> str:
-    return f"pool {pool}" if pool else "every pool"
+    return pool or "all pools"

@@ -34,11 +34,11 @@ def outlook(fleet: Fleet, intent: Intent) -> list[str]:
     members = [name for name, _ in _proofs(intent)]
     unaided = [name for name in members if workflow_for(fleet, name) is None]
     if not unaided:
-        return [f"A canary job is sent to {listed(members)}."]
+        return [f"The drill sends a canary job to {listed(members)}."]
     within = duration(max(fleet.pools[pool].policy.verify_within for pool in intent.pools))
     return [
-        f"No canary_workflow can test {listed(unaided)}, so the drill waits up to {within} for your users' jobs.",
-        "It is inconclusive for a pool that gets none. Set canary_workflow for a result within minutes.",
+        (f"No canary_workflow is set for {listed(unaided)}, so the drill waits up to {within} for a regular job."),
+        "If no job arrives, the drill is inconclusive. Set canary_workflow to get a result within minutes.",
     ]
 
 
@@ -54,10 +54,10 @@ def by_member(intent: Intent) -> list[str]:
         if (record := records.get(step.name)) and record.proven:
             state = "passed, a job started"
         elif record:
-            state = f"inconclusive, its canary job did not start{run}" if canary else "inconclusive, no job started"
+            state = f"inconclusive, the canary job didn't start{run}" if canary else "inconclusive, no job started"
         elif not intent.running:
             state = "not tested"
         else:
-            state = f"waiting for its canary job{run}" if canary else "waiting for a job"
+            state = f"waiting for the canary job{run}" if canary else "waiting for a job"
         lines.append(f"  {name}: {state}")
     return lines

@@ -20,12 +20,15 @@ from monitor.model.errors import MonitorError, Refused
 from monitor.model.fleet import Fleet, GateRef, GateStrategy, Member, Mode, Order, Pool
 from monitor.model.ports import Call, Clock, Gate, Store
 from monitor.model.switch import GateImage, HistoryEntry, Intent, Outcome, Phase, PoolState, StepAction, Unanswered
+from monitor.model.text import count
 from monitor.model.verdict import Assessment, BlockCode, GateState, Health
 
 log = structlog.get_logger(__name__)
 
 MAX_REVERTS = 3
 """Corrections since the last switch, after which the gate is left to an operator."""
+
+_GIVEN_UP = "arc-monitor has stopped correcting this and needs an operator."
 
 LATE = 900.0
 """Seconds after a switch's end in which one of its unanswered requests may still take effect.
@@ -129,7 +132,7 @@ class Enforcer:
             try:
                 await self._correct(item)
             except MonitorError as error:
-                log.warning("gate not corrected", member=item.member.name, reason=str(error))
+                log.warning("failed to correct gate", member=item.member.name, reason=str(error))
 
     async def gives_up(self, states: Sequence[PoolState]) -> bool:
         """Return whether these pools' gates were restored too often; they are then marked for an operator.
@@ -142,7 +145,7 @@ class Enforcer:
         for state in states:
             after = replace(state, reverts=state.reverts + 1, phase=move(state.phase, Event.REVERTED))
             await self._store.save_pool(after, expected_epoch=state.epoch)
-            sentence = f"another user or program changed its gates again ({after.reverts} times since the switch)"
+            sentence = f"Another user or process keeps changing the gates ({_times(after.reverts)}). {_GIVEN_UP}"
             await self._store.record(HistoryEntry(self._clock.now(), state.pool, "gate given up", sentence))
         return True
 
@@ -157,7 +160,7 @@ class Enforcer:
         if not wanted(await gate.read(ref)):
             return
         if not item.opens and not await self._another_open(item):
-            raise Refused(BlockCode.LAST_OPEN_GATE, f"no other gate that serves {item.state.pool} is open")
+            raise Refused(BlockCode.LAST_OPEN_GATE, f"{item.state.pool} has no other open gate.")
         state = await self._count(item)
         if state.phase is Phase.NEEDS_HUMAN:
             return
@@ -168,7 +171,7 @@ class Enforcer:
                 await self._note(state, Unanswered(ref, self._clock.now()))
             await self._guard.epochs(epochs)
 
-        what = f"{'opening' if item.opens else 'fence'} of {item.member.name}"
+        what = f"{'reopen' if item.opens else 'close'} {item.member.name}"
         try:
             result = await write_gate(gate, ref, wanted, intent.access, admit, what)
         except Refused:
@@ -219,15 +222,20 @@ class Enforcer:
         if give_up:
             state = replace(state, phase=move(state.phase, Event.REVERTED))
         await self._store.save_pool(state, expected_epoch=state.epoch)
-        gate, times = item.member.gate, f"{state.reverts} times since the switch"
+        gate, times = item.member.gate, _times(state.reverts)
         if item.opens:
             what = "gate given up" if give_up else "gate opened again"
-            sentence = f"a late request of {item.origin} or an earlier switch shut {gate} ({times})"
+            sentence = f"A delayed request from {item.origin} or an earlier switch closed {gate} ({times})."
         else:
             what = "fence given up" if give_up else "fence re-imposed"
-            sentence = f"another user or program opened {gate} again ({times})"
+            sentence = f"Another user or process reopened {gate} ({times})."
+        sentence += f" {_GIVEN_UP}" if give_up else f" arc-monitor is {'reopening' if item.opens else 'closing'} it."
         await self._store.record(HistoryEntry(self._clock.now(), state.pool, what, sentence))
         return state
+
+
+def _times(reverts: int) -> str:
+    return f"{count(reverts, 'time')} since the last switch"
 
 
 def _late_shut(situation: Situation, state: PoolState, gate: GateRef, now: float) -> str:

@@ -30,6 +30,7 @@ from monitor.act.gate_writer import (
     Guard,
     Place,
     TurnExpired,
+    mentions_partial_view,
 )
 from monitor.act.starter import let_in
 from monitor.act.transitions import (
@@ -53,6 +54,7 @@ from monitor.act.transitions import (
 )
 from monitor.decide.phases import Event, move
 from monitor.decide.situation import observed
+from monitor.decide.wording import full_stop, kind_name, paused_by, step_label
 from monitor.model.errors import Conflict, MonitorError, Permanent, Refused, Transient, Unauthorised
 from monitor.model.fleet import Fleet, GateStrategy
 from monitor.model.ports import Clock, Gate, Jobs, Store
@@ -66,7 +68,7 @@ from monitor.model.switch import (
     Step,
     StepAction,
 )
-from monitor.model.text import listed
+from monitor.model.text import listed, span
 from monitor.model.verdict import Assessment, GateState
 from monitor.observe.concurrency import gather_all
 from monitor.observe.tracing import scope
@@ -81,6 +83,17 @@ AGAIN_AFTER = 60.0
 
 CONFLICTS_FOR = 15.0
 """Seconds between two attempts after a 409, which means that GitHub is still processing a similar request."""
+
+
+_ROLLBACK_FAILED = " The rollback failed: "
+
+_INTERRUPTIONS = {
+    Event.TARGET_LOST: "The target is no longer ready.",
+    Event.SOURCE_LOST: "The active cluster failed during the drill.",
+    Event.SOURCE_BACK: "The source recovered before the target was opened.",
+    Event.TAKEN_BACK: "No other cluster is running jobs, so this one stays open.",
+}
+"""Why a switch rolls back before its next step."""
 
 
 class Executor:
@@ -135,12 +148,12 @@ class Executor:
             Transient: the store can't be written.
         """
         if (gone := self._gone(intent)) in intent.pools:
-            return await self._end(intent, Outcome.ABANDONED, f"undone by {by}; pool {gone} is not configured")
+            return await self._end(intent, Outcome.ABANDONED, f"Undone by {by}. Pool {gone} is not configured.")
         if intent.phase is Phase.ROLLING_BACK:
             return intent
         if intent.phase is Phase.STABLE:
-            raise Conflict(f"{intent.kind} {intent.id} has finished its last step")
-        return await self._change_phase(intent, Event.TAKEN_BACK, f"undone by {by}")
+            raise Conflict(f"{kind_name(intent.kind)} {intent.id} has already finished its last step.")
+        return await self._change_phase(intent, Event.TAKEN_BACK, f"Undone by {by}.")
 
     async def cut_short(self, intent: Intent, by: str) -> Intent:
         """End a switch that only waits for its proof, because an operator starts another one.
@@ -149,7 +162,9 @@ class Executor:
         """
         phase = move(intent.phase, Event.VERIFY_EXPIRED, intent.course)
         return await self._end(
-            replace(intent, phase=phase), Outcome.INCOMPLETE, f"{by} started another switch before its proof"
+            replace(intent, phase=phase),
+            Outcome.INCOMPLETE,
+            f"{by} started another switch before a job had started on the target.",
         )
 
     async def advance_all(self, intents: Sequence[Intent], assessment: Assessment) -> bool:
@@ -194,20 +209,20 @@ class Executor:
             if gone and self._may_return(gone, intent):
                 return intent
             if gone:
-                return await self._end(intent, Outcome.ABANDONED, f"{gone} is not in the configuration any more")
+                return await self._end(intent, Outcome.ABANDONED, f"{gone} is no longer in the configuration.")
             return await self._resumed(intent, assessment) or await self._next_step(
                 intent, plan.current_step(intent), assessment, place
             )
         except TurnExpired as error:
             self._queued_at[intent.id] = self._clock.now()
-            log.debug("switch waits", switch=intent.id, phase=str(intent.phase), reason=str(error))
+            log.debug("switch is waiting", switch=intent.id, phase=str(intent.phase), reason=str(error))
         except Transient as error:
             self._not_before[intent.id] = self._clock.now() + (error.retry_after or 0.0)
-            log.warning("switch waits", switch=intent.id, phase=str(intent.phase), reason=str(error))
+            log.warning("switch is waiting", switch=intent.id, phase=str(intent.phase), reason=str(error))
         except Conflict as error:
             return await self._superseded(intent, error)
         except MonitorError as error:
-            log.warning("switch waits", switch=intent.id, phase=str(intent.phase), reason=str(error))
+            log.warning("switch is waiting", switch=intent.id, phase=str(intent.phase), reason=str(error))
         return intent
 
     def _gone(self, intent: Intent) -> str:
@@ -226,7 +241,7 @@ class Executor:
             return False
         if intent.id not in self._reported:
             self._reported.add(intent.id)
-            log.warning("switch waits: its pool is not configured", switch=intent.id, pool=gone)
+            log.warning("switch is waiting for its pool to be configured", switch=intent.id, pool=gone)
         return True
 
     async def _resumed(self, intent: Intent, assessment: Assessment) -> Intent | None:
@@ -244,10 +259,14 @@ class Executor:
         changed = await self._changed(intent)
         reason = outdated(intent, assessment, await self._store.pauses(), now)
         if changed:
-            return await self._let_go(intent, f"others have changed {changed} since", even_shut=bool(reason))
+            return await self._abandon(
+                intent,
+                f"Another user or process changed {changed} while the switch was interrupted.",
+                even_shut=bool(reason),
+            )
         if not reason:
             return intent if unconfirmed(intent, assessment, now) else None
-        ended = await self._let_go(intent, reason)
+        ended = await self._abandon(intent, reason)
         if ended is not None or intent.phase is Phase.ROLLING_BACK or intent.course is Course.SHUT_ONLY:
             return ended
         return await self._change_phase(intent, Event.TAKEN_BACK, reason)
@@ -273,7 +292,7 @@ class Executor:
                 changed.append(str(gate))
         return ", ".join(changed)
 
-    async def _let_go(self, intent: Intent, why: str, *, even_shut: bool = False) -> Intent | None:
+    async def _abandon(self, intent: Intent, why: str, *, even_shut: bool = False) -> Intent | None:
         """End a switch without changing a gate: what is open at GitHub becomes the desired state.
 
         Returns:
@@ -289,8 +308,10 @@ class Executor:
             if not found and not even_shut:
                 return None
             states.append(left_as_found(intent, stored[pool.name], found, pool.policy.serve))
-            where.append(f"{pool.name} stays open in {listed(found) or 'no cluster'}")
-        text = f"{why}; no gate was changed, {', '.join(where)}; start a new switch if it is still wanted"
+            where.append(
+                f"{pool.name} stays open in {listed(found)}." if found else f"{pool.name} has no open cluster."
+            )
+        text = " ".join((why, "The gates were left as they are.", *where, "Start a new switch if you still need one."))
         return await self._end(intent, Outcome.ABANDONED, text, states)
 
     async def _next_step(self, intent: Intent, step: Step | None, assessment: Assessment, place: Place) -> Intent:
@@ -299,25 +320,25 @@ class Executor:
             return await self._roll_back(intent, place)
         event = turned(intent, assessment)
         if event:
-            return await self._change_phase(intent, event, f"{event} before {step.name if step else 'the end'}")
+            return await self._change_phase(intent, event, _INTERRUPTIONS[event])
         if step is None:
             return await self._end_as_proven(intent)
         if step.action is StepAction.VERIFY:
             return await self._verify(intent, step, assessment)
         waits = await self._waits(intent, assessment)
         if waits:
-            log.debug("switch waits", switch=intent.id, phase=str(intent.phase), reason=waits)
+            log.debug("switch is waiting", switch=intent.id, phase=str(intent.phase), reason=waits)
             return intent
         event = lost(intent, assessment)
         if event:
-            return await self._change_phase(intent, event, f"{event} before {step.name}")
+            return await self._change_phase(intent, event, _INTERRUPTIONS[event])
         return await self._write(intent, step, place)
 
     async def _write(self, intent: Intent, step: Step, place: Place) -> Intent:
         """Carry out a step and record it; start a rollback if GitHub refuses it."""
         try:
             result = await self._writes.carry_out(intent, step, place)
-            text = "; ".join(["read back as desired" if result.sent else "no change needed", *result.edits])
+            text = " ".join(["Applied and verified." if result.sent else "No change needed.", *result.edits])
             now = self._clock.now()
             return await self._record(plan.recorded(intent, step, text, result.sent, now, image=result.image))
         except ChangeNotVisible:
@@ -342,7 +363,7 @@ class Executor:
             raise Transient(str(error), retry_after=AGAIN_AFTER) from error
         # A routine switch never waits for an operator, as it would block a failover.
         event = Event.TAKEN_BACK if intent.kind.routine else Event.REFUSED
-        return await self._change_phase(intent, event, f"{step.name}: {error}")
+        return await self._change_phase(intent, event, f"Couldn't {step_label(step.name)}: {full_stop(error)}")
 
     async def _shut_again(self, intent: Intent, error: GateShutAgain) -> Intent | None:
         """Open gates again that others have shut, a few times; None after that.
@@ -352,7 +373,7 @@ class Executor:
         """
         now = self._clock.now()
         if idle(intent, now) > HANDS_OFF or now - intent.created_at > LAPSES_AFTER:
-            ended = await self._let_go(intent, str(error))
+            ended = await self._abandon(intent, str(error))
             if ended is not None:
                 return ended
         opening = again(intent, error.steps)
@@ -374,7 +395,9 @@ class Executor:
 
     async def _superseded(self, intent: Intent, conflict: Conflict) -> Intent:
         """End a switch whose desired state is outdated; wait if the conflict is temporary."""
-        log.warning("switch has a conflict", switch=intent.id, phase=str(intent.phase), reason=str(conflict))
+        log.warning(
+            "switch conflicts with another change", switch=intent.id, phase=str(intent.phase), reason=str(conflict)
+        )
         try:
             stored, states = await self._store.intent(intent.id), await self._store.pools()
             late = any(pool in states and states[pool].epoch > epoch for pool, epoch in intent.epochs.items())
@@ -382,7 +405,7 @@ class Executor:
                 return await self._end(stored, Outcome.ABANDONED, str(conflict))
             self._not_before[intent.id] = self._clock.now() + CONFLICTS_FOR
         except MonitorError as error:
-            log.warning("switch waits", switch=intent.id, phase=str(intent.phase), reason=str(error))
+            log.warning("switch is waiting", switch=intent.id, phase=str(intent.phase), reason=str(error))
         return intent
 
     async def _waits(self, intent: Intent, assessment: Assessment) -> str:
@@ -391,18 +414,18 @@ class Executor:
             return ""
         now = self._clock.now()
         if now < assessment.quiet_until:
-            return f"quiet start: {assessment.quiet_until - now:.0f}s more of monitoring before the first change"
+            return f"Collecting fresh data for another {span(assessment.quiet_until - now)} before making changes."
         if owes_a_gate(intent):
             return ""
         for pool in intent.pools:
             if self._fleet.pools[pool].policy.mode not in modes_for(intent):
-                return f"the mode of pool {pool} is not auto"
+                return f"{pool} is not in auto mode."
         for pause in await self._store.pauses():
             if pause.until > now and pause.pool in {"", *intent.pools}:
-                return f"paused by {pause.owner}: {pause.reason}"
+                return paused_by(pause)
         missing = failing(intent, assessment) if nothing_opened(intent) else ()
         if missing and not intent.kind.routine and not any(check.passed is False for check in missing):
-            return f"the target is not known to be ready: {missing[0].text}"
+            return f"Can't confirm that the target is ready: {full_stop(missing[0].text)}"
         return ""
 
     async def _verify(self, intent: Intent, step: Step, assessment: Assessment) -> Intent:
@@ -414,7 +437,7 @@ class Executor:
         member = plan.verified(intent, assessment.last_job_at, step)
         now = self._clock.now()
         if member:
-            return await self._record(plan.recorded(intent, step, f"a job started at {member}", (), now))
+            return await self._record(plan.recorded(intent, step, f"A job started on {member}.", (), now))
         if failure := failed_target(intent, assessment):
             phase = move(intent.phase, Event.TARGET_LOST, intent.course)
             return await self._end(replace(intent, phase=phase), Outcome.INCOMPLETE, failure)
@@ -424,7 +447,7 @@ class Executor:
             if self._canaries is not None:
                 await self._canaries.run(intent)
             return intent
-        text = f"no job was seen to start in {within:.0f}s"
+        text = f"No job start was detected within {span(within)}."
         return await self._record(plan.recorded(intent, step, text, (), now, proven=False))
 
     async def _record(self, intent: Intent) -> Intent:
@@ -436,16 +459,16 @@ class Executor:
         try:
             undone = await self._steps.undone(intent)
         except (Refused, Permanent, Unauthorised) as error:
-            return await self._end(intent, Outcome.INCOMPLETE, f"a target can't be read any more: {error}")
+            return await self._end(intent, Outcome.INCOMPLETE, f"Can't read the target's gate: {full_stop(error)}")
         if undone:
             return await self._end(intent, Outcome.INCOMPLETE, str(GateShutAgain(undone)))
         missed = plan.unproven(intent)
         if missed:
-            return await self._end(intent, Outcome.INCOMPLETE, f"no job was seen to start at {', '.join(missed)}")
+            return await self._end(intent, Outcome.INCOMPLETE, f"No job start was detected on {listed(missed)}.")
         # The history has no other entry with the reason for a routine switch.
-        text = intent.reason if intent.kind.routine else "the gates are as desired"
-        partly = any(PARTIAL_VIEW in record.text for record in intent.records)
-        return await self._end(intent, Outcome.DONE, f"{text}; {PARTIAL_VIEW}" if partly else text)
+        text = intent.reason if intent.kind.routine else "All changes were applied and verified."
+        partly = any(mentions_partial_view(record.text) for record in intent.records)
+        return await self._end(intent, Outcome.DONE, f"{full_stop(text)} {PARTIAL_VIEW}" if partly else text)
 
     async def _roll_back(self, intent: Intent, place: Place) -> Intent:
         """Restore every changed gate to its previous state."""
@@ -454,8 +477,9 @@ class Executor:
                 await self._writes.restore(intent, step.gate, place)
         except (Refused, Permanent, Unauthorised) as error:
             self._not_before[intent.id] = self._clock.now() + AGAIN_AFTER
-            return await self._change_phase(intent, Event.REFUSED, f"{intent.note.partition('; ')[0]}; {error}")
-        return await self._end(intent, Outcome.ROLLED_BACK, f"rolled back: {intent.note}")
+            cause = intent.note.partition(_ROLLBACK_FAILED)[0]
+            return await self._change_phase(intent, Event.REFUSED, f"{cause}{_ROLLBACK_FAILED}{full_stop(error)}")
+        return await self._end(intent, Outcome.ROLLED_BACK, f"{full_stop(intent.note)} The gates were restored.")
 
     async def _change_phase(self, intent: Intent, event: Event, note: str) -> Intent:
         phase = move(intent.phase, event, intent.course)
@@ -471,12 +495,12 @@ class Executor:
         now = self._clock.now()
         after = replace(intent, outcome=outcome, finished_at=now, phase=last_phase(intent, outcome), note=text)
         states = await self._store.pools()
-        overruled = f" (overrides: {'; '.join(intent.overrides)})" if intent.overrides else ""
+        overruled = f" Overridden warnings: {' '.join(intent.overrides)}" if intent.overrides else ""
         entry = HistoryEntry(
             at=now,
             pool=", ".join(intent.pools),
             what=f"{intent.kind} {outcome}",
-            sentence=f"{plan.route(intent)}: {text}{overruled}",
+            sentence=f"{plan.route(intent)}: {full_stop(text)}{overruled}",
             intent=intent.id,
             by=intent.by,
         )

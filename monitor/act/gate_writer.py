@@ -24,6 +24,7 @@ import structlog
 
 from monitor.act import plan
 from monitor.act.gates.base import single_entry
+from monitor.decide.wording import kill_switch_on, step_label
 from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef, GateStrategy
 from monitor.model.github import Visibility
@@ -57,23 +58,23 @@ class Guard:
         """
         stored = await self._store.intent(intent.id)
         if stored is None or not stored.running:
-            raise Conflict(f"switch {intent.id} has ended already")
+            raise Conflict(f"Switch {intent.id} has already ended.")
         await self.epochs(intent.epochs)
 
     async def epochs(self, epochs: Mapping[str, int]) -> None:
         """Check that a request for these epochs, by pool, may be sent. Raises as ``intent``."""
         reason = self.stopped()
         if reason:
-            raise Transient(f"request not sent: kill switch: {reason}")
+            raise Transient(f"Request not sent. {kill_switch_on(reason)}")
         states = await self._store.pools()
         for pool, epoch in epochs.items():
             found = states[pool].epoch if pool in states else 0
             if found != epoch:
-                raise Conflict(f"pool {pool} is at epoch {found}, the request is for epoch {epoch}")
+                raise Conflict(f"{pool} was changed by a newer switch (epoch {found}, expected {epoch}).")
         # Checked last, as time passes during the other checks.
         needed = self._fleet.timing.request_timeout + LEASE_MARGIN
         if self._lease.remaining() < needed:
-            raise Transient(f"request not sent: the leader lease expires in less than {needed:.0f}s")
+            raise Transient(f"Request not sent. The leader lease expires in less than {needed:.0f}s.")
 
 
 log = structlog.get_logger(__name__)
@@ -88,7 +89,7 @@ class GateShutAgain(Refused):
 
     def __init__(self, steps: Sequence[Step]) -> None:
         names = ", ".join(str(step.gate) for step in steps)
-        super().__init__("shut-again", f"another user or program has shut {names} again")
+        super().__init__("shut-again", f"Another user or process closed {names} again.")
         self.steps = tuple(steps)
 
 
@@ -121,7 +122,7 @@ class GateReader:
             try:
                 return await self._gates[ref.strategy].read(ref)
             except MonitorError as error:
-                log.info("gate not read, it is not needed", gate=str(ref), reason=str(error))
+                log.info("skipped unreadable gate that the switch doesn't need", gate=str(ref), reason=str(error))
                 return None
 
         refs = sorted(set(gates))
@@ -173,7 +174,9 @@ class GateReader:
             images = await self.read(others)
             if others and all(self.state(image, intent.access) is GateState.SHUT for image in images.values()):
                 where = ", ".join(map(str, others))
-                raise Refused(BlockCode.LAST_OPEN_GATE, f"{step.gate} is the last open gate of {pool}: {where} is shut")
+                raise Refused(
+                    BlockCode.LAST_OPEN_GATE, f"{step.gate} is the last open gate of {pool} (already closed: {where})."
+                )
 
     def _beside(self, intent: Intent) -> dict[str, tuple[GateRef, ...]]:
         """Return the other serving gates by pool, for pools where the switch leaves no gate open."""
@@ -253,7 +256,7 @@ class WriteQueue:
         self._busy = True
         try:
             if self._clock.now() > place.until and self._ended > place.since:
-                raise TurnExpired("left to the next cycle", retry_after=0.0)
+                raise TurnExpired("Deferred to the next cycle.", retry_after=0.0)
             try:
                 yield
             finally:
@@ -277,7 +280,12 @@ MAX_ROUNDS = 6
 ENTRIES_PER_CYCLE = 30
 """Single entries that a switch changes in a row; at one a second, more would outdate the cycle's data."""
 
-PARTIAL_VIEW = "only the repositories that the credentials can see were changed; any others keep their access"
+PARTIAL_VIEW = "Only repositories visible to the credentials were changed. Any others keep their access."
+
+
+def mentions_partial_view(text: str) -> bool:
+    """Return whether a step's stored result has ``PARTIAL_VIEW``, also in the wording of older versions."""
+    return PARTIAL_VIEW in text or "only the repositories that the credentials can see" in text
 
 
 class ChangeNotVisible(Transient):
@@ -339,7 +347,7 @@ async def write_gate(
             return WriteResult(image, tuple(sent), (*edits, *notes))
         call = calls[0]
         if call in written:
-            raise ChangeNotVisible(f"{what}: GitHub does not show the change yet")
+            raise ChangeNotVisible(f"The change isn't visible on GitHub yet ({what}).")
         async with turn():
             before = await gate.read(ref)
             edits += gate.edits(image, before, access)
@@ -355,10 +363,13 @@ async def write_gate(
                 sent.append(f"{one} -> {request_id}")
                 log.info("gate written", why=what, call=str(one), github_request=request_id)
         if most_entries is not None and len(batch) > most_entries:
-            raise Transient(f"{what}: {len(batch) - most_entries} entries are left for the next cycle", retry_after=0.0)
+            raise Transient(
+                f"The next cycle continues with the remaining entries ({what}, {len(batch) - most_entries} left).",
+                retry_after=0.0,
+            )
         image = await gate.read(ref)
         edits += gate.edits(before, image, access)
-    raise Transient(f"{what}: another user or program keeps changing {ref}")
+    raise Transient(f"Another user or process keeps changing {ref} ({what}).")
 
 
 class GateWriter:
@@ -385,7 +396,7 @@ class GateWriter:
             lambda image: self._steps.calls(intent, step, image),
             intent.access,
             lambda: self._admit(intent, step.gate),
-            f"{step.name} of {intent.id}",
+            f"{intent.id}: {step_label(step.name)}",
             lambda: self._turn(intent, step, place),
             ENTRIES_PER_CYCLE,
         )
@@ -399,7 +410,7 @@ class GateWriter:
             lambda image: gate.restore_calls(image, before, intent.access),
             intent.access,
             lambda: self._admit(intent, ref),
-            f"rolling back {ref} of {intent.id}",
+            f"{intent.id}: roll back {ref}",
             lambda: self._queue(ref).turn(place),
             ENTRIES_PER_CYCLE,
         )

@@ -7,6 +7,7 @@ from monitor.act import drills
 from monitor.decide.moves import Move
 from monitor.decide.phases import Event, course_of, move
 from monitor.decide.restore import RESTORE
+from monitor.decide.wording import UNDONE
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, GateRef, Order
 from monitor.model.github import Repository, Visibility
@@ -25,9 +26,6 @@ from monitor.model.switch import (
     StepRecord,
     SwitchKind,
 )
-
-UNDONE = ", undone by somebody"
-"""Suffix of a step's name in its record if the step has to be repeated."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -269,9 +267,9 @@ def differences(now: GateImage, then: GateImage) -> tuple[str, ...]:
             continue
         if name == "repositories":
             added, gone = _names({*new} - {*old}), _names({*old} - {*new})
-            found.append("; ".join(filter(None, (added and f"added: {added}", gone and f"gone: {gone}"))))
+            found.append("; ".join(filter(None, (added and f"added: {added}", gone and f"removed: {gone}"))))
         else:
-            found.append(f"{name.replace('_', ' ')} is {new}, was {old}")
+            found.append(f"{name.replace('_', ' ')} changed from {old} to {new}")
     return tuple(found)
 
 
@@ -310,8 +308,8 @@ def own_writes(intent: Intent) -> tuple[Step, ...]:
         gate = opens[0]
         raise Refused(
             "no-drill",
-            f"setting {gate.variable} to {gate.scale_set} would take the jobs from the serving member; to test it, use"
-            f" runs-on: {gate.scale_set} in a workflow",
+            f"A drill would set {gate.variable} to {gate.scale_set}, which takes all jobs from the active"
+            f" cluster. To test the standby, use runs-on: {gate.scale_set} in a workflow.",
         )
     return tuple(
         step
@@ -324,13 +322,13 @@ def route(intent: Intent) -> str:
     """Describe source and target of a switch."""
     pools, source, target = (", ".join(names) for names in (intent.pools, intent.source, intent.target))
     if intent.course is Course.VISIT:
-        return f"{pools} tried in {target}"
+        return f"{pools} on standby {target}"
     if intent.kind.routine:
         changes = (f"{verb} in {clusters}" for verb, clusters in (("opened", target), ("closed", source)) if clusters)
         return f"{pools} {' and '.join(changes)}"
     if not source:
-        return f"{pools} into {target}"
-    return f"{pools} from {source} to {target}" if target else f"{pools} out of {source}"
+        return f"{pools} in {target}"
+    return f"{pools} from {source} to {target}" if target else f"{pools} in {source}"
 
 
 def _order(fleet: Fleet, wanted: Move) -> Order:
@@ -448,4 +446,4 @@ def without(intent: Intent, gate: GateRef, gone: Collection[Repository]) -> Inte
         for image in intent.goal
     )
     names = ", ".join(sorted(repository.full_name for repository in gone))
-    return replace(intent, goal=goal, note=f"not restored, as they no longer exist at GitHub: {names}")
+    return replace(intent, goal=goal, note=f"Skipped repositories that no longer exist on GitHub: {names}.")

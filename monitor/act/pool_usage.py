@@ -110,7 +110,7 @@ class PoolUsage:
         try:
             self.note_runs(fleet, cluster, await probe.runs(), now)
         except MonitorError as error:
-            log.debug("runners' repositories not read", cluster=cluster, reason=str(error))
+            log.debug("failed to list the repositories of busy runners", cluster=cluster, reason=str(error))
 
     def note_runs(self, fleet: Fleet, cluster: str, runs: RunsAtWork, now: float) -> None:
         """Remember the repositories of the runs that have a job on a cluster's runners."""

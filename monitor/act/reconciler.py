@@ -133,7 +133,7 @@ class Reconciler:
             if cause.kind.routine and any(_changed(pool, states, situation) for pool in wanted.pools):
                 continue
             if not cause.kind.routine and (left := losses(self._fleet, wanted, assessment)):
-                log.warning("switch not started", pools=wanted.pools, reason="; ".join(left.values()))
+                log.warning("switch not started", pools=wanted.pools, reason=" ".join(left.values()))
                 continue
             taken |= {*wanted.pools}
             switches.append((wanted, cause))
@@ -145,15 +145,15 @@ class Reconciler:
         situation = await self._recall()
         for wanted in due_restores(self._fleet, assessment, situation, now):
             if not await self._enforcer.gives_up(wanted.back_to):
-                reason = f"another process closed {listed(wanted.target)}, and no open cluster can run the jobs"
+                reason = f"Another process closed {listed(wanted.target)}, and no open cluster can run jobs."
                 await self._begin(wanted, Cause(SwitchKind.SWITCHOVER, "arc-monitor", reason, RESTORE, automatic=True))
         for item in rejoins(self._fleet, assessment, situation, now):
             await self._rejoin(item, assessment, situation)
         drill = due(self._fleet, assessment, await self._recall(), now)
         if drill is not None:
             wanted, pool = drill
-            await self._begin(wanted, Cause(SwitchKind.DRILL, "arc-monitor", f"scheduled drill of {pool.name}", "Drill",
-                                            automatic=True))  # fmt: skip
+            reason = f"Scheduled drill of {pool.name}."
+            await self._begin(wanted, Cause(SwitchKind.DRILL, "arc-monitor", reason, "Drill", automatic=True))
 
     async def _rejoin(self, item: Rejoin, assessment: Assessment, situation: Situation) -> None:
         by = "arc-monitor" if item.automatic else item.fence.by

@@ -12,6 +12,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.act.gate_writer import Guard
+from monitor.decide.wording import full_stop
 from monitor.model.errors import Conflict, MonitorError, Transient
 from monitor.model.github import Run
 from monitor.model.ports import Clock, Jobs, Store
@@ -65,14 +66,10 @@ class Rescue:
         """Return the request with these runs; nothing is sent yet. Raises Transient if the store can't be written."""
         names, now = ", ".join(map(str, runs)), self._clock.now()
         automatic = AUTOMATIC in request.arguments
-        text = (
-            f"Re-running stranded jobs: {names}"
-            if automatic
-            else f"{request.by} requested to cancel and re-run: {names}"
-        )
+        text = f"Re-running stranded jobs in {names}." if automatic else f"{request.by} requested a re-run of {names}."
         await self._record(request, runs, "rescue begun", text)
         begun = replace(request, arguments={**request.arguments, "began": str(now)})
-        return replace(with_runs(begun, runs), state=RequestState.RUNNING, answer=f"rescuing {names}")
+        return replace(with_runs(begun, runs), state=RequestState.RUNNING, answer=f"Re-running {names}.")
 
     async def go_on(self, request: Request, objection: Objection = lambda _: "") -> Request:
         """Advance a few runs; answer the request once all are finished.
@@ -89,7 +86,7 @@ class Rescue:
             runs = [await self._cancel(run, objection, first=run != before) for run, before in pairs]
             runs = await self._rerun_some(runs, objection)
         if late:
-            runs = [run if run.over else run.left(f"{run.stage}, timed out") for run in runs]
+            runs = [run if run.over else run.left(f"Timed out (stage: {run.stage}).") for run in runs]
         noted = with_runs(request, runs)
         if not all(run.over for run in runs):
             return noted
@@ -115,7 +112,7 @@ class Rescue:
             found = await self._jobs.run(run.connection, run.repository, run.id)
             await self._guard.epochs({})
         except MonitorError as error:
-            return unsent if isinstance(error, Transient) else unsent.left(str(error))
+            return unsent if isinstance(error, Transient) else unsent.left(full_stop(error))
         cancelled = replace(run, stage=RescueStage.CANCELLED, attempt=run.attempt or found.attempt)
         if why := _changed(run, found) or objection(run):
             # An earlier request may have been carried out. Another one could stop a job that runs well.
@@ -124,9 +121,9 @@ class Rescue:
             if not found.conclusion:
                 await self._jobs.cancel(run.connection, run.repository, run.id)
         except Conflict:
-            return _not_cancelled(run, "it had ended already") if first else cancelled
+            return _not_cancelled(run, "it had already finished") if first else cancelled
         except MonitorError as error:
-            return run if isinstance(error, Transient) else unsent.left(str(error))
+            return run if isinstance(error, Transient) else unsent.left(full_stop(error))
         return cancelled
 
     async def _rerun_some(self, runs: Sequence[RescuedRun], objection: Objection) -> list[RescuedRun]:
@@ -136,7 +133,7 @@ class Rescue:
             try:
                 after.append(await self._rerun(run, objection) if due else run)
             except MonitorError as error:
-                after.append(run if isinstance(error, Transient) else run.left(str(error)))
+                after.append(run if isinstance(error, Transient) else run.left(full_stop(error)))
             room -= due and after[-1].over
         return after
 
@@ -148,7 +145,7 @@ class Rescue:
             return run
         wait.read_at = now
         found = await self._jobs.run(run.connection, run.repository, run.id)
-        rescued = replace(run, stage=RescueStage.RESCUED, result="re-run")
+        rescued = replace(run, stage=RescueStage.RESCUED, result="Re-run started.")
         if _ran_again(run, found):
             return rescued
         if not found.conclusion:
@@ -159,9 +156,11 @@ class Rescue:
             return run
         unstarted = [job for job in found.jobs if never_ran(job) and (not run.singly or job.name in run.tried)]
         if not unstarted and (run.singly or found.conclusion != "cancelled"):
-            return replace(run, stage=RescueStage.LEFT, result=f"not re-run: it ended by itself ({found.conclusion})")
+            return replace(
+                run, stage=RescueStage.LEFT, result=f"Not re-run because it finished on its own ({found.conclusion})."
+            )
         if await self._jobs.superseded(run.connection, run.repository, run.id):
-            return replace(run, stage=RescueStage.LEFT, result="not re-run: a newer run has superseded it")
+            return replace(run, stage=RescueStage.LEFT, result="Not re-run because a newer run has superseded it.")
         await self._guard.epochs({})
         if run.singly:
             await self._jobs.rerun_job(run.connection, run.repository, unstarted[0].id)
@@ -201,20 +200,20 @@ def _chosen(runs: Sequence[RescuedRun], objection: Objection, room: int) -> list
 
 
 def _not_cancelled(run: RescuedRun, why: str) -> RescuedRun:
-    return replace(run, stage=RescueStage.LEFT, result=f"not cancelled: {why}", sent=False)
+    return replace(run, stage=RescueStage.LEFT, result=f"Not cancelled because {why}.", sent=False)
 
 
 def _changed(run: RescuedRun, found: RunJobs) -> str:
     """Return how a run has changed since its jobs were found to be stranded; empty if it has not."""
     if run.attempt and found.attempt != run.attempt:
-        return "it has been re-run already"
+        return "it has already been re-run"
     if found.conclusion:
-        return "" if run.ended else "it had ended already"
+        return "" if run.ended else "it had already finished"
     started = any(job.started_at is not None and job.name in run.jobs for job in found.jobs)
     if found.running or started or found.started_job_failed != run.singly:
         return "one of its jobs has started"
     if run.jobs and any(job.status == "queued" and job.name not in run.jobs for job in found.jobs):
-        return "another of its jobs may be about to start"
+        return "another job in the run may be about to start"
     return ""
 
 

@@ -15,6 +15,7 @@ from monitor.act.plan import Cause
 from monitor.decide.drains import ousted
 from monitor.decide.moves import Move
 from monitor.decide.phases import Event, move
+from monitor.decide.wording import not_adopted, store_unwritable, with_reason
 from monitor.model.errors import Conflict, MonitorError, Permanent, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef, GateStrategy
 from monitor.model.github import Visibility
@@ -49,7 +50,9 @@ async def served(
     for switch in () if wanted.shuts else reversed(await store.intents(since=0.0)):
         if wanted.pools[0] in switch.pools and _serves(switch.access):
             return switch.access
-    raise Refused("nothing-to-serve", "no gate of the pool serves any repository, so there is nothing to move")
+    raise Refused(
+        "nothing-to-serve", "No repository has access to any of the pool's runner groups, so there is nothing to move."
+    )
 
 
 def _serves(access: Access) -> bool:
@@ -87,16 +90,16 @@ def scope_of(image: GateImage, fleet: Fleet) -> str:
     gate = image.gate
     match gate.strategy:
         case GateStrategy.RUNNER_GROUP_ACCESS:
-            return f"{gate}: every scale set in runner group {gate.group}; watched: {_watched(gate, fleet)}"
+            return f"Affects all scale sets in runner group {gate} (monitored: {_watched(gate, fleet)})."
         case GateStrategy.SCALE_SET_GROUP:
             place = image.placement
-            number = "gone" if place and place.gone else f"id {place.scale_set_id}" if place else "unread"
+            number = "deleted" if place and place.gone else f"ID {place.scale_set_id}" if place else "ID unknown"
             what = f"scale set {gate.scale_set} ({number})"
-            return f"{gate}: only {what}, with the jobs that are assigned to it; watched: {_watched(gate, fleet)}"
+            return f"Affects only {what} in {gate.group} and its assigned jobs (monitored: {_watched(gate, fleet)})."
         case GateStrategy.RUNS_ON_VARIABLE:
             return (
-                f"{gate}: every workflow of {_readers(image)} that uses vars.{gate.variable} in runs-on; waiting jobs"
-                f" keep their scale set; watched: {_watched(gate, fleet)}"
+                f"Affects all workflows in {_readers(image)} that use vars.{gate.variable} in runs-on."
+                f" Queued jobs keep their scale set (monitored: {_watched(gate, fleet)})."
             )
 
 
@@ -104,15 +107,15 @@ def _watched(gate: GateRef, fleet: Fleet) -> str:
     """Return the members that move with the gate; all rivals too, as one write affects them all."""
     rivals = (one for one in fleet.members if one.gate.rivals(gate))
     members = dict.fromkeys(one.name for one in (*fleet.shut_by(gate), *rivals))
-    return ", ".join(members) or "no member"
+    return ", ".join(members) or "none"
 
 
 def _readers(image: GateImage) -> str:
     gate, visibility = image.gate, image.variable.visibility if image.variable else None
     if gate.repository:
         return gate.holder
-    chosen = "the selected" if visibility is Visibility.SELECTED else visibility or "all"
-    return f"{gate.organization}'s {chosen} repositories"
+    chosen = "selected" if visibility is Visibility.SELECTED else visibility or "all"
+    return f"{chosen} repositories of {gate.organization}"
 
 
 log = structlog.get_logger(__name__)
@@ -150,11 +153,11 @@ class SwitchStarter:
         states = await self._store.pools()
         for pool in wanted.pools:
             if pool not in states:
-                raise Refused("not-adopted", f"the gates of pool {pool} have not been read yet; try again in a minute")
+                raise Refused("not-adopted", not_adopted(pool))
             if states[pool].intent in over:
                 states = {**states, pool: replace(states[pool], phase=Phase.STABLE, intent="")}
             if states[pool].intent:
-                raise Conflict(f"switch {states[pool].intent} of pool {pool} is still running")
+                raise Conflict(f"Switch {states[pool].intent} is still running for {pool}.")
         images = await self._images(wanted, states)
         touched = tuple(images[gate] for gate in (*wanted.opens, *wanted.shuts))
         access = wanted.access or await served(self._fleet, self._store, images, wanted, states)
@@ -178,7 +181,7 @@ class SwitchStarter:
         if all(
             gate in wanted.shuts or self._steps.state(images[gate], access) is not GateState.OPEN for gate in staying
         ):
-            raise Refused(BlockCode.LAST_OPEN_GATE, f"no other gate is open for all repositories of {pool.name}")
+            raise Refused(BlockCode.LAST_OPEN_GATE, f"No other gate is open to all repositories that use {pool.name}.")
 
     async def _images(self, wanted: Move, states: Mapping[str, PoolState]) -> Mapping[GateRef, GateImage]:
         """Return all gates of the pools, as their access is derived from all of them.
@@ -207,7 +210,7 @@ class SwitchStarter:
             await self._store.begin(intent, desired)
         except (Transient, Permanent) as error:
             if not await self._landed(intent):
-                raise Refused(BlockCode.STORE_UNWRITABLE, f"the store can't be written: {error}") from error
+                raise Refused(BlockCode.STORE_UNWRITABLE, store_unwritable(error)) from error
         log.info("switch started", switch=intent.id, kind=str(intent.kind), pools=intent.pools, source=intent.source,
             target=intent.target, by=intent.by, reason=intent.reason)  # fmt: skip
         return intent
@@ -232,9 +235,9 @@ class SwitchStarter:
             Transient: the store can't be written.
         """
         pools, where = ", ".join(wanted.pools), ", ".join(wanted.target)
-        sentence = f"the fence of {pools} in {where} is lifted; the gate stays shut: {cause.reason}"
+        sentence = with_reason(f"Re-enabled {pools} in {where} as a standby. The gate stays closed.", cause.reason)
         if not where:
-            sentence = f"the gates of {pools} are kept as desired again: {cause.reason}"
+            sentence = with_reason(f"Resumed automation for {pools}.", cause.reason)
         states = await self._store.pools()
         for state in (states[pool] for pool in wanted.pools):
             fences = tuple(fence for fence in state.fences if fence.cluster not in wanted.target)

@@ -110,7 +110,7 @@ class StrandedJobFollowUp:
             except MonitorError as error:
                 self._pause = min(max(2 * self._pause, self._fleet.timing.cycle), self._fleet.thresholds.queue_age / 2)
                 self._not_before = self._clock.now() + self._pause
-                log.warning("stranded jobs not known", switches=names, reason=str(error))
+                log.warning("failed to search for stranded jobs", switches=names, reason=str(error))
             else:
                 self._pause = 0.0
             finally:
@@ -203,7 +203,7 @@ class StrandedJobFollowUp:
         unread = found.unread | {(job.repository, job.run_id) for job in before if job.member in gone}
         unknown = [
             *([TOO_SOON] if now < conclusive else []),
-            *(f"jobs of {name}, which is not configured any more" for name in sorted(gone)),
+            *(f"Can't check the jobs of {name}, which is no longer configured." for name in sorted(gone)),
             *found.unknown,
         ]
         needed = conclusive if now >= conclusive else closed_at(intent) - self._fleet.timing.freshness

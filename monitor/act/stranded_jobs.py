@@ -76,8 +76,8 @@ class Stranded:
         runs = self._to_rescue(found, members)
         if request.dry_run:
             calls = "\n".join(f"  POST {path}" for run in runs for path in _calls(run, found))
-            calls = calls or "  no request: none of them may be rescued"
-            return replace(listed, answer=f"{listed.answer}\nrescue would send:\n{calls}")
+            plan = f"--rescue would send:\n{calls}" if calls else "--rescue would not re-run any jobs."
+            return replace(listed, answer=f"{listed.answer}\n{plan}")
         if not runs:
             raise Refused("nothing-to-do", _why_none(found))
         return await self._rescue.begin(request, runs)
@@ -86,8 +86,8 @@ class Stranded:
         """Return the runs that an operator's command re-runs, oldest first."""
         modes = {self._fleet.pools[member.pool].policy.rescue for member in members}
         if not self._settings.repositories and RescueMode.AUTO not in modes:
-            example = "such as [acme/web] or [acme/*]"
-            raise Refused("not-allowed", f"no repository may be rescued; set automation.rescue_repositories, {example}")
+            fix = "Set automation.rescue_repositories, for example to [acme/web] or [acme/*]."
+            raise Refused("not-allowed", f"Re-runs aren't enabled for any repository. {fix}")
         return [run.rescue for run in found.runs if run.on_request][: self._settings.runs_per_command]
 
     def _objection(self, run: RescuedRun, situation: Situation) -> str:
@@ -108,33 +108,36 @@ def _listed(request: Request, found: Found) -> Request:
     jobs = found.jobs
     named, more = jobs[:MOST_LISTED], len(jobs) - MOST_LISTED
     lines = [line for job in named for line in _lines(job)]
-    lines += [f"and {more} more: ask for one cluster, pool or member"] if more > 0 else []
+    lines += [f"{more} more not shown. Specify a cluster, pool or scale set to narrow the list."] if more > 0 else []
     unknown = list(found.unknown)
     if found.undecided:
-        lines.append(f"too early to say whether {_queued(found)} stranded; ask again in a minute")
-        unknown.insert(0, f"whether {_queued(found)} stranded")
-    sources = [*(f"asked: {line}" for line in found.asked), *(f"not known: {line}" for line in found.unknown)]
+        lines.append(_undecided(found))
+        unknown.insert(0, f"{_queued(found)} may be stranded.")
+    sources = [*(f"Checked {line}" for line in found.asked), *(f"Note: {line}" for line in found.unknown)]
     data = {
         "jobs": json.dumps([_plain(job) for job in named]),
         "sources": json.dumps({"asked": found.asked, "not_known": unknown}),
     }
-    text = "\n".join([*(lines or ["no job is known to be stranded"]), *sources])
+    text = "\n".join([*(lines or ["No stranded jobs found."]), *sources])
     return replace(request, state=RequestState.DONE, code="ok", answer=text, arguments={**request.arguments, **data})
 
 
 def _queued(found: Found) -> str:
-    number = len(found.undecided)
-    return f"{count(number, 'queued job')} {'is' if number == 1 else 'are'}"
+    return count(len(found.undecided), "queued job")
+
+
+def _undecided(found: Found) -> str:
+    return f"{_queued(found)} may be stranded, but it's too early to be sure. Try again in a minute."
 
 
 def _why_none(found: Found) -> str:
     """Return why no run is rescued."""
     if obstacles := Counter(job.obstacle for job in found.jobs):
         reasons = "; ".join(f"{count(number, 'job')}: {why}" for why, number in obstacles.most_common())
-        return f"no stranded job can be re-run now ({reasons})"
+        return f"No stranded jobs can be re-run right now ({reasons})."
     if found.undecided:
-        return f"too early to say whether {_queued(found)} stranded; ask again in a minute"
-    return "no job is known to be stranded"
+        return _undecided(found)
+    return "No stranded jobs found."
 
 
 def _ignore_error(search: asyncio.Task[Found]) -> None:
@@ -155,9 +158,9 @@ def _calls(run: RescuedRun, found: Found) -> list[str]:
 def _lines(job: StrandedJob) -> list[str]:
     head = f"{job.repository} run {job.run_id} job {job.name!r}: {job.why}  {job.url}"
     if job.automatic:
-        return [head, "  the daemon re-runs it", f"  {job.command}"]
-    told = job.obstacle in job.why
-    return [head, *([] if told else [f"  --rescue skips it: {job.obstacle}"]), f"  {job.command}"]
+        return [head, "  arc-monitor will re-run it automatically.", f"  {job.command}"]
+    explained = job.obstacle.casefold() in job.why.casefold()
+    return [head, *([] if explained else [f"  --rescue will skip it because {job.obstacle}."]), f"  {job.command}"]
 
 
 def _plain(job: StrandedJob) -> dict[str, object]:

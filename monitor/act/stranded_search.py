@@ -15,6 +15,7 @@ from monitor.assess.stranding import StrandingState
 from monitor.decide.rescue import LISTED, PastRescues, RunDecision, decide_runs, with_runs_at_work
 from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
+from monitor.decide.wording import full_stop
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Run, Visibility
@@ -166,24 +167,26 @@ class StrandedJobSearch:
         connection, now = members[0].gate.connection, evidence.now
         sources, pools = self._sources[connection], dict.fromkeys(member.pool for member in members)
         if sources.only:
-            return Coverage({f"the repository of {connection}": [sources.only]})
-        found: dict[str, Sequence[str]] = {f"the sentinel repositories of {connection}": sources.sentinels}
+            return Coverage({f"repository of {connection}": [sources.only]})
+        found: dict[str, Sequence[str]] = {f"sentinel repositories of {connection}": sources.sentinels}
         if sources.webhooks is not None:
             current = [name for name, _ in Counter(sources.webhooks()).most_common()]
-            found["the repositories known from webhooks"] = distinct(
+            found["repositories seen in webhooks"] = distinct(
                 [*current, *self.usage.from_webhooks[connection].names(now)]
             )
         used = (name for pool in pools for name in self.usage.from_runners[pool].names(now))
-        found["the repositories whose jobs the runners have run"] = distinct(used)
+        found["repositories that recently used these runners"] = distinct(used)
         listed = _access_list(members, evidence.situation)
         if listed is not None:
-            return Coverage({**found, "the repositories on the access list": listed})
+            return Coverage({**found, "repositories on the access list": listed})
         if sources.organization:
             pushed = await self._jobs.recently_pushed(connection, sources.organization)
-            found["the repositories that were pushed to last"] = pushed[:MOST_PUSHED]
+            found["most recently pushed repositories"] = pushed[:MOST_PUSHED]
         if sources.webhooks is None:
-            return Coverage(found, "jobs that wait in any other repository: no webhooks are received")
-        return Coverage(found, "jobs that began to wait before webhooks were received, or whose delivery was lost")
+            return Coverage(found, "Other repositories were not checked. Enable webhooks to cover them.")
+        return Coverage(
+            found, "Jobs may be missing if they were queued before webhooks started or their delivery was lost."
+        )
 
     async def read(
         self,
@@ -217,9 +220,13 @@ class StrandedJobSearch:
         closed_ghosts = [one for one in ghosts.values() if evidence.closed(one.member)]
         unknown = [
             *seen.unknown,
-            *([f"jobs of {count(len(skipped), 'more repository', 'more repositories')}"] if skipped else []),
             *(
-                [f"why {count(len(closed_ghosts), 'job')} from before the outage never started"]
+                [f"{count(len(skipped), 'more repository was', 'more repositories were')} not checked."]
+                if skipped
+                else []
+            ),
+            *(
+                [f"{count(len(closed_ghosts), 'job')} queued before the outage never started, cause unknown."]
                 if closed_ghosts
                 else []
             ),
@@ -246,7 +253,7 @@ class StrandedJobSearch:
         try:
             runs = await self._clusters[cluster].runs()
         except MonitorError as error:
-            log.warning("runs on runners not known", cluster=cluster, reason=str(error))
+            log.warning("failed to list the runs on a cluster's runners", cluster=cluster, reason=str(error))
             return frozenset()
         self.usage.note_runs(self._fleet, cluster, runs, now)
         return frozenset[Run]().union(*runs.values())
@@ -263,11 +270,11 @@ class StrandedJobSearch:
             try:
                 runs = await self._clusters[cluster].runs()
             except MonitorError as error:
-                unknown.append(f"the jobs that runners of {cluster} had begun: {error}")
+                unknown.append(f"Can't list the jobs that were running in {cluster}: {full_stop(error)}")
                 continue
             self.usage.note_runs(self._fleet, cluster, runs, evidence.now)
             number = len(frozenset[Run]().union(*runs.values()))
-            asked.append(f"the jobs that runners of cluster {cluster} have begun: {count(number, 'run')}")
+            asked.append(f"the runners in {cluster}: {count(number, 'run')} in progress")
         return Found(asked=tuple(asked), unknown=tuple(unknown))
 
 
@@ -301,5 +308,5 @@ def _asked(coverage: Coverage, repositories: Sequence[str]) -> Iterable[str]:
     left = {name.casefold() for name in repositories}
     for source, names in coverage.sources.items():
         if own := [name for name in names if name.casefold() in left]:
-            yield f"GitHub, for the jobs of {source}: {name_list(own, _NAMED)}"
+            yield f"the {source}: {name_list(own, _NAMED)}"
             left -= {name.casefold() for name in own}

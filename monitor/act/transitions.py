@@ -8,6 +8,7 @@ from monitor.assess.checks import FENCE
 from monitor.decide.overflow import FAILING, RUNNING_JOBS
 from monitor.decide.overflow_moves import RUNNERS
 from monitor.decide.phases import Event, move
+from monitor.decide.wording import UNDONE, agreeing, full_stop
 from monitor.model.fleet import Mode, Serve
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.service import NO_RELIEF
@@ -46,13 +47,16 @@ def outdated(intent: Intent, assessment: Assessment, pauses: Iterable[Pause], no
     if not intent.automatic:
         for pause in pauses:
             if pause.until > now and pause.since > now - waited and pause.pool in {"", *intent.pools}:
-                return f"{pause.owner} paused automation after it was interrupted"
+                return f"{pause.owner} paused automation after the switch was interrupted."
     if waited <= LAPSES_AFTER:
         return ""
     if not _leaves_a_fault(intent):
-        return f"it was interrupted {duration(waited)} ago"
+        return f"The switch was interrupted {duration(waited)} ago."
     if all(one is Health.HEALTHY for one in _seen(intent, assessment)):
-        return f"it was interrupted {duration(waited)} ago, and {', '.join(intent.source)} is healthy again"
+        return (
+            f"The switch was interrupted {duration(waited)} ago, and {agreeing(intent.source, 'has', 'have')}"
+            " since recovered."
+        )
     return ""
 
 
@@ -159,13 +163,13 @@ def failed_target(intent: Intent, assessment: Assessment) -> str:
         planned = intent.kind is not SwitchKind.FAILOVER and intent.course is Course.MAKE_BEFORE_BREAK
         waited = verdict is not None and assessment.at - opened >= verdict.confirm_after
         if planned and waited and relief.overflow and service in FAILING:
-            return f"{name} fails: {relief.reason}"
+            return f"The target {name} is failing. {full_stop(relief.reason)}"
         if verdict is None or verdict.seen is not Health.FAILED or verdict.health is not Health.FAILED:
             continue
         finding = next((one for one in verdict.findings if one.reaction.switches), None)
         known = bool(intent.overrides) and verdict.seen_since <= opened
         if finding and not known and assessment.at - max(verdict.seen_since, opened) >= verdict.confirm_after:
-            return f"{name} fails: {finding.sentence}"
+            return f"The target {name} is failing. {finding.sentence}"
     return ""
 
 
@@ -195,11 +199,11 @@ def again(intent: Intent, undone: Sequence[Step]) -> Intent | None:
     if not undone:
         return None
     first = min(intent.steps.index(step) for step in undone)
-    if sum(record.step == undone[0].name + plan.UNDONE for record in intent.records) >= MAX_AGAIN:
+    if sum(record.step == undone[0].name + UNDONE for record in intent.records) >= MAX_AGAIN:
         return None
     names = {step.name for step in intent.steps[first:]}
     records = tuple(
-        replace(record, step=record.step + plan.UNDONE) if record.step in names else record for record in intent.records
+        replace(record, step=record.step + UNDONE) if record.step in names else record for record in intent.records
     )
     return replace(intent, records=records)
 

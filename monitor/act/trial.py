@@ -10,6 +10,7 @@ from functools import partial
 import msgspec
 
 from monitor.act.canary import INPUTS
+from monitor.decide.wording import full_stop
 from monitor.model.errors import Conflict, MonitorError, Permanent, Transient, Unauthorised
 from monitor.model.fleet import CanaryWorkflow
 from monitor.model.ports import Clock
@@ -54,7 +55,7 @@ class Trial:
         client: of the connection.
         registration: login to its Actions service.
         clock: current time.
-        tell: shows progress.
+        progress: shows a line of progress.
     """
 
     def __init__(
@@ -65,7 +66,7 @@ class Trial:
         client: GitHubClient,
         registration: Registration,
         clock: Clock,
-        tell: Callable[[str], None],
+        progress: Callable[[str], None],
     ) -> None:
         self._name = name
         self._connection = access.name
@@ -75,7 +76,7 @@ class Trial:
         self._jobs = GitHubJobs({access.name: client})
         self._registration = registration
         self._clock = clock
-        self._tell = tell
+        self._progress = progress
         self._observed: dict[Assumption, Observed] = {}
         self._canary = self._group_id = 0
         self._scale_set: ScratchScaleSet | None = None
@@ -85,16 +86,16 @@ class Trial:
 
     async def run(self) -> TrialResults:
         """Run the trial and clean up."""
-        reason = "An earlier result made the test impossible."
+        reason = "Skipped because of an earlier result."
         self._testing = asyncio.create_task(self._test_all())
         try:
             await self._testing
         except asyncio.CancelledError:
             reason = "The trial was interrupted."
         except MonitorError as error:
-            reason = f"The trial could not continue: {error}."
+            reason = f"The trial could not continue: {full_stop(error)}"
         finally:
-            self._tell("Cleaning up.")
+            self._progress("Cleaning up.")
             leftovers = await self._clean_up()
         observed = (self._observed.get(each) or Observed(each, Result.NOT_TESTED, reason) for each in Assumption)
         return TrialResults(tuple(observed), leftovers)
@@ -107,11 +108,11 @@ class Trial:
     async def _test_all(self) -> None:
         await self._test_whole_lists()
         self._canary = (await self._client.get(f"/repos/{self._workflow.repository}", shape=_Id)).data.id
-        self._tell(f"Creating the runner group {self._name}.")
+        self._progress(f"Creating the runner group {self._name}.")
         body = {"name": self._name, "visibility": "selected", "selected_repository_ids": [self._canary]}
         await self._client.write("POST", self._groups, body)
         if await self._until(self._find_group, _READ_BACK_WITHIN) is None:
-            raise Transient("GitHub does not list the new runner group")
+            raise Transient("the new runner group did not appear on GitHub")
         # Routing comes first, while the group has never been closed.
         await self._test_with_jobs()
         await self._test_patch()
@@ -149,13 +150,13 @@ class Trial:
 
     async def _set_list(self, *ids: int) -> str:
         """Replace the access list; return how that failed, or an empty text."""
-        which = "the canary repository" if ids else "no repository"
+        which = "a list with only the canary repository" if ids else "an empty list"
         try:
             await self._client.write("PUT", f"{self._group}/repositories", {"selected_repository_ids": list(ids)})
         except Permanent as error:
-            return f"GitHub refused a list with {which}: {error}."
+            return f"GitHub rejected {which}: {full_stop(error)}"
         if await self._until(partial(self._list_is, *ids), _READ_BACK_WITHIN) is None:
-            return f"GitHub accepted a list with {which}, but showed another one."
+            return f"GitHub accepted {which}, but then returned a different one."
         return ""
 
     async def _test_whole_lists(self) -> None:
@@ -164,13 +165,11 @@ class Trial:
         elif await self._client.selection() == "selected":
             self._note(Assumption.WHOLE_LISTS, False, "The App is installed on selected repositories only.")
         else:
-            self._note(
-                Assumption.WHOLE_LISTS, None, "GitHub does not show which repositories this token is limited to."
-            )
+            self._note(Assumption.WHOLE_LISTS, None, "GitHub doesn't report which repositories this token can access.")
 
     async def _test_patch(self) -> None:
         """Open the group to all and close it again, as a switch does; then see what a shorter PATCH resets."""
-        self._tell("Changing the group's visibility.")
+        self._progress("Changing the group's visibility.")
         kept = {"allows_public_repositories": True, "restricted_to_workflows": False, "selected_workflows": []}
 
         async def patch(visibility: str, settings: dict[str, object]) -> GroupShape:
@@ -189,14 +188,18 @@ class Trial:
             try:
                 group = await patch(visibility, kept)
             except Permanent as error:
-                return self._note(Assumption.PATCH, False, f"GitHub refused the visibility {visibility}: {error}.")
+                return self._note(
+                    Assumption.PATCH, False, f"GitHub rejected visibility {visibility}: {full_stop(error)}"
+                )
             if (group.visibility, group.allows_public_repositories) != (visibility, True):
-                return self._note(Assumption.PATCH, False, f"A PATCH to {visibility} did not keep what it sent.")
+                return self._note(
+                    Assumption.PATCH, False, f"Settings were lost when visibility changed to {visibility}."
+                )
         survived = await self._list_is(self._canary)
         if failure := await self._set_list(self._canary):
             return self._note(Assumption.PATCH, False, failure)
         reset = not (await patch("all", {})).allows_public_repositories
-        effects = f"The access list was {'kept' if survived else 'emptied'}. An omitted flag is"
+        effects = f"The access list was {'kept' if survived else 'emptied'}. Settings omitted from a PATCH are"
         return self._note(Assumption.PATCH, True, f"{effects} {'reset' if reset else 'kept'}.")
 
     # Jobs.
@@ -226,7 +229,7 @@ class Trial:
             return len(self._own) > before
 
         if await self._until(listed, PATIENCE) is None:
-            raise Transient("the canary workflow started no job for the scratch scale set")
+            raise Transient("the canary workflow didn't queue a job for the temporary scale set")
         return self._own[-1]
 
     async def _offered(self, run_id: int, within: float) -> float | None:
@@ -236,27 +239,27 @@ class Trial:
         return await self._until(offered, within)
 
     async def _test_with_jobs(self) -> None:
-        self._tell("Sending a canary job to a scale set without runners.")
+        self._progress("Sending a canary job to a scale set without runners.")
         self._scale_set = ScratchScaleSet(self._name, self._group_id, self._registration, self._clock)
         try:
             await self._scale_set.create()
             await self._scale_set.poll()  # GitHub learns its capacity from a poll
             first = await self._start_job()
             if await self._offered(first, PATIENCE) is None:
-                raise Transient("GitHub offered no job to the scratch scale set while its group was open")
+                raise Transient("GitHub didn't route a job to the temporary scale set while its group was open")
         except MonitorError as error:
             for assumption in (Assumption.JOBS_FOLLOW, Assumption.QUEUED_JOBS_MOVE, Assumption.RERUN):
-                self._note(assumption, None, f"No test job could be placed: {error}.")
+                self._note(assumption, None, f"Couldn't queue a test job: {full_stop(error)}")
             self._note_lists(await self._set_list() or await self._set_list(self._canary))
             return
         await self._test_routing()
         await self._test_rerun(first)
 
     def _note_lists(self, failure: str) -> None:
-        self._note(Assumption.EMPTY_LIST, not failure, failure or "Both lists were read back as they were written.")
+        self._note(Assumption.EMPTY_LIST, not failure, failure or "Both changes to the list were applied and verified.")
 
     async def _test_routing(self) -> None:
-        self._tell("Closing the group, and waiting until jobs are kept out.")
+        self._progress("Closing the group and waiting for GitHub to stop routing jobs to it.")
         began = self._clock.now()
         if failure := await self._set_list():
             return self._note_lists(failure)
@@ -267,16 +270,16 @@ class Trial:
                 kept_out = run_id
             else:
                 await self._clock.sleep(_NOT_OFFERED_AFTER / 2)
-        self._tell("Opening the group again.")
+        self._progress("Reopening the group.")
         began = self._clock.now()
         self._note_lists(failure := await self._set_list(self._canary))
         if not kept_out:
-            evidence = f"Jobs still reached the group {duration(closed_after)} after it was closed."
+            evidence = f"Jobs were still reaching the group {duration(closed_after)} after it was closed."
             return self._note(Assumption.JOBS_FOLLOW, False, evidence)
         if failure:
             return None
         if await self._offered(await self._start_job(), PATIENCE) is None:
-            evidence = f"No job reached the group within {duration(PATIENCE)} after it was opened."
+            evidence = f"No job reached the group within {duration(PATIENCE)} of opening it."
             return self._note(Assumption.JOBS_FOLLOW, False, evidence)
         opened_after = self._clock.now() - began
         evidence = f"Closing took effect within {duration(closed_after)}, and opening within {duration(opened_after)}."
@@ -284,12 +287,12 @@ class Trial:
         if await self._offered(kept_out, PATIENCE) is None:
             evidence = f"A newer job reached the group, but the queued one did not within {duration(PATIENCE)}."
             return self._note(Assumption.QUEUED_JOBS_MOVE, False, evidence)
-        evidence = "A job that was queued while the group was closed reached it after it opened."
+        evidence = "A job queued while the group was closed was routed to it once it reopened."
         return self._note(Assumption.QUEUED_JOBS_MOVE, True, evidence)
 
     async def _test_rerun(self, run_id: int) -> None:
         """Cancel and re-run a job that was offered to a scale set and has no runner, as a stranded one."""
-        self._tell("Cancelling and re-running a job.")
+        self._progress("Cancelling and re-running a job.")
         run = (self._connection, self._workflow.repository, run_id)
 
         async def ended() -> bool:
@@ -306,10 +309,10 @@ class Trial:
                 return self._note(Assumption.RERUN, False, evidence)
             await self._jobs.rerun(*run, failed=True)
         except (Conflict, Permanent, Unauthorised) as error:
-            return self._note(Assumption.RERUN, False, f"GitHub refused: {error}.")
+            return self._note(Assumption.RERUN, False, f"GitHub rejected the request: {full_stop(error)}")
         if await self._until(repeated, PATIENCE) is None:
-            return self._note(Assumption.RERUN, False, "GitHub accepted the re-run, but started no new attempt.")
-        return self._note(Assumption.RERUN, True, f"The run ended within {duration(took)}, and got a new attempt.")
+            return self._note(Assumption.RERUN, False, "GitHub accepted the re-run but didn't start a new attempt.")
+        return self._note(Assumption.RERUN, True, f"The run was cancelled within {duration(took)} and then re-run.")
 
     # The end.
 

@@ -7,6 +7,7 @@ of display. All blocks that apply are reported.
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from monitor.decide import wording
 from monitor.decide.moves import Effect, Move, candidates, doubts
 from monitor.decide.pace import SwitchPace, limiting, same_outage
 from monitor.decide.situation import Situation
@@ -31,6 +32,8 @@ from monitor.model.verdict import (
 )
 
 _NOTHING = PoolState("", 0, ())
+
+_SOURCES = {Path.KUBERNETES: "the Kubernetes API", Path.GITHUB: "GitHub"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,7 +102,7 @@ def kill_switch(case: Case) -> Block | None:
     """Block while the kill switch is on."""
     if not case.situation.stopped:
         return None
-    return Block(BlockCode.KILL_SWITCH, f"the kill switch is on: {case.situation.stopped}")
+    return Block(BlockCode.KILL_SWITCH, wording.kill_switch_on(case.situation.stopped))
 
 
 def paused(case: Case) -> Block | None:
@@ -108,8 +111,7 @@ def paused(case: Case) -> Block | None:
     pause = next((pause for pause in pauses if pause is not None), None)
     if pause is None:
         return None
-    what = f"pool {pause.pool}" if pause.pool else "every pool"
-    return Block(BlockCode.PAUSED, f"{what} is paused by {pause.owner}: {pause.reason}", pause.until)
+    return Block(BlockCode.PAUSED, wording.paused_by(pause), pause.until)
 
 
 def switch_running(case: Case) -> Block | None:
@@ -117,7 +119,7 @@ def switch_running(case: Case) -> Block | None:
     for pool in case.moves:
         intent = case.situation.running(pool)
         if intent is not None:
-            return Block(BlockCode.SWITCH_RUNNING, f"{intent.kind} {intent.id} of pool {pool} is still running")
+            return Block(BlockCode.SWITCH_RUNNING, wording.still_running(intent, pool))
     return None
 
 
@@ -126,7 +128,8 @@ def quiet_start(case: Case) -> Block | None:
     until = case.assessment.quiet_until
     if case.now >= until:
         return None
-    return Block(BlockCode.QUIET_START, f"quiet start: {until - case.now:.0f}s more of monitoring before acting", until)
+    text = f"arc-monitor is collecting fresh data and won't make changes for another {span(until - case.now)}."
+    return Block(BlockCode.QUIET_START, text, until)
 
 
 def observer_blind(case: Case) -> Block | None:
@@ -141,7 +144,7 @@ def observer_blind(case: Case) -> Block | None:
     unread = {one.path for one in verdict.finding.evidence} if verdict.finding else set()
     if case.to_last_resort and Path.KUBERNETES in unread and Path.GITHUB not in unread:
         return None
-    why = verdict.finding.sentence if verdict.finding else "arc-monitor's own observations are unreliable"
+    why = verdict.finding.sentence if verdict.finding else wording.UNRELIABLE_DATA
     return Block(BlockCode.OBSERVER_BLIND, why)
 
 
@@ -150,7 +153,7 @@ def github_unwell(case: Case) -> Block | None:
     verdict = case.assessment.github(case.pool.connection)
     if verdict.seen is Health.HEALTHY and not any(item.reaction is Reaction.HOLD for item in verdict.findings):
         return _github_recovering(case, verdict)
-    why = verdict.finding.sentence if verdict.finding else f"GitHub is {verdict.seen.word}"
+    why = verdict.finding.sentence if verdict.finding else wording.health_of("GitHub", verdict.seen)
     return Block(BlockCode.GITHUB_UNWELL, why)
 
 
@@ -159,8 +162,8 @@ def _github_recovering(case: Case, verdict: Verdict) -> Block | None:
     if verdict.health not in {Health.FAILED, Health.DEGRADED}:
         return None
     clears_at = verdict.seen_since + case.pool.policy.confirm_after
-    well = max(0.0, case.now - verdict.seen_since)
-    return Block(BlockCode.GITHUB_UNWELL, f"GitHub has been well again for {well:.0f}s only", clears_at)
+    text = f"GitHub recovered only {span(case.now - verdict.seen_since)} ago."
+    return Block(BlockCode.GITHUB_UNWELL, text, clears_at)
 
 
 def correlated(case: Case) -> Block | None:
@@ -178,15 +181,18 @@ def not_confirmed(case: Case) -> Block | None:
     """Block until the fault has lasted for a time and a number of readings; so must a new fault of a failed member."""
     verdict = case.verdict
     if verdict.health is not Health.FAILED:
-        lasted = max(0.0, case.now - verdict.seen_since)
-        readings = f"{min(verdict.readings, verdict.confirm_readings)} of {verdict.confirm_readings} readings"
-        text = f"it has lasted {lasted:.0f} of {verdict.confirm_after:.0f}s, {readings}"
+        lasted = f"{span(case.now - verdict.seen_since)} of {span(verdict.confirm_after)}"
+        checks = f"{min(verdict.readings, verdict.confirm_readings)} of {count(verdict.confirm_readings, 'check')}"
+        text = f"Still confirming the outage ({lasted}, {checks})."
         return Block(BlockCode.NOT_CONFIRMED, text, verdict.seen_since + verdict.confirm_after)
     triggering = next((finding for finding in case.findings if finding.reaction.requests_failover), None)
     if triggering is None or _lasted(case, triggering) or _asking(case):
         return None
     since = triggering.since or case.now
-    text = f"{triggering.code} is new: it lasted {max(0.0, case.now - since):.0f} of {verdict.confirm_after:.0f}s"
+    text = (
+        f"Still confirming a new problem, {triggering.code} ({span(case.now - since)} of"
+        f" {span(verdict.confirm_after)})."
+    )
     return Block(BlockCode.NOT_CONFIRMED, text, since + verdict.confirm_after)
 
 
@@ -195,15 +201,15 @@ def one_path_only(case: Case) -> Block | None:
     paths = {path for finding in case.findings for path in finding.paths}
     if len(paths) >= 2:
         return None
-    only = ", ".join(sorted(paths)) or "none"
-    return Block(BlockCode.ONE_PATH_ONLY, f"only the {only} path shows it; a second, independent one has to agree")
+    seen = f"Only {_SOURCES.get(min(paths), 'one source')} shows the problem" if paths else "There is no evidence yet"
+    return Block(BlockCode.ONE_PATH_ONLY, f"{seen}. Failover requires two independent sources.")
 
 
 def no_user_impact(case: Case) -> Block | None:
     """Block unless a source shows user impact or total loss."""
     if any(finding.impact for finding in case.findings):
         return None
-    return Block(BlockCode.NO_USER_IMPACT, "no job is waiting or stuck, and the loss is not total")
+    return Block(BlockCode.NO_USER_IMPACT, "No jobs are queued or stuck, and the cluster isn't completely down.")
 
 
 def gate_unknown(case: Case) -> Block | None:
@@ -213,7 +219,7 @@ def gate_unknown(case: Case) -> Block | None:
     unread = [m.gate for m in members if case.assessment.gates.get(m.name, GateState.UNKNOWN) is GateState.UNKNOWN]
     if not unread:
         return None
-    return Block(BlockCode.GATE_UNKNOWN, f"the gate {unread[0]} could not be read completely")
+    return Block(BlockCode.GATE_UNKNOWN, wording.gate_unreadable(unread[0]))
 
 
 def no_ready_target(case: Case) -> Block | None:
@@ -221,22 +227,24 @@ def no_ready_target(case: Case) -> Block | None:
     if case.pool.policy.serve is Serve.ALL:
         return None
     if case.target is None and (cold := _starting_standby(case)):
-        return Block(BlockCode.NOT_CONFIRMED, f"{cold} is open, and its first runner is still starting")
+        return Block(BlockCode.NOT_CONFIRMED, f"{cold} is open, but its first runner is still starting.")
     if case.target is None:
         recovered = [at for member in _others(case) if (at := _recovered_at(case, member)) is not None]
         return Block(BlockCode.NO_READY_TARGET, _why_no_target(case), min(recovered, default=None))
     if case.moving and case.moving.crossed:
-        return Block(BlockCode.NO_READY_TARGET, f"{case.moving.crossed[0]} would have to open and to shut at once")
+        return Block(
+            BlockCode.NO_READY_TARGET, f"This switch would have to both open and close {case.moving.crossed[0]}."
+        )
     return sharer_not_ready(case)
 
 
 def last_open_gate(case: Case) -> Block | None:
-    """Block the shutting of an active/active pool's last good gate, whatever its state."""
+    """Block closing an active/active pool's last good gate, whatever its state."""
     if case.pool.policy.serve is Serve.ONE or case.survivors:
         return None
     found = doubts(case.pool, case.state, case.member.cluster, case.assessment)
-    lacks = f"open, healthy and fit for more jobs ({'; '.join(found)})" if found else "open and healthy"
-    return Block(BlockCode.LAST_OPEN_GATE, f"no other member is {lacks}; this gate stays open")
+    why = " ".join(found) or "No other cluster is open and healthy."
+    return Block(BlockCode.LAST_OPEN_GATE, f"{why} {case.member.cluster} stays open.")
 
 
 def less_capacity(case: Case) -> Block | None:
@@ -255,8 +263,8 @@ def less_capacity(case: Case) -> Block | None:
     capacity, running = sum(filter(None, limits)), source.running or 0
     if None in limits or capacity >= running:
         return None
-    text = f"{case.member.cluster} is still running {count(running, 'job')}, and maxRunners is only {capacity}"
-    return Block(BlockCode.LESS_CAPACITY, f"{text} in {listed(sorted(clusters))}")
+    text = f"{case.member.cluster} is still running {count(running, 'job')}, but maxRunners is only {capacity}"
+    return Block(BlockCode.LESS_CAPACITY, f"{text} in {listed(sorted(clusters))}.")
 
 
 def shared_gate(case: Case) -> Block | None:
@@ -272,7 +280,7 @@ def shared_gate(case: Case) -> Block | None:
         return Block(BlockCode.SHARED_GATE, cut_off)
     doubled = [name for name in case.moving.scope if _doubled(case, name)]
     if doubled:
-        text = f"its target's gate would open a second cluster to pools that must have only one: {', '.join(doubled)}"
+        text = f"{listed(doubled)} would be open in two clusters through the shared gate, which fence-first forbids."
         return Block(BlockCode.SHARED_GATE, text)
     pools = case.fleet.pools
     beside = {
@@ -281,12 +289,15 @@ def shared_gate(case: Case) -> Block | None:
         if case.member.cluster in {*case.situation.pools.get(name, _NOTHING).active} & case.moving.leaves(pools[name])
     }
     beside = {name: verdict for name, verdict in beside.items() if not _suffers(verdict, case.now)}
-    well = [name for name, verdict in beside.items() if verdict.seen is not Health.FAILED]
-    if well:
-        return Block(BlockCode.SHARED_GATE, f"{case.member.gate} also serves healthy pools: {', '.join(well)}")
+    healthy = [name for name, verdict in beside.items() if verdict.seen is not Health.FAILED]
+    if healthy:
+        pools_are = wording.agreeing(healthy, "is", "are")
+        return Block(BlockCode.SHARED_GATE, f"{pools_are} healthy but would move too (shared gate {case.member.gate}).")
     early = [name for name, verdict in beside.items() if verdict.health is not Health.FAILED]
     if early and case.verdict.health is Health.FAILED:
-        text = f"{case.member.gate} also serves pools that have not failed for long enough yet: {', '.join(early)}"
+        text = (
+            f"Still confirming the outage for {listed(early)}, which would move too (shared gate {case.member.gate})."
+        )
         return Block(BlockCode.NOT_CONFIRMED, text)
     return None
 
@@ -313,7 +324,9 @@ def cool_down(case: Case) -> Block | None:
     until = recent[-1].created_at + case.pool.policy.cooldown
     if case.now >= until:
         return None
-    return Block(BlockCode.COOL_DOWN, f"the last switch is less than {span(case.pool.policy.cooldown)} old", until)
+    return Block(
+        BlockCode.COOL_DOWN, f"The last switch was less than {span(case.pool.policy.cooldown)} ago (cooldown).", until
+    )
 
 
 def budget_spent(case: Case) -> Block | None:
@@ -322,19 +335,18 @@ def budget_spent(case: Case) -> Block | None:
     if case.undoes or len(recent) < case.pool.policy.max_switches_per_day:
         return None
     if not recent:
-        return Block(BlockCode.BUDGET_SPENT, "max_switches_per_day is 0, so every switch needs approval")
-    return Block(
-        BlockCode.BUDGET_SPENT,
-        f"{len(recent)} automatic switches in 24 hours; {case.pool.policy.max_switches_per_day} are allowed",
-        recent[0].created_at + 86_400.0,
-    )
+        return Block(BlockCode.BUDGET_SPENT, "Every switch needs approval because max_switches_per_day is 0.")
+    made, limit = count(len(recent), "automatic switch", "automatic switches"), case.pool.policy.max_switches_per_day
+    text = f"Daily limit reached: {made} in the last 24h (max_switches_per_day is {limit})."
+    return Block(BlockCode.BUDGET_SPENT, text, recent[0].created_at + 86_400.0)
 
 
 def many_at_once(case: Case) -> Block | None:
     """Block if too many automatic switches are running, so that a systematic error is noticed early."""
     if case.pool.name in case.traffic.moved or case.traffic.changing < case.fleet.pace.max_at_once:
         return None
-    return Block(BlockCode.MANY_AT_ONCE, f"{case.traffic.changing} automatic switches are changing gates already")
+    running = count(case.traffic.changing, "automatic switch is", "automatic switches are")
+    return Block(BlockCode.MANY_AT_ONCE, f"{running} already in progress.")
 
 
 def other_region(case: Case) -> Block | None:
@@ -347,14 +359,16 @@ def other_region(case: Case) -> Block | None:
         return None
     name = max(others, key=lambda other: (others[other], other))
     until = others[name] + case.fleet.pace.region_gap
-    return Block(BlockCode.OTHER_REGION, f"an automatic switch has just left region {name}", until)
+    return Block(
+        BlockCode.OTHER_REGION, f"Another region ({name}) has just failed over, so the cause may lie elsewhere.", until
+    )
 
 
 def store_unwritable(case: Case) -> Block | None:
     """Block if the store can't be written, as every switch must be stored first."""
     if case.situation.store_writable:
         return None
-    return Block(BlockCode.STORE_UNWRITABLE, f"the store can't be written: {case.situation.store_reason}")
+    return Block(BlockCode.STORE_UNWRITABLE, wording.store_unwritable(case.situation.store_reason))
 
 
 def mode_observe(case: Case) -> Block | None:
@@ -362,8 +376,8 @@ def mode_observe(case: Case) -> Block | None:
     watched = next((name for name in case.moves if case.fleet.pools[name].policy.mode is Mode.OBSERVE), "")
     if not watched:
         return None
-    whose = "the pool's mode" if watched == case.pool.name else f"pool {watched} would move too, and its mode"
-    return Block(BlockCode.MODE_OBSERVE, f"{whose} is observe; arc-monitor switches only in propose and auto")
+    state = "is in observe mode" if watched == case.pool.name else "would move too, but is in observe mode"
+    return Block(BlockCode.MODE_OBSERVE, f"{watched} {state}. Switching requires mode propose or auto.")
 
 
 def denied(case: Case) -> Block | None:
@@ -371,7 +385,7 @@ def denied(case: Case) -> Block | None:
     proposal = case.situation.proposal(case.proposal, case.now)
     if proposal is None or not proposal.denied:
         return None
-    return Block(BlockCode.DENIED, f"{proposal.denied_by} denied {proposal.id}", proposal.expires_at)
+    return Block(BlockCode.DENIED, f"Proposal {proposal.id} was denied by {proposal.denied_by}.", proposal.expires_at)
 
 
 def ask_first(case: Case) -> Block | None:
@@ -385,7 +399,7 @@ def ask_first(case: Case) -> Block | None:
     triggering = next((finding for finding in case.findings if finding.reaction.requests_failover), None)
     if asking is None or (triggering and (_lasted(case, triggering) or case.verdict.health is not Health.FAILED)):
         return None
-    return Block(BlockCode.ASK_FIRST, f"{asking.code} needs approval: an operator decides whether a switch helps")
+    return Block(BlockCode.ASK_FIRST, f"Failover may not fix {asking.code}, so it needs approval.")
 
 
 def _lasted(case: Case, finding: Finding) -> bool:
@@ -413,22 +427,25 @@ def _perhaps_slow(case: Case) -> Block | None:
     triggering = [finding for finding in case.findings if finding.reaction.requests_failover]
     if not all(Trait.SYMPTOM in finding.traits for finding in triggering):
         return None
-    names, ask = [member.name for member in case.pool.members], "an operator decides whether a switch helps"
+    names, ask = [member.name for member in case.pool.members], "Failover needs approval."
     starts = [case.assessment.starts[name] for name in names if name in case.assessment.starts]
     watched = (name for name in names if name not in case.assessment.found_running)
     if not starts and all(case.assessment.last_job_at.get(name) is None for name in watched):
-        text = f"no runner of {case.pool.name} was seen to start yet, so it may be slow and not broken: {ask}"
+        text = f"No {case.pool.name} runner has been seen starting yet, so startup may just be slow. {ask}"
         return Block(BlockCode.ASK_FIRST, text)
     least = min((one.quickest or min(one.slowest) for one in starts if one.usual is None), default=0)
     began = min((finding.since for finding in triggering if finding.since is not None), default=0.0)
     until = began + min(MARGIN * least, SLOWEST)
     if case.now >= until:
         return None
-    text = f"runners of {case.pool.name} took at least {span(least)} to start before, so it may be slow again"
+    text = (
+        f"{case.pool.name} runners have taken at least {span(least)} to start before, so this may be"
+        " another slow start."
+    )
     if case.target and case.target.cluster in case.state.overflow:
         # The standby takes new jobs, and the wait ends by itself, so it is not worth a page.
         return Block(BlockCode.NOT_CONFIRMED, text, until)
-    return Block(BlockCode.ASK_FIRST, f"{text}: {ask}", until)
+    return Block(BlockCode.ASK_FIRST, f"{text} {ask}", until)
 
 
 def _asking(case: Case) -> Finding | None:
@@ -495,7 +512,7 @@ def _starting_standby(case: Case) -> str:
 
 
 def _recovered_at(case: Case, member: Member) -> float | None:
-    """Return when a ready member that has failed lately may be a target again; None for all others.
+    """Return when a ready member that failed recently may be a target again; None for all others.
 
     Without jobs it shows no fault of its runners, so that its readiness checks alone prove too little.
     """
@@ -509,22 +526,26 @@ def _recovered_at(case: Case, member: Member) -> float | None:
 def _why_no_target(case: Case) -> str:
     others = _others(case)
     if not others:
-        kept = ", ".join(
-            f"{member.cluster} is {f'fenced since a {fence.kind}' if fence else 'not eligible'}"
+        excluded = (
+            wording.disabled(member.cluster, fence) if fence else f"{member.cluster} is not eligible for failover."
             for member in case.pool.members
             if member != case.member
             for fence in (case.state.fence(member.cluster),)
         )
-        return f"no other member may be a target ({kept or 'there is none'})"
-    reasons = []
-    for member in others:
-        readiness = case.assessment.readiness.get(member.name)
-        failing = readiness.failing if readiness else ()
-        why = failing[0].text if failing else f"it is {case.assessment.member(member.name).seen.word}"
-        if (at := _recovered_at(case, member)) is not None:
-            why = f"ready, but it failed lately and has to be well for {at - case.now:.0f}s more"
-        reasons.append(f"{member.cluster}: {why}")
-    return "no target is ready (" + "; ".join(reasons) + ")"
+        return " ".join(("No standby is available.", *excluded))
+    return " ".join(_why_not_target(case, member) for member in others)
+
+
+def _why_not_target(case: Case, member: Member) -> str:
+    if (at := _recovered_at(case, member)) is not None:
+        return f"{member.cluster} failed recently and must stay healthy for another {span(at - case.now)}."
+    readiness = case.assessment.readiness.get(member.name)
+    if readiness and readiness.failing:
+        return wording.not_ready(f"Standby {member.cluster}", readiness.failing[0].text)
+    seen = case.assessment.member(member.name).seen
+    if seen in {Health.FAILED, Health.BLIND}:
+        return wording.health_of(member.cluster, seen)
+    return f"Standby {member.cluster} is not ready yet."
 
 
 def _doubled(case: Case, name: str) -> bool:
@@ -542,18 +563,19 @@ def sharer_not_ready(case: Case) -> Block | None:
     for member in case.moving.arrivals(case.fleet):
         readiness = case.assessment.readiness.get(member.name)
         if member.pool != case.pool.name and (readiness is None or not readiness.ready):
-            why = readiness.failing[0].text if readiness and readiness.failing else "not known"
-            text = f"pool {member.pool} shares the gate and is not ready in {member.cluster}: {why}"
+            why = readiness.failing[0].text if readiness and readiness.failing else ""
+            text = f"{member.pool} shares the gate and would move too. {wording.not_ready(member.name, why)}"
             return Block(BlockCode.NO_READY_TARGET, text)
     return None
 
 
 def cut_off_sentence(effect: Effect, wanted: Move) -> str:
     """Return which members would get no more jobs because no other gate serves them; empty if there are none."""
-    gates = ", ".join(map(str, wanted.shuts))
+    gates = listed([str(gate) for gate in wanted.shuts])
     if not effect.cut_off:
-        names = ", ".join(effect.unmanaged)
-        return f"{gates} also lets jobs reach scale sets that belong to no pool: {names}" if names else ""
-    well = "healthy " if effect.well else ""
-    names = ", ".join(effect.well or effect.cut_off)
-    return f"{gates} also lets jobs reach {well}{names}, and no other gate can serve them"
+        kind = "scale set" if len(effect.unmanaged) == 1 else "scale sets"
+        names = listed(effect.unmanaged)
+        return f"Closing {gates} would also cut off the unmanaged {kind} {names}." if names else ""
+    affected = effect.healthy or effect.cut_off
+    verb = ("is healthy and has", "are healthy and have") if effect.healthy else ("has", "have")
+    return f"Closing {gates} would also cut off {listed(affected)}, which {verb[len(affected) > 1]} no usable standby."

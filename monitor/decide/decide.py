@@ -15,9 +15,10 @@ from monitor.decide.overflow_blocks import relief_decisions
 from monitor.decide.pace import SwitchPace, taken_back, traffic
 from monitor.decide.phases import Event, move
 from monitor.decide.situation import Situation, proposal_id
+from monitor.decide.wording import ActionWords, decision_sentence
 from monitor.model.fleet import Fleet, Member, Mode, Pool, Serve
 from monitor.model.switch import Phase, PoolState, SwitchKind
-from monitor.model.text import quoted
+from monitor.model.text import quoted, span
 from monitor.model.verdict import (
     FAILBACK,
     OBSERVER,
@@ -40,12 +41,12 @@ def decide(fleet: Fleet, assessment: Assessment, situation: Situation, now: floa
 
     Pools are processed by name, because each decided switch counts towards the limits for the next one.
     """
-    on_the_way = traffic(fleet, situation, now)
+    pace = traffic(fleet, situation, now)
     decisions: dict[str, Decision] = {}
     for name in sorted(fleet.pools):
-        decision = _decide_pool(fleet, fleet.pools[name], assessment, situation, on_the_way, now)
+        decision = _decide_pool(fleet, fleet.pools[name], assessment, situation, pace, now)
         if decision.kind is DecisionKind.SWITCH:
-            on_the_way = on_the_way.joined(fleet, (name, *decision.scope), decision.source, now)
+            pace = pace.joined(fleet, (name, *decision.scope), decision.source, now)
         decisions[name] = decision
     for name, relief in relief_decisions(fleet, assessment, situation, decisions, now).items():
         decisions[name] = replace(decisions[name], relief=relief)
@@ -72,15 +73,15 @@ def phase_of(state: PoolState, decision: Decision) -> Phase:
 
 
 def _decide_pool(
-    fleet: Fleet, pool: Pool, assessment: Assessment, situation: Situation, on_the_way: SwitchPace, now: float
+    fleet: Fleet, pool: Pool, assessment: Assessment, situation: Situation, pace: SwitchPace, now: float
 ) -> Decision:
     state = situation.pools.get(pool.name) or PoolState(pool.name, 0, ())
-    sick = _sick(pool, state, assessment)
-    if sick:
-        cases = (_case(fleet, pool, state, one, assessment, situation, now) for one in sick)
+    failed = _failed_members(pool, state, assessment)
+    if failed:
+        cases = (_case(fleet, pool, state, one, assessment, situation, now) for one in failed)
         # A block on one member must not affect another one: the first that can be left is chosen.
-        return min((_with_switch(replace(case, traffic=on_the_way)) for case in cases), key=_held_back)
-    back = returns.case(fleet, pool, assessment, situation, on_the_way, now)
+        return min((_with_switch(replace(case, traffic=pace)) for case in cases), key=_held_back)
+    back = returns.case(fleet, pool, assessment, situation, pace, now)
     if back is None or back.target is None:
         return _without_switch(pool, assessment, now)
     return _with_failback(back, back.target)
@@ -91,17 +92,17 @@ def _held_back(decision: Decision) -> int:
     return {DecisionKind.SWITCH: 0, DecisionKind.PROPOSE: 1}.get(decision.kind, 2)
 
 
-def _sick(pool: Pool, state: PoolState, assessment: Assessment) -> list[tuple[Member, Verdict]]:
+def _failed_members(pool: Pool, state: PoolState, assessment: Assessment) -> list[tuple[Member, Verdict]]:
     """Return the active members that should be left; an overflow that fails is only closed again.
 
     Confirmed ones before suspected ones, then in order of preference.
     """
-    sick = [
+    failed = [
         (member, verdict)
         for member in pool.members
         if member.cluster in state.active and _asking(verdict := assessment.member(member.name))
     ]
-    return sorted(sick, key=lambda pair: pair[1].health is not Health.FAILED)
+    return sorted(failed, key=lambda pair: pair[1].health is not Health.FAILED)
 
 
 def _asking(verdict: Verdict) -> tuple[Finding, ...]:
@@ -119,12 +120,12 @@ def _case(
     fleet: Fleet,
     pool: Pool,
     state: PoolState,
-    sick: tuple[Member, Verdict],
+    failed: tuple[Member, Verdict],
     assessment: Assessment,
     situation: Situation,
     now: float,
 ) -> Case:
-    member, verdict = sick
+    member, verdict = failed
     both = pool.policy.serve is Serve.ALL
     target = None
     if not both:
@@ -164,7 +165,7 @@ def _with_switch(case: Case) -> Decision:
         pool=case.pool.name,
         kind=kind,
         code=finding.code,
-        sentence=_sentence(case, finding, kind, found),
+        sentence=decision_sentence(_action(case), kind, finding.sentence, found),
         at=case.now,
         source=(case.member.cluster,),
         target=target,
@@ -185,18 +186,17 @@ def _with_failback(case: Case, target: Member) -> Decision:
     fence = case.state.fence(target.cluster)
     found = blocks(case, returns.guards(case))
     kind = _kind(case, found)
-    goal = f"move {case.pool.name} back from {case.member.cluster} to {target.cluster}"
+    route = f"{case.pool.name} from {case.pool.called(case.member.cluster)} to {target.cluster}"
+    action = ActionWords(f"Failback of {route}", f"Failing back {route}")
     proposal = proposal_id(case.pool.name, case.member.cluster, target.cluster, SwitchKind.FAILBACK)
-    why = f"it has been healthy for {case.pool.policy.failback_after:.0f}s"
+    why = f"{target.cluster} has been healthy for {span(case.pool.policy.failback_after)}."
     if case.member == case.pool.last_resort:
-        goal = f"move {case.pool.name} from {case.pool.hosted} back to {target.cluster}"
-        why = "it can run the jobs again"
-    texts = {DecisionKind.SWITCH: f"{goal}: {why}", DecisionKind.PROPOSE: f"proposed: {goal}: {why}"}
+        why = f"{target.cluster} can run jobs again."
     return Decision(
         pool=case.pool.name,
         kind=kind,
         code=FAILBACK,
-        sentence=texts.get(kind) or f"would {goal}, but {found[0].sentence}",
+        sentence=decision_sentence(action, kind, why, found),
         at=case.now,
         source=(case.member.cluster,),
         target=(target.cluster,),
@@ -219,7 +219,10 @@ def _way_past(case: Case) -> tuple[str, ...]:
         return ()
     to = f" --to {case.target.cluster}" if case.target else ""
     return (
-        f"To leave {case.member.cluster} although others lose their jobs, look at the plan, then omit --dry-run:",
+        (
+            f"To close {case.member.cluster} and cut off the other pools anyway, review this plan, then run it"
+            " without --dry-run:"
+        ),
         f"arc-monitor failover {case.pool.name}{to} --force --dry-run"
         if case.target
         else f"arc-monitor drain {case.member.name} --force --dry-run --reason REASON",
@@ -238,23 +241,14 @@ def _kind(case: Case, found: tuple[Block, ...]) -> DecisionKind:
     return DecisionKind.HOLD
 
 
-def _sentence(case: Case, finding: Finding, kind: DecisionKind, found: tuple[Block, ...]) -> str:
-    goal = f"move {case.pool.name} away from {case.member.cluster}"
+def _action(case: Case) -> ActionWords:
+    route = f"{case.pool.name} from {case.member.cluster}"
     if case.target:
-        goal = f"move {case.pool.name} from {case.member.cluster} to {case.pool.called(case.target.cluster)}"
+        route += f" to {case.pool.called(case.target.cluster)}"
     elif case.pool.policy.serve is Serve.ALL:
-        goal = f"shut {case.pool.name} in {case.member.cluster}"
-    match kind:
-        case DecisionKind.SWITCH:
-            return f"{goal}: {finding.sentence}"
-        case DecisionKind.PROPOSE:
-            return f"proposed: {goal}: {finding.sentence}"
-        case DecisionKind.ALERT:
-            return f"would {goal} if the mode allowed it: {finding.sentence}"
-        case _ if found[0].code is BlockCode.CORRELATED:  # a finding's whole sentence
-            return f"would {goal}, but not now. {found[0].sentence}"
-        case _:
-            return f"would {goal}, but {found[0].sentence}"
+        closing = f"Closing {case.pool.name} in {case.member.cluster}"
+        return ActionWords(closing, closing)
+    return ActionWords(f"Failover of {route}", f"Failing over {route}")
 
 
 def _without_switch(pool: Pool, assessment: Assessment, now: float) -> Decision:
@@ -268,7 +262,7 @@ def _without_switch(pool: Pool, assessment: Assessment, now: float) -> Decision:
     findings = [item for one in subjects if one in assessment.verdicts for item in assessment.verdicts[one].findings]
     ranked = sorted(findings, key=lambda item: _WEIGHT[item.reaction])
     if not ranked or ranked[0].reaction is Reaction.NONE:
-        return Decision(pool.name, DecisionKind.NONE, "Steady", "nothing to do", now)
+        return Decision(pool.name, DecisionKind.NONE, "Steady", "Nothing to do.", now)
     finding = ranked[0]
     kind = DecisionKind.HOLD if finding.reaction is Reaction.HOLD else DecisionKind.ALERT
     return Decision(

@@ -9,12 +9,14 @@ from dataclasses import replace
 from typing import Any
 
 from monitor.assess.rules.pools import STANDBY_UNTESTED
+from monitor.decide import wording
 from monitor.decide.manual import refuse_last_gate, refuse_running, refuse_stopped, refuse_unread, state_of, unready
 from monitor.decide.moves import Move, candidates, plan_move
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Order, Policy, Pool, Serve, Window, within
 from monitor.model.switch import Fence, GateImage, Intent, PoolState, StepAction, SwitchKind
+from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, GateState, Health, Reaction, Subject, SubjectKind, Verdict
 
 Changed = Mapping[GateRef, tuple[str, ...]]
@@ -40,7 +42,9 @@ def draining(
     if not left:
         fences = [state_of(situation, member.pool).fence(member.cluster) for member in members]
         by, reason = next(((fence.by, fence.reason) for fence in fences if fence), ("", ""))
-        raise Refused("nothing-to-do", f"already drained by {by or 'an unknown operator'}: {reason}")
+        raise Refused(
+            "nothing-to-do", wording.with_reason(f"Already drained by {by or 'an unknown operator'}.", reason)
+        )
     groups: list[Move] = []
     for member in left:
         one = plan_move(fleet, situation.pools, fleet.pools[member.pool], member.cluster, "")
@@ -74,7 +78,7 @@ def fenced_with(fleet: Fleet, member: Member, situation: Situation) -> tuple[str
     """
     fence = state_of(situation, member.pool).fence(member.cluster)
     if fence is None:
-        raise Refused("nothing-to-do", f"{member.name} is neither drained nor fenced")
+        raise Refused("nothing-to-do", f"{member.name} is not drained or disabled.")
     others = [
         other.pool
         for other in fleet.sharing(member.gate)
@@ -183,13 +187,13 @@ def undoing(origin: Intent, changed: Changed, assessment: Assessment, situation:
         Refused: with a code and one sentence; ``changed-since`` names the differences.
     """
     if not origin.states or not {image.gate for image in origin.after} >= {image.gate for image in origin.before}:
-        raise Refused("not-recorded", f"{origin.id} can't be undone, as its record of the gates is incomplete")
+        raise Refused("not-recorded", f"Can't undo {origin.id} because its record of the gates is incomplete.")
     refuse_running(origin.pools, situation)
     refuse_stopped(situation)
     for pool, epoch in origin.epochs.items():
         now = state_of(situation, pool).epoch
         if now != epoch:
-            raise Refused("changed-since", f"pool {pool} has changed since (epoch {now}, {origin.id} had {epoch})")
+            raise Refused("changed-since", f"Can't undo {origin.id} because {pool} has changed since then.")
     _refuse_changed(changed, origin)
     opens = tuple(step.gate for step in origin.steps if step.action == "shut")
     shuts = tuple(step.gate for step in origin.steps if step.action == "open")
@@ -210,26 +214,28 @@ def _kept(states: tuple[PoolState, ...], situation: Situation) -> tuple[PoolStat
 def _refuse_changed(changed: Changed, origin: Intent) -> None:
     changes = [f"{gate} ({'; '.join(what)})" for gate, what in changed.items() if what]
     if changes:
-        raise Refused("changed-since", f"changed since {origin.id}: {', '.join(changes)}")
+        raise Refused("changed-since", f"Changed since {origin.id}: {', '.join(changes)}.")
 
 
 def _refuse_unfit(pools: tuple[str, ...], cluster: str, assessment: Assessment) -> None:
     """Refuse to open members that are known to be unfit, unless forced; unknown checks do not count."""
     for name, check in unready((f"{pool}@{cluster}" for pool in pools), assessment):
         if check.passed is False and check.name != "eligible":
-            raise Refused(BlockCode.NO_READY_TARGET, f"{name} is not ready: {check.text}")
+            raise Refused(BlockCode.NO_READY_TARGET, wording.not_ready(name, check.text))
     for pool in pools:
         if f"{pool}@{cluster}" in assessment.readiness and assessment.member(f"{pool}@{cluster}").seen is Health.FAILED:
-            raise Refused(BlockCode.NO_READY_TARGET, f"{pool}@{cluster} is failed")
+            raise Refused(BlockCode.NO_READY_TARGET, wording.health_of(f"{pool}@{cluster}", Health.FAILED))
 
 
 def _refuse_none_open(states: tuple[PoolState, ...], opens: tuple[GateRef, ...], shuts: tuple[GateRef, ...]) -> None:
     for state in states:
         if shuts and not opens and not state.open:
-            raise Refused(BlockCode.LAST_OPEN_GATE, f"{state.pool} had no open gate before, and would have none again")
+            raise Refused(
+                BlockCode.LAST_OPEN_GATE, f"Undoing this switch would leave {state.pool} with no open cluster."
+            )
 
 
-UNWELL = "unwell"
+UNHEALTHY = "unwell"
 
 
 def drilling(fleet: Fleet, pool: Pool, target: str, assessment: Assessment, situation: Situation, now: float) -> Move:
@@ -248,13 +254,13 @@ def drilling(fleet: Fleet, pool: Pool, target: str, assessment: Assessment, situ
     """
     refuse_stopped(situation)
     if any(intent.running for intent in situation.intents):
-        raise Refused(BlockCode.SWITCH_RUNNING, "a switch is running; drills wait until there is none")
+        raise Refused(BlockCode.SWITCH_RUNNING, "Can't start a drill while another switch is running.")
     standby = _standby(pool, target, situation)
     pools = (pool.name, *(m.pool for m in fleet.sharing(standby.gate) if m.pool != pool.name))
     refuse_running(pools, situation)
     refuse_unread(fleet, (standby.gate,), assessment)
     for name in pools:
-        _refuse_unwell(fleet.pools[name], standby, assessment, situation, now)
+        _refuse_unhealthy(fleet.pools[name], standby, assessment, situation, now)
     return Move(pools, (), (standby.cluster,), (standby.gate,), ())
 
 
@@ -298,35 +304,37 @@ def next_drill(policy: Policy, drilled_at: float) -> float:
 
 def _standby(pool: Pool, target: str, situation: Situation) -> Member:
     if pool.policy.serve is Serve.ALL:
-        raise Refused("nothing-to-do", f"every member of {pool.name} serves all the time, so it has no standby")
+        raise Refused("nothing-to-do", f"{pool.name} is active/active, so it has no standby to test.")
     state = state_of(situation, pool.name)
     if state.overflow:
-        raise Refused(UNWELL, f"{pool.name} has an overflow in {', '.join(state.overflow)}; drills wait until it ends")
+        raise Refused(UNHEALTHY, f"Can't start a drill while {pool.name} is overflowing to {listed(state.overflow)}.")
     others = [m for m in candidates(pool, state, "") if m.cluster not in state.open and target in {"", m.cluster}]
     if not others:
         where = f"in {target!r} " if target else ""
-        raise Refused("unknown-target", f"pool {pool.name} has no standby {where}for a drill")
+        raise Refused("unknown-target", f"{pool.name} has no standby {where}to test.")
     return others[0]
 
 
-def _refuse_unwell(pool: Pool, standby: Member, assessment: Assessment, situation: Situation, now: float) -> None:
+def _refuse_unhealthy(pool: Pool, standby: Member, assessment: Assessment, situation: Situation, now: float) -> None:
     """Refuse the drill unless everything about an affected pool is healthy and as desired."""
     if pool.policy.order is Order.FENCE_FIRST:
-        raise Refused("fence-first", f"jobs of {pool.name} must never run in two clusters, and a drill opens both")
+        raise Refused(
+            "fence-first", f"A drill opens two clusters at once, which order: fence-first forbids for {pool.name}."
+        )
     pause = situation.pause(pool.name, now)
     if pause is not None:
-        raise Refused(BlockCode.PAUSED, f"paused by {pause.owner}: {pause.reason}")
+        raise Refused(BlockCode.PAUSED, wording.paused_by(pause))
     state = state_of(situation, pool.name)
     member = next(one for one in pool.members if one.gate == standby.gate)
     if assessment.gates.get(member.name) is not GateState.SHUT or member.cluster in state.open:
-        raise Refused(UNWELL, f"the gate of {member.name} is not shut, so there is nothing to test")
+        raise Refused(UNHEALTHY, f"The gate of {member.name} isn't closed, so there is nothing to test.")
     readiness = assessment.readiness.get(member.name)
     if readiness is None or not readiness.ready:
-        why = readiness.failing[0].text if readiness and readiness.failing else "not known"
-        raise Refused(UNWELL, f"{member.name} is not ready: {why}")
+        why = readiness.failing[0].text if readiness and readiness.failing else ""
+        raise Refused(UNHEALTHY, wording.not_ready(member.name, why))
     serving = [one for one in pool.members if one.cluster in state.open]
     if not serving or any(assessment.gates.get(one.name) is not GateState.OPEN for one in serving):
-        raise Refused(UNWELL, f"the gates of {pool.name} are not as desired")
+        raise Refused(UNHEALTHY, f"The gates of {pool.name} don't match the desired state.")
     subjects = [
         Subject(SubjectKind.POOL, pool.name),
         Subject(SubjectKind.GITHUB, pool.connection),
@@ -335,20 +343,18 @@ def _refuse_unwell(pool: Pool, standby: Member, assessment: Assessment, situatio
         *(Subject(SubjectKind.CLUSTER, one.cluster) for one in (*serving, member)),
     ]
     for subject in subjects:
-        if why := _ailment(assessment.verdicts.get(subject)):
-            raise Refused(UNWELL, f"{subject}{why}")
+        if why := _problem(subject, assessment.verdicts.get(subject)):
+            raise Refused(UNHEALTHY, f"Drills only run when everything is healthy. {why}")
 
 
-def _ailment(verdict: Verdict | None) -> str:
-    """Return what is wrong according to a verdict, to follow the subject's name; empty if it is healthy."""
+def _problem(subject: Subject, verdict: Verdict | None) -> str:
+    """Return a sentence on what is wrong with a subject; empty if it is healthy."""
+    name = "GitHub" if subject.kind is SubjectKind.GITHUB else subject.name
     if verdict is None:
-        return " has no verdict"
+        return f"There is no data for {name} yet."
     if verdict.seen is not Health.HEALTHY:
-        return f" is {verdict.seen.word}"
+        return wording.health_of(name, verdict.seen)
     if verdict.health is not Health.HEALTHY:
-        return f" was {verdict.health.word} and has not been healthy for long enough"
-    speaks = next(
-        (one for one in verdict.findings if one.reaction is not Reaction.NONE and one.code != STANDBY_UNTESTED.code),
-        None,
-    )
-    return f": {speaks.sentence}" if speaks else ""
+        return f"{name} has only just recovered."
+    relevant = (one for one in verdict.findings if one.reaction is not Reaction.NONE)
+    return next((one.sentence for one in relevant if one.code != STANDBY_UNTESTED.code), "")

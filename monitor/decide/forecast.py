@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from monitor.assess.rules.clusters import REGION_DARK
 from monitor.decide.decide import decide
 from monitor.decide.situation import Situation, observed
+from monitor.decide.wording import agreeing
 from monitor.model.fleet import Fleet, Mode, Pace, Pool, Serve
 from monitor.model.signal import Path
 from monitor.model.switch import PoolState
@@ -33,7 +34,7 @@ from monitor.model.verdict import (
     Verdict,
 )
 
-Strangers = Mapping[tuple[str, str], Sequence[UnmanagedScaleSet]]
+UnmanagedByGroup = Mapping[tuple[str, str], Sequence[UnmanagedScaleSet]]
 
 _PROMISED = {Mode.PROPOSE: DecisionKind.PROPOSE, Mode.AUTO: DecisionKind.SWITCH}
 
@@ -62,11 +63,11 @@ class Obstacle:
     @property
     def sentence(self) -> str:
         """Return what would happen, and why."""
-        does = "switches only after approval" if self.asks else "does not switch"
-        return f"if {self.cluster} fails, {self.pool} {does}: {self.why}"
+        does = "will only fail over after approval" if self.asks else "won't fail over"
+        return f"If {self.cluster} fails, {self.pool} {does}. {self.why}"
 
     def __str__(self) -> str:
-        return "; ".join(filter(None, (self.sentence, self.remedy)))
+        return " ".join(filter(None, (self.sentence, self.remedy)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,11 +82,11 @@ class Group:
     lacks: tuple[str, ...]
 
     def __str__(self) -> str:
-        lacks = f"; before they can, {'; '.join(self.lacks)}" if self.lacks else ""
-        return f"{listed(self.pools)} switch together, as they share runner groups{lacks}"
+        together = f"{listed(self.pools)} share runner groups, so they fail over together."
+        return " ".join((together, "They can't fail over yet.", *self.lacks)) if self.lacks else together
 
 
-def groups(fleet: Fleet, unmanaged: Strangers | None = None) -> tuple[Group, ...]:
+def groups(fleet: Fleet, unmanaged: UnmanagedByGroup | None = None) -> tuple[Group, ...]:
     """Return the groups of two or more pools of which one has a standby."""
     found = []
     for pools in connected(fleet):
@@ -101,7 +102,7 @@ def groups(fleet: Fleet, unmanaged: Strangers | None = None) -> tuple[Group, ...
 
 
 def obstacles(
-    fleet: Fleet, states: Mapping[str, PoolState] | None = None, unmanaged: Strangers | None = None
+    fleet: Fleet, states: Mapping[str, PoolState] | None = None, unmanaged: UnmanagedByGroup | None = None
 ) -> Mapping[str, Obstacle]:
     """Return the first obstacle of each pool in mode propose or auto that has one.
 
@@ -132,7 +133,7 @@ def _opened(pools: Mapping[str, Pool], states: Mapping[str, PoolState]) -> dict[
 
 
 def _decided(
-    fleet: Fleet, pools: Mapping[str, Pool], opened: Mapping[str, tuple[str, ...]], unmanaged: Strangers
+    fleet: Fleet, pools: Mapping[str, Pool], opened: Mapping[str, tuple[str, ...]], unmanaged: UnmanagedByGroup
 ) -> dict[str, Obstacle]:
     """Return the obstacles of pools that share runner groups, deciding for each cluster as if it were down."""
     alike: dict[object, list[str]] = {}
@@ -176,11 +177,11 @@ def connected(fleet: Fleet) -> Iterator[dict[str, Pool]]:
         yield found
 
 
-def _without(fleet: Fleet, states: Mapping[str, PoolState], unmanaged: Strangers, cluster: str) -> Assessment:
+def _without(fleet: Fleet, states: Mapping[str, PoolState], unmanaged: UnmanagedByGroup, cluster: str) -> Assessment:
     """Return an assessment in which one cluster is down and everything else is healthy and ready."""
     opened = {one.gate for one in fleet.places if one.pool in states and one.cluster in states[one.pool].open}
-    well = (OBSERVER, *(Subject(SubjectKind.GITHUB, name) for name in fleet.connections))
-    verdicts = {subject: _verdict(subject, Health.HEALTHY) for subject in well}
+    healthy = (OBSERVER, *(Subject(SubjectKind.GITHUB, name) for name in fleet.connections))
+    verdicts = {subject: _verdict(subject, Health.HEALTHY) for subject in healthy}
     for member in fleet.places:
         subject = Subject(SubjectKind.MEMBER, member.name)
         verdicts[subject] = _verdict(subject, Health.FAILED if member.cluster == cluster else Health.HEALTHY)
@@ -220,12 +221,11 @@ def _verdict(subject: Subject, health: Health) -> Verdict:
 def _obstacle(fleet: Fleet, decision: Decision) -> Obstacle:
     pool, cluster, asks = decision.pool, decision.source[0], decision.kind is DecisionKind.PROPOSE
     if decision.blocks:
-        why = "; ".join(block.sentence for block in decision.blocks)
+        why = " ".join(block.sentence for block in decision.blocks)
         return Obstacle(pool, cluster, asks, why, change(fleet, decision))
-    others = listed([name for name in decision.scope if fleet.pools[name].policy.mode is Mode.PROPOSE])
-    return Obstacle(
-        pool, cluster, asks, f"{others} would move too, in mode propose", f"set mode: auto for {others} too"
-    )
+    others = [name for name in decision.scope if fleet.pools[name].policy.mode is Mode.PROPOSE]
+    why = f"{agreeing(others, 'is', 'are')} in propose mode and would move too."
+    return Obstacle(pool, cluster, asks, why, f"Set mode: auto for {listed(others)} as well.")
 
 
 def change(fleet: Fleet, decision: Decision) -> str:
@@ -235,5 +235,8 @@ def change(fleet: Fleet, decision: Decision) -> str:
     names = [name.partition("@")[0] for name in decision.cut_off if "@" in name]
     where = fleet.pools[decision.pool].member(decision.target[0]).gate if decision.target else None
     if names and where is not None:
-        return f"give {listed(names)} a member in {decision.target[0]} behind {where}, or a runner group of its own"
-    return "install it in a runner group of its own, or add it to a pool"
+        return (
+            f"Add a scale set for {listed(names)} in {decision.target[0]} behind {where}, or use a separate"
+            " runner group."
+        )
+    return "Move the affected scale sets to their own runner group, or add them to a pool."

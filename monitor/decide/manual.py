@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from monitor.assess.checks import FENCE, fit
+from monitor.decide import wording
 from monitor.decide.moves import Move, candidates, choose_target, effect_of, last_resort, plan_move
 from monitor.decide.restore import closed_by_others, restoring
 from monitor.decide.situation import Situation
@@ -37,7 +38,7 @@ def members_named(fleet: Fleet, name: str) -> tuple[Member, ...]:
     clusters = {name, *(cluster.name for cluster in fleet.clusters.values() if cluster.region == name)}
     found = tuple(place for place in fleet.places if place.cluster in clusters or place.name == name)
     if not found:
-        raise Refused(NOT_NAMED, f"{name!r} is not a configured pool, member (pool@cluster), cluster or region")
+        raise Refused(NOT_NAMED, f"{name!r} is not a configured pool, cluster, region or scale set (pool@cluster).")
     return found
 
 
@@ -49,16 +50,16 @@ def state_of(situation: Situation, pool: str) -> PoolState:
     """
     state = situation.pools.get(pool)
     if state is None:
-        raise Refused("not-adopted", f"the gates of pool {pool} have not been read yet; try again in a minute")
+        raise Refused("not-adopted", wording.not_adopted(pool))
     return state
 
 
 def refuse_stopped(situation: Situation) -> None:
     """Refuse while the kill switch is on or the store can't be written."""
     if situation.stopped:
-        raise Refused(BlockCode.KILL_SWITCH, f"the kill switch is on: {situation.stopped}")
+        raise Refused(BlockCode.KILL_SWITCH, wording.kill_switch_on(situation.stopped))
     if not situation.store_writable:
-        raise Refused(BlockCode.STORE_UNWRITABLE, f"the store can't be written: {situation.store_reason}")
+        raise Refused(BlockCode.STORE_UNWRITABLE, wording.store_unwritable(situation.store_reason))
 
 
 def refuse_running(pools: Iterable[str], situation: Situation) -> None:
@@ -66,13 +67,16 @@ def refuse_running(pools: Iterable[str], situation: Situation) -> None:
     for name in pools:
         intent = situation.running(name)
         if intent is not None:
-            raise Refused(BlockCode.SWITCH_RUNNING, f"{intent.kind} {intent.id} of pool {name} is still running")
+            raise Refused(BlockCode.SWITCH_RUNNING, wording.still_running(intent, name))
 
 
 def refuse_impossible(wanted: Move) -> None:
     """Refuse a move that can't be carried out."""
     if wanted.crossed:
-        raise Refused(BlockCode.SHARED_GATE, f"{wanted.crossed[0]} would have to open and to shut: use separate gates")
+        raise Refused(
+            BlockCode.SHARED_GATE,
+            f"This switch would have to both open and close {wanted.crossed[0]}. Use separate gates.",
+        )
 
 
 def refuse_unread(
@@ -86,7 +90,7 @@ def refuse_unread(
             and member.name not in gone
             and assessment.gates.get(member.name, GateState.UNKNOWN) is GateState.UNKNOWN
         ):
-            raise Refused(BlockCode.GATE_UNKNOWN, f"the gate {member.gate} could not be read completely")
+            raise Refused(BlockCode.GATE_UNKNOWN, wording.gate_unreadable(member.gate))
 
 
 def last_gates(fleet: Fleet, wanted: Move, situation: Situation, assessment: Assessment) -> dict[str, str]:
@@ -103,25 +107,27 @@ def last_gates(fleet: Fleet, wanted: Move, situation: Situation, assessment: Ass
             and assessment.member(member.name).seen is not Health.FAILED
         ]
         if leaving and not others:
-            found[name] = f"{name} is open and healthy only in {', '.join(sorted(leaving))}"
+            found[name] = f"{name} has no healthy, open cluster other than {listed(sorted(leaving))}."
     return found
 
 
 def refuse_last_gate(fleet: Fleet, wanted: Move, situation: Situation, assessment: Assessment) -> None:
     """Refuse to shut the last open gate of a pool."""
     for name, sentence in last_gates(fleet, wanted, situation, assessment).items():
-        hint = f"arc-monitor switchover {name} --to CLUSTER moves it first"
-        raise Refused(BlockCode.LAST_OPEN_GATE, f"{sentence}; {hint}")
+        hint = f"Switch over first: arc-monitor switchover {name} --to CLUSTER"
+        raise Refused(BlockCode.LAST_OPEN_GATE, f"{sentence} {hint}")
 
 
 def losses(fleet: Fleet, wanted: Move, assessment: Assessment) -> dict[str, str]:
     """Return the members of other pools that a switch leaves without an open gate, with a sentence each."""
     gates = ", ".join(map(str, wanted.shuts))
     effect = effect_of(fleet, wanted, assessment).without(wanted.pools[:1])
-    why = f"would get no more jobs: it is behind {gates}, and no other gate can serve its pool"
-    found = {name: f"{name}{' is healthy and' if name in effect.well else ''} {why}" for name in effect.cut_off}
-    none = f"would get no more jobs: it is behind {gates}, and belongs to no pool"
-    return found | {name: f"scale set {name} {none}" for name in effect.unmanaged}
+    closing = f"Closing {gates} would cut off"
+    found = {
+        name: f"{closing} {name}, which {'is healthy and ' if name in effect.healthy else ''}has no usable standby."
+        for name in effect.cut_off
+    }
+    return found | {name: f"{closing} the unmanaged scale set {name}." for name in effect.unmanaged}
 
 
 def unready(members: Iterable[str], assessment: Assessment) -> tuple[tuple[str, Check], ...]:
@@ -220,30 +226,32 @@ def overruled(fleet: Fleet, wanted: Move, assessment: Assessment, situation: Sit
     for cluster in wanted.source[:1]:
         verdict = assessment.member(f"{pool.name}@{cluster}")
         if verdict.health is not Health.FAILED:
-            found.append(f"{pool.name}@{cluster} is {verdict.health.word}")
+            found.append(wording.health_of(f"{pool.name}@{cluster}", verdict.health))
     github = assessment.github(pool.connection)
     if github.seen is not Health.HEALTHY:
-        found.append(f"GitHub is {github.seen.word}")
+        found.append(wording.health_of("GitHub", github.seen))
     if assessment.observer.seen is Health.BLIND:
-        found.append("arc-monitor's own observations are unreliable")
+        found.append(wording.UNRELIABLE_DATA)
     arriving = [member.name for member in wanted.arrivals(fleet)]
-    found += [f"{name} is not known to be ready: {check.text}" for name, check in unready(arriving, assessment)]
+    found += [_readiness_sentence(name, check) for name, check in unready(arriving, assessment)]
     for cluster in wanted.target:
         fences = [state.fence(cluster) for state in situation.pools.values() if state.pool in wanted.pools]
-        found += [f"{cluster} is fenced: {fence.reason}" for fence in fences if fence is not None]
+        found += [
+            wording.with_reason(wording.disabled(cluster, fence), fence.reason) for fence in fences if fence is not None
+        ]
     pause = situation.pause(pool.name, now)
     if pause is not None:
-        found.append(f"paused by {pause.owner}: {pause.reason}")
+        found.append(wording.paused_by(pause))
     if pool.policy.mode is not Mode.AUTO:
-        found.append(f"the mode is {pool.policy.mode}")
-    well = [
+        found.append(f"{pool.name} is in {pool.policy.mode} mode.")
+    healthy = [
         name
         for name in wanted.scope
         for cluster in wanted.leaves(fleet.pools[name]) & {*state_of(situation, name).open}
         if assessment.member(f"{name}@{cluster}").seen is Health.HEALTHY
     ]
-    if well:
-        found.append(f"healthy pools that share the gate move too: {', '.join(well)}")
+    if healthy:
+        found.append(f"{wording.agreeing(healthy, 'is', 'are')} healthy but will move too (shared gate).")
     return tuple(dict.fromkeys(found))
 
 
@@ -265,7 +273,7 @@ def _target(fleet: Fleet, pool: Pool, state: PoolState, target: str, source: str
     there = named or [m for m in pool.members if fleet.clusters[m.cluster].region == target and m.cluster != source]
     if not there:
         clusters = ", ".join(member.cluster for member in pool.places)
-        raise Refused("unknown-target", f"pool {pool.name} has no member in {target!r}; it has {clusters}")
+        raise Refused("unknown-target", f"{pool.name} has no scale set in {target!r}. Choose one of: {clusters}.")
     shut = [member for member in there if member.cluster not in state.active] or there
     ready = [m for m in shut if (found := assessment.readiness.get(m.name)) is not None and fit(found)]
     return (ready or shut)[0].cluster
@@ -273,36 +281,48 @@ def _target(fleet: Fleet, pool: Pool, state: PoolState, target: str, source: str
 
 def _source(pool: Pool, state: PoolState, target: str, source: str) -> str:
     if source and source not in (*state.open, *state.shed):
-        raise Refused("not-open", f"{pool.name} is not open in {source}")
+        raise Refused("not-open", f"{pool.name} is not open in {source}.")
     if source and source == target:
-        raise Refused("nothing-to-do", f"{pool.name} can't leave {source} for {source}: name two clusters")
+        raise Refused("nothing-to-do", f"The source and the target are both {source}. Specify two different clusters.")
     leaving = [source] if source else [cluster for cluster in state.active if cluster != target] or [*state.overflow]
     if not leaving:
-        raise Refused("nothing-to-do", f"{pool.name} is open in {', '.join(state.open) or 'no cluster'} already")
+        where = f"already open in {listed(state.open)}" if state.open else "not open in any cluster"
+        raise Refused("nothing-to-do", f"{pool.name} is {where}.")
     if len(leaving) > 1:
-        raise Refused("source-needed", f"{pool.name} is open in {', '.join(leaving)}; name the cluster to leave")
+        raise Refused(
+            "source-needed", f"{pool.name} is open in {listed(leaving)}. Use --from to choose which to close."
+        )
     return leaving[0]
 
 
 def _refuse_unready(fleet: Fleet, wanted: Move, assessment: Assessment) -> None:
     arriving = [member.name for member in wanted.arrivals(fleet)]
     for name, check in unready(arriving, assessment):
-        what = f"{name} is not ready" if check.passed is False else f"it is not known whether {name} is ready"
-        raise Refused(BlockCode.NO_READY_TARGET, f"{what}: {check.text}")
+        raise Refused(BlockCode.NO_READY_TARGET, _readiness_sentence(name, check))
     # A member whose gate is restored counts as failed because that gate is closed.
     for member in () if wanted.back_to else arriving:
         if member in assessment.readiness and assessment.member(member).seen in {Health.FAILED, Health.BLIND}:
-            raise Refused(BlockCode.NO_READY_TARGET, f"{member} is {assessment.member(member).seen.word}")
+            raise Refused(BlockCode.NO_READY_TARGET, wording.health_of(member, assessment.member(member).seen))
+
+
+def _readiness_sentence(name: str, check: Check) -> str:
+    if check.passed is False:
+        return wording.not_ready(name, check.text)
+    return f"Can't confirm that {name} is ready: {wording.full_stop(check.text)}"
 
 
 def _none_ready(pool: Pool, state: PoolState, source: str, assessment: Assessment) -> str:
-    reasons = [
-        f"{member.cluster}: {failing[0][1].text if failing else assessment.member(member.name).seen.word}"
-        for member in candidates(pool, state, source)
-        for failing in (unready((member.name,), assessment),)
-    ]
-    why = "; ".join(reasons) or "every other member is fenced or not eligible"
-    return f"no target is ready ({why}); name one with --to to use it anyway"
+    reasons = []
+    for member in candidates(pool, state, source):
+        seen = assessment.member(member.name).seen
+        if failing := unready((member.name,), assessment):
+            reasons.append(_readiness_sentence(member.cluster, failing[0][1]))
+        elif seen in {Health.FAILED, Health.BLIND}:
+            reasons.append(wording.health_of(member.cluster, seen))
+        else:
+            reasons.append(f"{member.cluster} is not ready yet.")
+    why = " ".join(reasons) or "All other clusters are disabled or not eligible."
+    return f"No standby is ready. {why} To fail over anyway, choose a cluster with --to."
 
 
 _OVERRULED = frozenset(
@@ -352,7 +372,7 @@ def way_out(fleet: Fleet, decision: Decision, assessment: Assessment, situation:
         if pool.name in wanted.pools and not losses(fleet, wanted, assessment):
             there = tuple(member.cluster for member in pool.members if member.gate in wanted.opens)
             drains = [fence for fence in state.fences if fence.cluster in there and fence.kind is SwitchKind.DRAIN]
-            drained = "".join(f"{one.by} drained {one.cluster} ({one.reason})" for one in drains)
+            drained = "".join(f"{one.cluster} was drained by {one.by} ({one.reason})" for one in drains)
             return WayOut(command, there, inline(drained))
     return None
 
@@ -367,15 +387,15 @@ def remedy(fleet: Fleet, decision: Decision, assessment: Assessment, situation: 
     if not decision.needs_operator or not codes <= _OVERRULED | {BlockCode.CORRELATED}:
         return ""
     if decision.proposal:
-        able = listed(decision.target) or "another cluster"
+        able = listed(decision.target) or "Another cluster"
         return f"{able} can run the jobs: `arc-monitor approve {decision.proposal}`"
     pool, state = fleet.pools[decision.pool], state_of(situation, decision.pool)
     if BlockCode.CORRELATED in codes:
         return _repair(pool, state, assessment)
     if found := way_out(fleet, decision, assessment, situation):
-        but = f", though {found.drained}" if found.drained else ""
+        note = f"{found.drained}. " if found.drained else ""
         there = listed([pool.called(cluster) for cluster in found.there])
-        return f"{there} can run the jobs{but}: `arc-monitor {found.command}`"
+        return f"{note}{there} can run the jobs: `arc-monitor {found.command}`"
     return _repair(pool, state, assessment)
 
 
@@ -425,11 +445,11 @@ def _repair(pool: Pool, state: PoolState, assessment: Assessment) -> str:
 
     def distance(member: Member) -> tuple[bool, bool, bool]:
         finding, serves = assessment.member(member.name).finding, member.cluster in state.open
-        dark = finding is None or finding.reaction is Reaction.SWITCH_CLUSTER
-        return not (member.eligible or serves), dark, not serves
+        down = finding is None or finding.reaction is Reaction.SWITCH_CLUSTER
+        return not (member.eligible or serves), down, not serves
 
     nearest = min(pool.members, key=distance)
     finding = assessment.member(nearest.name).finding
     commands = (hint for hint in (finding.hints if finding else ()) if is_command(hint))
     command = next(commands, f"arc-monitor explain {quoted(nearest.name)}")
-    return f"Repair {nearest.cluster} first: `{command}`"
+    return f"Fix {nearest.cluster} first: `{command}`"

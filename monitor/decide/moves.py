@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from monitor.assess.checks import hindrance
+from monitor.decide.wording import full_stop
 from monitor.model.fleet import Fleet, GateRef, GateStrategy, Member, Pool
 from monitor.model.switch import Access, GateImage, PoolState
 from monitor.model.verdict import Assessment, GateState, Health, UnmanagedScaleSet, Verdict
@@ -96,13 +97,14 @@ def last_resort(pool: Pool, source: str, assessment: Assessment) -> Member | Non
 
 def survivors(pool: Pool, state: PoolState, source: str, assessment: Assessment) -> tuple[Member, ...]:
     """Return the other open and healthy members of an active/active pool that can take more jobs."""
-    return tuple(member for member in _well_beside(pool, state, source, assessment) if not doubt(member, assessment))
+    return tuple(member for member in _other_healthy(pool, state, source, assessment) if not doubt(member, assessment))
 
 
 def doubts(pool: Pool, state: PoolState, source: str, assessment: Assessment) -> tuple[str, ...]:
-    """Return why other open members that look healthy can't take more jobs, each with its name."""
-    beside = _well_beside(pool, state, source, assessment)
-    return tuple(f"{member.cluster}: {why}" for member in beside if (why := doubt(member, assessment)))
+    """Return why other open members that look healthy can't take more jobs, one sentence each."""
+    beside = _other_healthy(pool, state, source, assessment)
+    reasons = ((member.cluster, doubt(member, assessment)) for member in beside)
+    return tuple(f"{cluster} can't take more jobs: {full_stop(why)}" for cluster, why in reasons if why)
 
 
 def doubt(member: Member, assessment: Assessment) -> str:
@@ -112,18 +114,18 @@ def doubt(member: Member, assessment: Assessment) -> str:
     return check.text if check else ""
 
 
-def _well_beside(pool: Pool, state: PoolState, source: str, assessment: Assessment) -> tuple[Member, ...]:
+def _other_healthy(pool: Pool, state: PoolState, source: str, assessment: Assessment) -> tuple[Member, ...]:
     return tuple(
         member
         for member in pool.members
         if member.cluster != source
         and member.cluster in state.open
         and assessment.gates.get(member.name) is GateState.OPEN
-        and _seems_well(assessment.member(member.name))
+        and _looks_healthy(assessment.member(member.name))
     )
 
 
-def _seems_well(verdict: Verdict) -> bool:
+def _looks_healthy(verdict: Verdict) -> bool:
     """Return whether a member shows no failure; after one, a single reading without it is not enough."""
     return verdict.seen in ABLE and (verdict.health is not Health.FAILED or verdict.readings >= _RECOVERED)
 
@@ -146,7 +148,7 @@ def plan_move(
     opened = {pool.member(target).gate} if target else set()
     moving = [pool]
     while True:
-        # A pool that only shares a gate turns none of the two round, and leaves the source only for the target.
+        # A pool that only shares a gate reverses neither of the two, and leaves the source only for the target.
         opens = tuple(sorted(opened | _gates(moving[1:], target) - shut)) if target else ()
         shuts = tuple(sorted(shut | _gates(moving[1:], source) - opened)) if target else tuple(shut)
         joined = {one.name for one in moving}
@@ -239,14 +241,14 @@ class Effect:
         loses: they get no new jobs afterwards.
         gets: they get jobs, and did not before.
         cut_off: those of ``loses`` whose pool has no other gate that serves it afterwards.
-        well: those of ``cut_off`` that are not failing now.
+        healthy: those of ``cut_off`` that are not failing now.
         unmanaged: scale sets of no pool that get no more jobs, each with its cluster.
     """
 
     loses: tuple[str, ...] = ()
     gets: tuple[str, ...] = ()
     cut_off: tuple[str, ...] = ()
-    well: tuple[str, ...] = ()
+    healthy: tuple[str, ...] = ()
     unmanaged: tuple[str, ...] = ()
 
     def without(self, pools: Iterable[str]) -> "Effect":
@@ -256,7 +258,7 @@ class Effect:
         def others(names: tuple[str, ...]) -> tuple[str, ...]:
             return tuple(name for name in names if name.rpartition("@")[0] not in own)
 
-        return Effect(others(self.loses), others(self.gets), others(self.cut_off), others(self.well), self.unmanaged)
+        return Effect(others(self.loses), others(self.gets), others(self.cut_off), others(self.healthy), self.unmanaged)
 
 
 def effect_of(fleet: Fleet, wanted: Move, assessment: Assessment) -> Effect:
@@ -292,7 +294,7 @@ def effect(
         loses=tuple(member.name for member in loses),
         gets=tuple(name for name in arriving if gates.get(name) is not GateState.OPEN),
         cut_off=tuple(member.name for member in cut_off),
-        well=tuple(one.name for one in cut_off if assessment.member(one.name).seen is not Health.FAILED),
+        healthy=tuple(one.name for one in cut_off if assessment.member(one.name).seen is not Health.FAILED),
         unmanaged=_unmanaged(opened, shuts, assessment),
     )
 

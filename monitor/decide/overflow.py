@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from monitor.decide.moves import choose_target
 from monitor.decide.restore import settled
 from monitor.decide.situation import Situation
+from monitor.decide.wording import kind_name
 from monitor.model.fleet import Fleet, Member, Mode, Order, Overflow, Pool, Serve
 from monitor.model.flow import UNKNOWN_FLOW, Flow
 from monitor.model.service import NO_RELIEF, Relief, Service
@@ -149,17 +150,22 @@ def not_before(load: PoolLoad, wish: Wish) -> tuple[float, str]:
     attempts = load.switches(kind, member)
     if attempts and attempts[-1].outcome is not Outcome.DONE:
         failed = [switch for switch in attempts if switch.outcome is not Outcome.DONE]
-        delays.append((_ended(failed[-1]) + load.backoff(RETRY, failed), f"the last {kind} did not succeed"))
+        delays.append(
+            (
+                _ended(failed[-1]) + load.backoff(RETRY, failed),
+                f"{kind_name(kind)} failed on the last attempt and will be retried.",
+            )
+        )
     reversed_ = [switch for switch in load.switches(_OPPOSITE[kind], member) if switch.outcome is Outcome.DONE]
     last = reversed_[-1] if reversed_ else None
     # An operator's overflow is no reason to let a standby swallow jobs.
     if last is not None and last.until is not None and wish.routine is not Routine.OVERFLOW_FAILED:
-        delays.append((last.until, f"{last.by} requested the last {last.kind}"))
+        delays.append((last.until, f"{kind_name(last.kind)} was requested by {last.by} and is still in effect."))
     if last is not None and last.swallowed:
         hold = load.backoff(FAILED_HOLD, [switch for switch in reversed_ if switch.swallowed])
-        delays.append((_ended(last) + hold, f"the last overflow to {member.cluster} failed"))
+        delays.append((_ended(last) + hold, f"The last overflow to {member.cluster} failed."))
     if last is not None and kind is SwitchKind.SHED:
-        delays.append((_ended(last) + load.seconds(RETRY), f"{member.cluster} has just reopened"))
+        delays.append((_ended(last) + load.seconds(RETRY), f"{member.cluster} has only just reopened."))
     return max(delays)
 
 
@@ -203,7 +209,7 @@ def _why_failed(load: PoolLoad, standby: Member) -> str:
     if load.closed_by_others(standby):
         return f"Another process closed {standby.gate}"
     if flow.service in FAILING or load.assessment.member(standby.name).seen is Health.FAILED:
-        return f"{standby.cluster} isn't starting its jobs"
+        return f"Jobs aren't starting in {standby.cluster}"
     if flow.service is Service.SLOW and (flow.oldest or 0.0) >= load.fleet.thresholds.queue_age:
         return f"Jobs have been queued in {standby.cluster} for {span(flow.oldest or 0.0)}"
     return ""
@@ -224,7 +230,7 @@ def why_unneeded(load: PoolLoad, standby: Member) -> str:
         return ""
     if flow.waiting and flow.service is not Service.FULL and kept_up < load.seconds(BUSY_STANDBY):
         return ""
-    return f"{active[0].cluster} has kept up for {span(kept_up)}"
+    return f"{active[0].cluster} has been keeping up with demand for {span(kept_up)}"
 
 
 def _has_room_for(load: PoolLoad, active: list[Member], standby: Flow) -> bool:
@@ -266,9 +272,9 @@ def _why_reopen(load: PoolLoad, member: Member) -> str:
     # While its backlog lasts its runners are busy anyway, and jobs that GitHub holds can still go to either member.
     busy = flow.service is Service.SLOW and load.others(member, frozenset({Service.FULL}))
     if not load.coping(member) and not shorter and not busy:
-        return "No other member is keeping up"
+        return "No other cluster is keeping up with demand"
     began = load.switches(SwitchKind.SHED, member)
     lasted = load.now - max(map(_ended, began), default=0.0)
     if flow.service in KEEPING_UP and not flow.waiting and lasted >= load.backoff(SHED_HOLD, began):
-        return f"{member.cluster} has no backlog any more"
+        return f"{member.cluster} has cleared its backlog"
     return ""

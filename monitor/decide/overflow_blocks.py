@@ -22,8 +22,10 @@ from monitor.decide.overflow import (
 )
 from monitor.decide.overflow_moves import RUNNERS, routine_move, sharing_obstacle, unready_behind
 from monitor.decide.situation import DAY, Situation, proposal_id
+from monitor.decide.wording import ActionWords, decision_sentence, disabled
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Overflow
 from monitor.model.switch import Intent, Phase, Routine, SwitchKind
+from monitor.model.text import count
 from monitor.model.verdict import Assessment, Block, BlockCode, Decision, DecisionKind, GateState
 
 PER_HOUR, PER_DAY = 60, 400
@@ -42,11 +44,13 @@ _GUARDS = (
     guard.denied,
 )
 
-_GOALS = {
-    SwitchKind.OVERFLOW: "open {cluster} as an overflow for {pool}",
-    SwitchKind.OVERFLOW_END: "end the overflow of {pool} in {cluster}",
-    SwitchKind.SHED: "close {pool} in {cluster} to shed load",
-    SwitchKind.SHED_END: "reopen {pool} in {cluster}",
+_ACTIONS = {
+    SwitchKind.OVERFLOW: ActionWords("Overflow of {pool} to {cluster}", "Opening {cluster} as overflow for {pool}"),
+    SwitchKind.OVERFLOW_END: ActionWords(
+        "Ending the overflow of {pool} to {cluster}", "Ending the overflow of {pool} to {cluster}"
+    ),
+    SwitchKind.SHED: ActionWords("Load shedding for {pool} in {cluster}", "Closing {pool} in {cluster} to shed load"),
+    SwitchKind.SHED_END: ActionWords("Reopening {pool} in {cluster}", "Reopening {pool} in {cluster}"),
 }
 
 
@@ -138,18 +142,13 @@ def _decision(load: PoolLoad, wish: Wish, starting: int) -> Decision:
     asks = kind is SwitchKind.OVERFLOW and any(
         load.fleet.pools[name].policy.mode is Mode.PROPOSE for name in move.pools
     )
-    goal = _GOALS[kind].format(pool=pool.name, cluster=member.cluster)
-    if blocks:
-        verdict, sentence = DecisionKind.HOLD, f"would {goal}, but {blocks[0].sentence}"
-    elif asks:
-        verdict, sentence = DecisionKind.PROPOSE, f"proposed: {goal}: {wish.reason}"
-    else:
-        verdict, sentence = DecisionKind.SWITCH, f"{goal}: {wish.reason}"
+    action = ActionWords(*(form.format(pool=pool.name, cluster=member.cluster) for form in _ACTIONS[kind]))
+    verdict = DecisionKind.HOLD if blocks else DecisionKind.PROPOSE if asks else DecisionKind.SWITCH
     return Decision(
         pool=pool.name,
         kind=verdict,
         code=wish.routine.value,
-        sentence=sentence,
+        sentence=decision_sentence(action, verdict, wish.reason, blocks),
         at=load.now,
         source=move.source,
         target=move.target,
@@ -175,16 +174,15 @@ def _of_gate(load: PoolLoad, wish: Wish, move: Move) -> Iterator[Block]:
         if (
             why := unready
             or _fenced(load, member.gate)
-            or next((f"{name} is {service}" for name, service in flows if service in FAILING), "")
+            or next((f"{name} is {service}." for name, service in flows if service in FAILING), "")
         ):
             yield Block(BlockCode.NO_READY_TARGET, why)
 
 
 def _fenced(load: PoolLoad, gate: GateRef) -> str:
     """Return which member behind a gate is fenced; empty if none is."""
-    return next(
-        (f"{member.name} is fenced" for one, member in _behind(load, gate) if member.cluster in one.state.fenced), ""
-    )
+    fences = ((member.name, one.state.fence(member.cluster)) for one, member in _behind(load, gate))
+    return next((disabled(name, fence) for name, fence in fences if fence is not None), "")
 
 
 def _not_allowed(fleet: Fleet, wish: Wish, move: Move) -> str:
@@ -193,9 +191,9 @@ def _not_allowed(fleet: Fleet, wish: Wish, move: Move) -> str:
         policy = fleet.pools[name].policy
         for_load = wish.routine is Routine.OVERFLOW and not wish.urgent
         if policy.overflow is Overflow.NEVER or (for_load and policy.overflow is not Overflow.ON_LOAD):
-            return f"pool {name} shares the gate and has overflow: {policy.overflow}"
+            return f"{name} shares the gate and has overflow set to {policy.overflow}."
         if wish.routine is Routine.SHED and policy.mode is not Mode.AUTO:
-            return f"pool {name} shares the gate and is in mode {policy.mode}"
+            return f"{name} shares the gate and is in {policy.mode} mode."
     return ""
 
 
@@ -204,7 +202,7 @@ def _unexpected_gate(load: PoolLoad, changing: Member) -> str:
     for member in dict.fromkeys((changing, *load.members(load.state.open))):
         wanted = GateState.OPEN if member.cluster in load.state.open else GateState.SHUT
         if load.assessment.gates.get(member.name) is not wanted:
-            return f"{member.gate} was not read as {'open' if wanted is GateState.OPEN else 'closed'}"
+            return f"Can't confirm that {member.gate} is {'open' if wanted is GateState.OPEN else 'closed'}."
     return ""
 
 
@@ -220,14 +218,15 @@ def _of_pace(load: PoolLoad, wish: Wish, starting: int) -> Iterator[Block]:
         yield Block(BlockCode.COOL_DOWN, why, until)
     routine = load.situation.routine
     if (changing := starting + sum(switch.running for switch in routine)) >= load.fleet.pace.max_at_once:
-        yield Block(BlockCode.MANY_AT_ONCE, f"{changing} routine switches are changing gates already")
+        running = count(changing, "change is", "changes are")
+        yield Block(BlockCode.MANY_AT_ONCE, f"{running} already in progress for overflow or load shedding.")
     # A failover would need the same write, and what has begun must be able to end.
     if wish.urgent or wish.routine is Routine.OVERFLOW_END:
         return
-    for limit, seconds, period in ((PER_HOUR, 3600.0, "an hour"), (PER_DAY, DAY, "a day")):
+    for limit, seconds, period in ((PER_HOUR, 3600.0, "hour"), (PER_DAY, DAY, "day")):
         recent = (switch for switch in routine if switch.created_at > load.now - seconds)
         times = [*(switch.created_at for switch in recent for _ in range(_writes(switch))), *[load.now] * starting]
         if len(times) >= limit:
-            text = f"routine switches have used their {limit} writes in {period}"
+            text = f"Overflow and load shedding have reached their limit of {limit} GitHub writes per {period}."
             yield Block(BlockCode.BUDGET_SPENT, text, times[-limit] + seconds)
             return

@@ -6,6 +6,7 @@ from monitor.decide.manual import refuse_running, refuse_stopped, refuse_unread,
 from monitor.decide.moves import Move, choose_target
 from monitor.decide.overflow import exclusive
 from monitor.decide.situation import Situation
+from monitor.decide.wording import health_of, not_ready
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Pool, Serve
 from monitor.model.switch import Access, Outcome, StepAction, SwitchKind
@@ -46,9 +47,9 @@ def sharing_obstacle(fleet: Fleet, situation: Situation, member: Member) -> str:
     own = _open_gates(fleet, situation, member.pool)
     for other in fleet.shut_by(member.gate):
         if exclusive(fleet.pools[other.pool]):
-            return f"pool {other.pool} must never be open in two clusters"
+            return f"{other.pool} must never be open in two clusters at once."
         if other.gate != member.gate or _open_gates(fleet, situation, other.pool) != own:
-            return f"{member.gate} also serves pool {other.pool}, which is open behind other gates"
+            return f"{member.gate} is shared with {other.pool}, which currently uses different gates."
     return ""
 
 
@@ -65,13 +66,13 @@ def unready_behind(fleet: Fleet, assessment: Assessment, gate: GateRef, ignored:
     for member in fleet.sharing(gate):
         readiness, verdict = assessment.readiness.get(member.name), assessment.member(member.name)
         if readiness is None:
-            return f"there is no data about {member.name} yet"
+            return not_ready(member.name, "")
         if check := next((check for check in readiness.failing if check.name != ignored), None):
-            return f"{member.name} is not ready: {check.text}"
+            return not_ready(member.name, check.text)
         if failure := {verdict.seen, verdict.health} & {Health.FAILED, Health.BLIND}:
-            return f"{member.name} is {min(failure).word}"
+            return health_of(member.name, min(failure))
     unmanaged = assessment.unmanaged.get((gate.connection, gate.group.casefold()), ()) if gate.carries_access else ()
-    return next((f"the unmanaged scale set {one} is not ready" for one in unmanaged if not one.well), "")
+    return next((f"The unmanaged scale set {one} is not ready." for one in unmanaged if not one.well), "")
 
 
 def requested_overflow(fleet: Fleet, pool: Pool, target: str, assessment: Assessment, situation: Situation) -> Move:
@@ -85,9 +86,9 @@ def requested_overflow(fleet: Fleet, pool: Pool, target: str, assessment: Assess
     named = [member for member in closed if target in {"", member.cluster, fleet.clusters[member.cluster].region}]
     if pool.policy.serve is Serve.ALL or not named:
         where = f" in {target!r}" if target else ""
-        raise Refused("nothing-to-do", f"pool {pool.name} has no closed standby{where}")
+        raise Refused("nothing-to-do", f"{pool.name} has no closed standby{where}.")
     if not state.active:
-        raise Refused("not-open", f"pool {pool.name} has no active member; resume one first")
+        raise Refused("not-open", f"{pool.name} has no active cluster. Resume one first.")
     standby = choose_target(replace(pool, members=tuple(named)), state, "", assessment) or named[0]
     if obstacle := sharing_obstacle(fleet, situation, standby):
         raise Refused(BlockCode.SHARED_GATE, obstacle)
@@ -110,7 +111,7 @@ def requested_end(fleet: Fleet, pool: Pool, assessment: Assessment, situation: S
         *(routine_move(fleet, situation, SwitchKind.OVERFLOW_END, pool.member(cluster)) for cluster in state.overflow),
     ]
     if not parts:
-        raise Refused("nothing-to-do", f"pool {pool.name} has no overflow and is not shedding load")
+        raise Refused("nothing-to-do", f"{pool.name} is not overflowing or shedding load.")
     move = Move(
         pools=tuple(dict.fromkeys(name for part in parts for name in part.pools)),
         source=tuple(cluster for part in parts for cluster in part.source),
@@ -123,9 +124,14 @@ def requested_end(fleet: Fleet, pool: Pool, assessment: Assessment, situation: S
     active = [f"{name}@{cluster}" for name in move.pools for cluster in state_of(situation, name).active]
     failed = [name for name in active if assessment.member(name).seen is Health.FAILED]
     if failed and not force:
-        raise Refused(BlockCode.LAST_OPEN_GATE, f"{listed(failed)} can't run jobs; --force ends the overflow anyway")
+        raise Refused(
+            BlockCode.LAST_OPEN_GATE, f"{listed(failed)} can't run jobs. Use --force to end the overflow anyway."
+        )
     if not move.opens and all(assessment.gates.get(name) is GateState.SHUT for name in active):
-        raise Refused(BlockCode.LAST_OPEN_GATE, f"the gate of {listed(active)} is closed")
+        raise Refused(
+            BlockCode.LAST_OPEN_GATE,
+            f"Ending the overflow would leave no cluster open, because the gate of {listed(active)} is closed.",
+        )
     return move
 
 

@@ -53,16 +53,16 @@ _RUNNING = (Phase.OPENING, Phase.SHUTTING, Phase.VERIFYING, Phase.ROLLING_BACK, 
 def _beginnings() -> tuple[Move, ...]:
     """Return the rows that start a switch; the course decides the first phase."""
     first = {
-        _MAKE: (Phase.OPENING, "both may be open"),
+        _MAKE: (Phase.OPENING, "both clusters may be open at once"),
         _FENCE: (Phase.SHUTTING, "jobs must never run in two clusters"),
-        _SHUT: (Phase.SHUTTING, "no gate has to open"),
-        _OPEN: (Phase.OPENING, "no gate has to shut"),
+        _SHUT: (Phase.SHUTTING, "no gate needs to open"),
+        _OPEN: (Phase.OPENING, "no gate needs to close"),
         _VISIT: (Phase.OPENING, "the source stays open"),
     }
     asked = {
         Phase.STABLE: "requested by an operator or the schedule",
-        Phase.SUSPECT: "an operator need not wait for the confirmation",
-        Phase.CONFIRMED: "no block is left",
+        Phase.SUSPECT: "an operator can skip the confirmation",
+        Phase.CONFIRMED: "nothing blocks it",
         Phase.PROPOSED: "approved",
         Phase.NEEDS_HUMAN: "an operator takes over",
     }
@@ -74,70 +74,92 @@ def _beginnings() -> tuple[Move, ...]:
 
 
 TABLE: tuple[Move, ...] = (
-    Move(Phase.STABLE, Event.FAULT_SEEN, None, Phase.SUSPECT, "one reading is not enough; the fault must last"),
-    Move(Phase.SUSPECT, Event.FAULT_CONFIRMED, None, Phase.CONFIRMED, "it lasted confirm_after and confirm_readings"),
+    Move(Phase.STABLE, Event.FAULT_SEEN, None, Phase.SUSPECT, "one check is not enough; the problem must persist"),
+    Move(
+        Phase.SUSPECT,
+        Event.FAULT_CONFIRMED,
+        None,
+        Phase.CONFIRMED,
+        "it persisted for confirm_after and confirm_readings",
+    ),
     Move(Phase.CONFIRMED, Event.PROPOSED, None, Phase.PROPOSED, "the policy requires approval"),
     *_beginnings(),
-    Move(Phase.OPENING, Event.OPENED, _MAKE, Phase.SHUTTING, "the target was read back open; the source may shut"),
-    Move(Phase.OPENING, Event.OPENED, _FENCE, Phase.VERIFYING, "the source is shut, the target was read back open"),
-    Move(Phase.OPENING, Event.OPENED, _OPEN, Phase.VERIFYING, "it was read back open"),
-    Move(Phase.OPENING, Event.RESTORED, _OPEN, Phase.STABLE, "it was read back open, and no proof is needed: done"),
-    Move(Phase.OPENING, Event.OPENED, _VISIT, Phase.VERIFYING, "the standby was read back open, like the source"),
-    Move(Phase.OPENING, Event.TARGET_LOST, None, Phase.ROLLING_BACK, "the target can't serve any more"),
-    Move(Phase.OPENING, Event.SOURCE_BACK, None, Phase.ROLLING_BACK, "the source serves again before anything opened"),
-    Move(Phase.OPENING, Event.REFUSED, None, Phase.ROLLING_BACK, "GitHub refuses to open the target"),
-    Move(Phase.SHUTTING, Event.SHUT, _MAKE, Phase.VERIFYING, "the source was read back shut"),
+    Move(Phase.OPENING, Event.OPENED, _MAKE, Phase.SHUTTING, "the target is confirmed open; the source can close"),
+    Move(Phase.OPENING, Event.OPENED, _FENCE, Phase.VERIFYING, "the source is closed and the target is confirmed open"),
+    Move(Phase.OPENING, Event.OPENED, _OPEN, Phase.VERIFYING, "the gate is confirmed open"),
+    Move(
+        Phase.OPENING,
+        Event.RESTORED,
+        _OPEN,
+        Phase.STABLE,
+        "done: the gate is confirmed open, and no job start is required",
+    ),
+    Move(Phase.OPENING, Event.OPENED, _VISIT, Phase.VERIFYING, "the standby is confirmed open alongside the source"),
+    Move(Phase.OPENING, Event.TARGET_LOST, None, Phase.ROLLING_BACK, "the target can no longer run jobs"),
+    Move(Phase.OPENING, Event.SOURCE_BACK, None, Phase.ROLLING_BACK, "the source recovered before anything was opened"),
+    Move(Phase.OPENING, Event.REFUSED, None, Phase.ROLLING_BACK, "GitHub rejected the request to open the target"),
+    Move(Phase.SHUTTING, Event.SHUT, _MAKE, Phase.VERIFYING, "the source is confirmed closed"),
     *(
-        Move(phase, Event.UNPROVABLE, _MAKE, Phase.STABLE, "no job start can be seen at the target: done")
+        Move(phase, Event.UNPROVABLE, _MAKE, Phase.STABLE, "done: job starts can't be observed on the target")
         for phase in (Phase.SHUTTING, Phase.NEEDS_HUMAN)
     ),
-    Move(Phase.SHUTTING, Event.SHUT, _FENCE, Phase.OPENING, "the source was read back shut; the target may open"),
-    Move(Phase.SHUTTING, Event.SHUT, _SHUT, Phase.STABLE, "it was read back shut: done"),
-    Move(Phase.SHUTTING, Event.SHUT, _VISIT, Phase.STABLE, "the standby is shut as before: the drill has ended"),
+    Move(Phase.SHUTTING, Event.SHUT, _FENCE, Phase.OPENING, "the source is confirmed closed; the target can open"),
+    Move(Phase.SHUTTING, Event.SHUT, _SHUT, Phase.STABLE, "done: the gate is confirmed closed"),
+    Move(Phase.SHUTTING, Event.SHUT, _VISIT, Phase.STABLE, "the standby is closed again, which ends the drill"),
     *(
-        Move(phase, Event.SHUT_AGAIN, _MAKE, Phase.OPENING, "others have shut the target; the source has to wait")
+        Move(phase, Event.SHUT_AGAIN, _MAKE, Phase.OPENING, "another process closed the target; the source stays open")
         for phase in (Phase.SHUTTING, Phase.NEEDS_HUMAN)
     ),
-    Move(Phase.SHUTTING, Event.REFUSED, _MAKE, Phase.NEEDS_HUMAN, "the target serves; the source can't be shut"),
-    Move(Phase.SHUTTING, Event.REFUSED, _FENCE, Phase.ROLLING_BACK, "nothing was opened yet; the source is kept"),
-    Move(Phase.SHUTTING, Event.REFUSED, _SHUT, Phase.ROLLING_BACK, "gates that were shut are opened again"),
-    Move(Phase.SHUTTING, Event.REFUSED, _VISIT, Phase.NEEDS_HUMAN, "the standby stays open and can't be shut"),
-    Move(Phase.NEEDS_HUMAN, Event.SHUT, _MAKE, Phase.VERIFYING, "a retry of the refused request succeeded"),
-    Move(Phase.NEEDS_HUMAN, Event.SHUT, _VISIT, Phase.STABLE, "a retry of the refused request succeeded"),
-    Move(Phase.VERIFYING, Event.JOB_STARTED, _MAKE, Phase.STABLE, "a job started at each target: done"),
-    Move(Phase.VERIFYING, Event.JOB_STARTED, _FENCE, Phase.STABLE, "a job started at each target: done"),
-    Move(Phase.VERIFYING, Event.JOB_STARTED, _OPEN, Phase.STABLE, "a job started there: done"),
-    Move(Phase.VERIFYING, Event.JOB_STARTED, _VISIT, Phase.SHUTTING, "the standby is proven and may be shut again"),
-    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _MAKE, Phase.STABLE, "no job was seen to start in time: incomplete"),
-    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _FENCE, Phase.STABLE, "no job was seen to start in time: incomplete"),
-    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _OPEN, Phase.STABLE, "no job was seen to start in time: incomplete"),
-    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _VISIT, Phase.SHUTTING, "not proven; the standby is shut again"),
+    Move(Phase.SHUTTING, Event.REFUSED, _MAKE, Phase.NEEDS_HUMAN, "the target is open, but the source can't be closed"),
+    Move(Phase.SHUTTING, Event.REFUSED, _FENCE, Phase.ROLLING_BACK, "nothing was opened yet; the source stays active"),
+    Move(Phase.SHUTTING, Event.REFUSED, _SHUT, Phase.ROLLING_BACK, "gates that were already closed are reopened"),
+    Move(Phase.SHUTTING, Event.REFUSED, _VISIT, Phase.NEEDS_HUMAN, "the standby can't be closed"),
+    Move(Phase.NEEDS_HUMAN, Event.SHUT, _MAKE, Phase.VERIFYING, "a retry of the rejected request succeeded"),
+    Move(Phase.NEEDS_HUMAN, Event.SHUT, _VISIT, Phase.STABLE, "a retry of the rejected request succeeded"),
+    Move(Phase.VERIFYING, Event.JOB_STARTED, _MAKE, Phase.STABLE, "done: a job started on each target"),
+    Move(Phase.VERIFYING, Event.JOB_STARTED, _FENCE, Phase.STABLE, "done: a job started on each target"),
+    Move(Phase.VERIFYING, Event.JOB_STARTED, _OPEN, Phase.STABLE, "done: a job started on the target"),
+    Move(Phase.VERIFYING, Event.JOB_STARTED, _VISIT, Phase.SHUTTING, "the standby passed and can be closed again"),
+    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _MAKE, Phase.STABLE, "incomplete: no job started in time"),
+    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _FENCE, Phase.STABLE, "incomplete: no job started in time"),
+    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _OPEN, Phase.STABLE, "incomplete: no job started in time"),
+    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _VISIT, Phase.SHUTTING, "inconclusive; the standby is closed again"),
     *(
         Move(
-            Phase.VERIFYING, Event.TARGET_LOST, course, Phase.STABLE, "the target fails: incomplete, so it can be left"
+            Phase.VERIFYING,
+            Event.TARGET_LOST,
+            course,
+            Phase.STABLE,
+            "incomplete: the target failed; another switch can start",
         )
         for course in (_MAKE, _FENCE, _OPEN)
     ),
     Move(Phase.VERIFYING, Event.TARGET_LOST, _VISIT, Phase.ROLLING_BACK, "the standby failed its drill"),
-    Move(Phase.VERIFYING, Event.SOURCE_LOST, _VISIT, Phase.ROLLING_BACK, "the source fails: the drill ends"),
+    Move(Phase.VERIFYING, Event.SOURCE_LOST, _VISIT, Phase.ROLLING_BACK, "the source failed, which ends the drill"),
     *(
         Move(
-            Phase.VERIFYING, Event.SHUT_AGAIN, course, Phase.OPENING, "others have shut the target: it is opened again"
+            Phase.VERIFYING,
+            Event.SHUT_AGAIN,
+            course,
+            Phase.OPENING,
+            "another process closed the target, so it is reopened",
         )
         for course in (_MAKE, _FENCE, _OPEN)
     ),
     *(
-        Move(phase, Event.TAKEN_BACK, None, Phase.ROLLING_BACK, "an operator took it back while it was running")
+        Move(phase, Event.TAKEN_BACK, None, Phase.ROLLING_BACK, "an operator undid it while it was running")
         for phase in _RUNNING
         if phase is not Phase.ROLLING_BACK
     ),
-    Move(Phase.ROLLING_BACK, Event.REFUSED, None, Phase.ROLLING_BACK, "GitHub refuses; retried every minute"),
-    Move(Phase.ROLLING_BACK, Event.RESTORED, None, Phase.STABLE, "the gates are as before"),
+    Move(
+        Phase.ROLLING_BACK, Event.REFUSED, None, Phase.ROLLING_BACK, "GitHub rejected the request; retried every minute"
+    ),
+    Move(Phase.ROLLING_BACK, Event.RESTORED, None, Phase.STABLE, "the gates are restored"),
     *(
-        Move(phase, Event.SUPERSEDED, None, Phase.STABLE, "its epoch or pool is outdated: abandoned")
+        Move(phase, Event.SUPERSEDED, None, Phase.STABLE, "abandoned: its epoch or pool is out of date")
         for phase in _RUNNING
     ),
-    Move(Phase.STABLE, Event.REVERTED, None, Phase.NEEDS_HUMAN, "others keep changing a gate from its desired state"),
+    Move(Phase.STABLE, Event.REVERTED, None, Phase.NEEDS_HUMAN, "another process keeps changing a gate"),
     Move(Phase.NEEDS_HUMAN, Event.CLEARED, None, Phase.STABLE, "an operator lifted the fence or resumed the pool"),
 )
 """All transitions.

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from monitor.decide.manual import members_named
 from monitor.decide.situation import Situation
+from monitor.decide.wording import switch_state
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet
 from monitor.model.request import OUTDATED, Verb, digest
@@ -66,7 +67,7 @@ def check_outage(
         return
     active = [f"{pool}@{cluster}" for pool in pools for cluster in situation.pools[pool].open]
     if active and all(assessment.member(name).health is Health.HEALTHY for name in active):
-        raise Refused(OUTDATED, "The outage that this link was for is resolved.")
+        raise Refused(OUTDATED, "This link was for an outage that has since been resolved.")
 
 
 def check_pause(pool: str, premise: str, pauses: Iterable[Pause], history: Sequence[HistoryEntry]) -> None:
@@ -78,7 +79,7 @@ def check_pause(pool: str, premise: str, pauses: Iterable[Pause], history: Seque
             raise Refused(OUTDATED, f"{last.by} already ended this pause at {date(last.at)}.")
         raise Refused(OUTDATED, "This pause has already ended.")
     if pause_premise(pause) != premise:
-        raise Refused(OUTDATED, f"{pause.owner} set a newer pause at {date(pause.since)}. Reason: {pause.reason}")
+        raise Refused(OUTDATED, f"{pause.owner} paused automation again at {date(pause.since)}. Reason: {pause.reason}")
 
 
 def _pools(fleet: Fleet, subject: str) -> set[str]:
@@ -95,8 +96,7 @@ def _moves(pools: set[str], switches: Iterable[Intent]) -> list[Intent]:
 def _already_switched(switch: Intent) -> str:
     places = (("from", switch.source), ("to", switch.target))
     route = "".join(f" {word} {listed(clusters)}" for word, clusters in places if clusters)
-    state = "is still running" if switch.running else f"ended with the outcome {switch.outcome}"
     return (
-        f"{switch.by} already started the {switch.kind} of {listed(switch.pools)}{route}"
-        f" at {date(switch.created_at)}. Switch {switch.id} {state}."
+        f"{switch.by} already started the {switch.kind} of {listed(switch.pools)}{route} at"
+        f" {date(switch.created_at)}. {switch_state(switch)}"
     )

@@ -4,12 +4,14 @@ GitHub can only cancel a whole run, and only re-run a run that has ended. So a r
 runs or may be about to start. A job that has started is never run a second time: it may have done half of a deployment.
 """
 
+import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.assess.stranding import Stranding, StrandingState
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
+from monitor.decide.wording import full_stop
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Run
 from monitor.model.rescue import RescuedRun, RescueStage
@@ -26,6 +28,9 @@ RETRY_AFTER = 90.0
 """Seconds before the second try; twice as long before the third."""
 
 NOT_ALLOWED = "its repository is not in automation.rescue_repositories"
+
+_NEXT_STEP = re.compile(r" To finish: |; then: ")
+"""Where the command begins in a run's stored result; older versions wrote the second form."""
 
 LISTED = frozenset({StrandingState.YES, StrandingState.PROBABLY, StrandingState.LOST, StrandingState.ENDED})
 """States of the jobs that count as stranded."""
@@ -66,9 +71,7 @@ class PastRescues:
         """Return why the last try to re-run a run failed; empty if it did not."""
         entries = self._by_run.get(run)
         return (
-            entries[-1][1].result.partition("; then: ")[0]
-            if entries and entries[-1][1].stage is RescueStage.LEFT
-            else ""
+            _NEXT_STEP.split(entries[-1][1].result)[0] if entries and entries[-1][1].stage is RescueStage.LEFT else ""
         )
 
     def tries(self, run: Run, job: str) -> list[float]:
@@ -83,7 +86,7 @@ class PastRescues:
         member = next((member for member in fleet.members if member.name in last.members), None)
         if member is None or run.attempt > last.attempt + (last.stage is RescueStage.RESCUED):
             return
-        found = Stranding(StrandingState.ENDED, f"it was stranded on {member.name}, and was cancelled to be re-run")
+        found = Stranding(StrandingState.ENDED, f"Stranded on {member.name} and cancelled for a re-run")
         yield from (Judged(job, run, member, found) for job in run.jobs if job.name in last.owed and never_ran(job))
 
 
@@ -169,7 +172,7 @@ class _StrandedRun:
         lasting, passing, forbidden = self._lasting_obstacle(), self._passing_obstacle(), self._forbidden()
         # The daemon can come back for the others when the first has ended; a command can't.
         several = run.started_job_failed and len(self._unstarted) > 1
-        unsafe = lasting or passing or ("a job of its run has failed, and would run again too" if several else "")
+        unsafe = lasting or passing or ("another job in the run failed and would be re-run too" if several else "")
         automatic = within_limit and not lasting and not forbidden and self._automatic()
         jobs = tuple(self._listed(one, unsafe, forbidden, automatic=automatic) for one in self._jobs)
         rescue = RescuedRun(
@@ -188,31 +191,31 @@ class _StrandedRun:
 
     def _lasting_obstacle(self) -> str:
         if not self._unstarted:
-            return "it had started"
+            return "it had already started"
         if self._run.superseded:
-            return "a newer run has superseded its run"
+            return "a newer run has superseded it"
         if any(map(self._maybe_cancelled_by_user, self._unstarted)):
             return "a user may have cancelled it"
         if not all(map(self._evidence.replaced, self._members.values())):
-            return "no other member can run it"
+            return "no other cluster can run it"
         return ""
 
     def _passing_obstacle(self) -> str:
         if running := max(self._run.running, self._run.on_runner):
-            return f"cancelling its run would also stop {count(running, 'running job')}"
+            return f"cancelling the run would also stop {count(running, 'running job')}"
         stranded = {one.job.id for one in self._jobs}
         if (
             any(job.status == "queued" and job.id not in stranded for job in self._run.jobs)
             and not self._run.conclusion
         ):
-            return "another job of its run may be about to start"
+            return "another job in the run may be about to start"
         return ""
 
     def _forbidden(self) -> str:
         if not all(self._settings.allows(self._run.repository, pool.policy.rescue) for pool in self._pools):
             return NOT_ALLOWED
         if self._evidence.now - self._jobs[0].job.run_created_at > self._settings.max_age:
-            return "its run is older than automation.rescue_max_age"
+            return "the run is older than automation.rescue_max_age"
         return ""
 
     def _automatic(self) -> bool:
@@ -252,7 +255,7 @@ class _StrandedRun:
 
     def _listed(self, one: Judged, unsafe: str, forbidden: str, *, automatic: bool) -> StrandedJob:
         job, lost = one.job, one.stranding.state is StrandingState.LOST
-        stops = f"; cancelling its run would also stop {count(job.running, 'running job')}" if job.running else ""
+        stops = f" Cancelling the run would also stop {count(job.running, 'running job')}." if job.running else ""
         failure = self._past.failure(self._run.key)
         listed = StrandedJob(
             id=job.id,
@@ -262,7 +265,9 @@ class _StrandedRun:
             status=job.status,
             url=job.url,
             member=one.member.name,
-            why=one.stranding.reason + stops + (f"; the automatic re-run failed: {failure}" if failure else ""),
+            why=full_stop(one.stranding.reason)
+            + stops
+            + (f" The automatic re-run failed. {failure}" if failure else ""),
             since=job.created_at,
             run_since=job.run_created_at,
             begun=job.begun,
@@ -271,4 +276,4 @@ class _StrandedRun:
             automatic=automatic,
             superseded=self._run.superseded,
         )
-        return replace(listed, rescue=False, obstacle="it had started", automatic=False) if lost else listed
+        return replace(listed, rescue=False, obstacle="it had already started", automatic=False) if lost else listed

@@ -102,8 +102,8 @@ def refuse_short_stay(pool: Pool, assessment: Assessment, situation: Situation, 
         return
     raise Refused(
         "short-stay",
-        f"{home.cluster} can run the jobs of {pool.name}, so they would return there at once; to prevent that, first:"
-        f" arc-monitor pause {pool.name}",
+        f"{home.cluster} can run {pool.name} jobs, so the pool would fail back immediately."
+        f" To prevent that, pause it first: arc-monitor pause {pool.name}",
     )
 
 
@@ -156,12 +156,12 @@ def sharers(case: Case) -> Block | None:
     for name in case.moving.scope:
         policy = case.fleet.pools[name].policy
         if policy.mode is not Mode.AUTO or policy.failback is not Failback.AUTO:
-            text = f"pool {name} shares the gate and does not fail back automatically"
+            text = f"{name} shares the gate and is not set to fail back automatically."
             return Block(BlockCode.SHARED_GATE, text)
     for member in case.moving.arrivals(case.fleet):
         readiness = case.assessment.readiness.get(member.name)
         if readiness is None or not fit(readiness):
-            text = f"pool {member.pool} shares the gate and is not ready in {member.cluster}"
+            text = f"{member.pool} shares the gate and is not ready in {member.cluster}."
             return Block(BlockCode.NO_READY_TARGET, text)
     return None
 
@@ -252,9 +252,9 @@ def _of_pool(
         if _refused_recently(pool, member.cluster, situation, now):
             continue
         if fence.kind is SwitchKind.DRAIN and fence.until is not None and fence.until <= now:
-            yield Rejoin(pool.name, member.cluster, fence, f"the drain has expired: {fence.reason}", automatic=False)
+            yield Rejoin(pool.name, member.cluster, fence, f"The drain ({fence.reason}) has expired.", automatic=False)
         elif fence.code == SCALE_SET_ROLLOUT.code and _free_to_return(pool, state, member):
-            yield Rejoin(pool.name, member.cluster, fence, "the rollout has ended", automatic=True)
+            yield Rejoin(pool.name, member.cluster, fence, "The rollout has finished.", automatic=True)
     back = way_back(pool, state)
     if pool.policy.serve is not Serve.ALL or back is None or not stable(*back, pool, assessment, now):
         return
@@ -266,7 +266,7 @@ def _of_pool(
     ):
         return
     member, fence = back
-    yield Rejoin(pool.name, member.cluster, fence, f"healthy again after: {fence.reason}", automatic=True)
+    yield Rejoin(pool.name, member.cluster, fence, f"{member.cluster} has recovered.", automatic=True)
 
 
 def _free_to_return(pool: Pool, state: PoolState, member: Member) -> bool:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 
 from monitor.model.fleet import Fleet, Pool, Serve
 from monitor.model.switch import Intent, Pause, PoolState, Proposal, SwitchKind
+from monitor.model.text import listed
 from monitor.model.verdict import Assessment, GateState
 
 DAY = 86_400.0
@@ -113,13 +114,13 @@ def adoptions(fleet: Fleet, assessment: Assessment, situation: Situation) -> Ite
             continue
         state = observed(pool, assessment.gates)
         if known is None:
-            where = ", ".join(state.open) or "no cluster"
-            yield Adoption(state, None, f"open in {where} when first seen")
+            where = f"Active in {listed(state.open)}" if state.open else "No cluster is open"
+            yield Adoption(state, None, f"Started monitoring. {where}.")
         elif not lost:
             if state.open and {*state.open} < {*known.open}:
-                yield Adoption(replace(known, epoch=1, open=state.open), 0, f"now open only in {', '.join(state.open)}")
+                yield Adoption(replace(known, epoch=1, open=state.open), 0, f"Now active only in {listed(state.open)}.")
         elif opened := tuple(cluster for cluster in state.open if cluster not in known.fenced):
-            text = f"open in {', '.join(opened)}, as it no longer has a member in {', '.join(lost)}"
+            text = f"Now active in {listed(opened)}, because the pool no longer includes {listed(lost)}."
             yield Adoption(replace(known, epoch=known.epoch + 1, open=opened), known.epoch, text)
 
 

@@ -9,9 +9,10 @@ from monitor.model.fleet import Member
 from monitor.model.github import Run
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, StepAction, StrandedJob
 
-TOO_SOON = (
-    "whether more jobs are stranded: it is too early to say, as GitHub may still assign jobs to the closed member"
-)
+TOO_SOON = "More jobs may become stranded, because GitHub can keep assigning jobs to a scale set just after it closes."
+
+_OLD_TOO_SOON = "whether more jobs are stranded:"
+"""How that line begins in what older versions stored."""
 
 MOST_JOBS = 50
 """Most stranded jobs stored with a switch; further ones are only counted."""
@@ -24,6 +25,11 @@ RETRIED_FOR = 3600.0
 
 STORED_EVERY = 60.0
 """Seconds after which the result of a search is stored although it has not changed."""
+
+
+def too_soon(unknown: Sequence[str]) -> bool:
+    """Return whether a stored search ran too early to find every stranded job."""
+    return any(line == TOO_SOON or line.startswith(_OLD_TOO_SOON) for line in unknown)
 
 
 def strands(intent: Intent) -> bool:
@@ -111,7 +117,7 @@ def looked_after(
     kept, rest = ranked[:MOST_JOBS], ranked[MOST_JOBS:]
     lines = unknown[:MOST_LINES]
     if len(unknown) > len(lines):
-        lines = [*lines, f"{len(unknown) - len(lines)} more of this kind"]
+        lines = [*lines, f"{len(unknown) - len(lines)} more not shown."]
     return LeftBehind(
         at=now,
         jobs=tuple(sorted(kept, key=lambda job: (job.since, job.id))),

@@ -89,14 +89,14 @@ def replay_changing_frames(frames: Iterable[Frame], fleet: Fleet) -> Iterator[Re
             frame
             and frame.repeats
             and cycle
-            and _all_well(cycle)
+            and _all_healthy(cycle)
             and frame.at - cycle.frame.at < fleet.timing.freshness
         ):
             repeated.append(frame)
             continue
         if repeated:
             after, last = _judged(held, repeated[-1], fleet)
-            if _all_well(last):
+            if _all_healthy(last):
                 held, repeated = after, []
                 yield last
         for each in (*repeated, *((frame,) if frame else ())):
@@ -119,7 +119,7 @@ def _judged(held: Held, frame: Frame, fleet: Fleet) -> tuple[Held, ReplayedCycle
     return following, ReplayedCycle(frame, frame.decided, decided, assessment, following)
 
 
-def _all_well(cycle: ReplayedCycle) -> bool:
+def _all_healthy(cycle: ReplayedCycle) -> bool:
     return all(verdict.health is Health.HEALTHY for verdict in cycle.assessment.verdicts.values()) and all(
         decision.kind is DecisionKind.NONE and decision.relief is None for decision in cycle.decided.values()
     )
@@ -219,10 +219,10 @@ def parse(text: str, fleet: Fleet) -> Imagined:
     kind, _, name = subject.partition("=")
     if (kind, fault) not in FAULTS:
         known = ", ".join(f"{a}=NAME:{b}" for a, b in FAULTS)
-        raise ValueError(f"{text!r} is not a known fault; use one of {known}")
+        raise ValueError(f"unknown failure {text!r}; use one of: {known}")
     names = _names(kind, fleet)
     if name not in names:
-        raise ValueError(f"there is no {kind} {name!r}; use one of {', '.join(names) or 'none'}")
+        raise ValueError(f"unknown {kind} {name!r}; use one of: {', '.join(names) or 'none'}")
     return Imagined(kind, name, fault)
 
 
@@ -325,21 +325,21 @@ def _jobs_later(jobs: QueuedJobs, passed: float) -> QueuedJobs:
     return replace(jobs, oldest_at=later(jobs.oldest_at), own_oldest_at=later(jobs.own_oldest_at))
 
 
-def _dark(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
-    """Nothing in the cluster answers, its runners are gone, and its jobs wait."""
+def _down(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
+    """Simulate a cluster that is unreachable, with its runners offline and its jobs queued."""
     return _starving(_unreachable(snapshot, fleet, name, began), fleet, fleet.members_of(name), began)
 
 
 def _unreachable(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:  # noqa: ARG001 - one shape
-    """Return the cluster's API server does not answer; what GitHub reports stays the same."""
+    """Simulate an unreachable API server; GitHub's data stays the same."""
     seen = snapshot.clusters.get(name)
     at = seen.at if seen else snapshot.at
-    signal = Signal(Path.KUBERNETES, Answer.UNREACHABLE, at, "simulated: no answer")
+    signal = Signal(Path.KUBERNETES, Answer.UNREACHABLE, at, "no response (simulated)")
     return replace(snapshot, clusters={**snapshot.clusters, name: ClusterObservation(name, at, signal)})
 
 
 def _overloaded(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
-    """Return the cluster's API server does not answer and no job starts, while the present runners continue."""
+    """Simulate an unreachable API server and no job starts, while existing runners keep running."""
     snapshot = _unreachable(snapshot, fleet, name, began)
     github = dict(snapshot.github)
     for member in fleet.members_of(name):
@@ -355,22 +355,22 @@ def _overloaded(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Sn
     return replace(snapshot, github=github)
 
 
-def _region_dark(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
+def _region_down(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
     for cluster in fleet.clusters.values():
         if cluster.region == name:
-            snapshot = _dark(snapshot, fleet, cluster.name, began)
+            snapshot = _down(snapshot, fleet, cluster.name, began)
     return snapshot
 
 
 def _half_dead(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
-    """Return the cluster takes jobs, but its runner pods stay pending; API server and listener are healthy."""
+    """Simulate a cluster that accepts jobs while its runner pods stay Pending; API server and listener are healthy."""
     for member in fleet.members_of(name):
         snapshot = _pending(snapshot, fleet, member.name, began)
     return snapshot
 
 
 def _pending(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
-    """Return the runner pods of one member stay pending."""
+    """Simulate runner pods of one member that stay Pending."""
     member = next(each for each in fleet.members if each.name == name)
     seen = snapshot.clusters.get(member.cluster)
     if seen is None or seen.runner_sets is None or seen.scale_sets is None:
@@ -387,7 +387,7 @@ def _stuck(runner_set: RunnerSet) -> RunnerSet:
 
 
 def _listener_gone(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
-    """Return the member's listener pod is gone and does not return, so its jobs are not taken."""
+    """Simulate a listener pod that is deleted and not recreated, so that its jobs stay queued."""
     member = next(each for each in fleet.members if each.name == name)
     seen = snapshot.clusters.get(member.cluster)
     if seen is None or seen.listener_pods is None or seen.scale_sets is None:
@@ -425,10 +425,10 @@ def _serves(snapshot: Snapshot, member: Member) -> bool:
 
 
 def _github_down(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:  # noqa: ARG001
-    """GitHub does not answer."""
+    """Simulate that GitHub is unreachable."""
     seen = snapshot.github.get(name)
     at = seen.at if seen else snapshot.at
-    signal = Signal(Path.GITHUB, Answer.UNREACHABLE, at, "simulated: no answer")
+    signal = Signal(Path.GITHUB, Answer.UNREACHABLE, at, "no response (simulated)")
     return replace(snapshot, github={**snapshot.github, name: GitHubObservation(name, at, signal)})
 
 
@@ -441,16 +441,16 @@ def _incident(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snap
 
 
 FAULTS: Mapping[tuple[str, str], Fault] = {
-    ("cluster", "dark"): Fault("the whole cluster is down, including its runners", _dark),
-    ("cluster", "unreachable"): Fault("the API server does not answer, jobs continue", _unreachable),
+    ("cluster", "dark"): Fault("the whole cluster is down, including its runners", _down),
+    ("cluster", "unreachable"): Fault("the API server is unreachable, but jobs keep running", _unreachable),
     ("cluster", "overloaded"): Fault(
-        "the API server does not answer, no job starts, running jobs continue", _overloaded
+        "the API server is unreachable and no new jobs start; running jobs continue", _overloaded
     ),
-    ("cluster", "half-dead"): Fault("jobs are taken, but no runner starts", _half_dead),
-    ("region", "dark"): Fault("every cluster of the region is down", _region_dark),
-    ("member", "pending"): Fault("jobs are taken, but no runner starts", _pending),
-    ("member", "listener-gone"): Fault("the listener pod is gone and does not return", _listener_gone),
-    ("github", "down"): Fault("GitHub does not answer", _github_down),
+    ("cluster", "half-dead"): Fault("jobs are assigned, but no runners start", _half_dead),
+    ("region", "dark"): Fault("every cluster in the region is down", _region_down),
+    ("member", "pending"): Fault("jobs are assigned, but no runners start", _pending),
+    ("member", "listener-gone"): Fault("the listener pod is deleted and not recreated", _listener_gone),
+    ("github", "down"): Fault("GitHub is unreachable", _github_down),
     ("status-page", "incident"): Fault("GitHub's status page reports a major outage", _incident),
 }
 """Every fault that can be simulated, by kind of subject and by name."""

@@ -16,6 +16,7 @@ from monitor.decide import Situation
 from monitor.decide.forecast import change, connected
 from monitor.decide.manual import way_out
 from monitor.decide.moves import ABLE, doubts
+from monitor.decide.wording import UNRELIABLE_DATA, agreeing, health_of
 from monitor.model.board import Frame, Snapshot
 from monitor.model.fleet import Fleet, Member, Mode, Pool, Serve
 from monitor.model.status import Takeover, TakeoverOutcome
@@ -43,6 +44,9 @@ RENEWED_AFTER = 1800.0
 
 DOUBTED_AFTER = 60.0
 """The same for the answer that no cluster takes over, which may have come from a moment between two states."""
+
+_UNKNOWN = "the outcome is unknown"
+_IMPOSSIBLE = "failover won't be possible"
 
 _OPENING = 5.0
 """Seconds from the beginning of a switch until its target is open, if GitHub responds at once."""
@@ -310,17 +314,19 @@ def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeo
     serving = next(member.cluster for member in pool.members if member.cluster in state.active)
     failure = _failure(fleet, pool, serving)
     if serving in state.open and assessment.gates.get(f"{pool.name}@{serving}") is GateState.SHUT:
-        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"not known, as the gate of {serving} is closed")
+        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"{_UNKNOWN}. The gate of {serving} is closed")
     lost = _lost(fleet, failure)
     others = [member for member in pool.members if member.cluster not in lost]
     if pool.last_resort is None and not any(member.eligible for member in others):
         return _alone(pool, failure, [member.cluster for member in others])
     if not present.situation.store_writable:
-        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, "no switch begins while the store can't be written")
+        return Takeover(
+            failure.name, TakeoverOutcome.UNKNOWN, "failover won't start, because the state store is not writable"
+        )
     github, observer = assessment.github(pool.connection), assessment.observer
     if github.seen is not Health.HEALTHY or observer.seen is Health.BLIND:
-        who = "arc-monitor can't read enough" if observer.seen is Health.BLIND else f"GitHub is {github.seen.word}"
-        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"no switch begins while {who}")
+        why = UNRELIABLE_DATA if observer.seen is Health.BLIND else health_of("GitHub", github.seen)
+        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"failover will be on hold. {why.rstrip('.')}")
     return None
 
 
@@ -341,11 +347,11 @@ def _of_all(present: Present, pool: Pool, state: PoolState) -> Takeover:
         names = tuple(one.cluster for one in beside if _runs(present.assessment, one))
         unread = [one.cluster for one in beside if present.assessment.member(one.name).seen is Health.BLIND]
         if not names and unread:
-            return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"not known, as {listed(unread)} can't be read")
+            return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"{_UNKNOWN}. There is no data for {listed(unread)}")
         if not names:
-            why = "; ".join(doubts(pool, state, member.cluster, present.assessment))
-            return _nobody(failure, why or "no other cluster is open and healthy", pool.name)
-        what = f"{listed(names)} {'runs' if len(names) == 1 else 'run'} the jobs"
+            why = " ".join(doubts(pool, state, member.cluster, present.assessment)).rstrip(".")
+            return _no_takeover(failure, why or "No other cluster is open and healthy", pool.name)
+        what = f"{listed(names)} will keep running jobs"
         answers.append(Takeover(failure.name, TakeoverOutcome.OTHERS, what, names, 0.0))
     return answers[0]
 
@@ -355,17 +361,19 @@ def _runs(assessment: Assessment, member: Member) -> bool:
 
     A runner that was requested a moment ago is no doubt: GitHub gives it the jobs in any case.
     """
-    well = assessment.member(member.name).seen in ABLE and assessment.gates.get(member.name) is GateState.OPEN
-    return well and hindrance(assessment.readiness.get(member.name), certain=True) is None
+    healthy = assessment.member(member.name).seen in ABLE and assessment.gates.get(member.name) is GateState.OPEN
+    return healthy and hindrance(assessment.readiness.get(member.name), certain=True) is None
 
 
 def _alone(pool: Pool, failure: Imagined, others: list[str]) -> Takeover:
     """Return the answer for a pool without another cluster that may get its jobs."""
-    why = f"{listed(others)} must not get its jobs" if others else f"{pool.name} is in no other cluster"
-    remedy = f"set eligible: true for {listed(others)}" if others else "add a member in another cluster to its pool"
-    return Takeover(
-        failure.name, TakeoverOutcome.ALONE, f"no cluster takes over, as {why}", remedy=f"To alter that, {remedy}."
-    )
+    if others:
+        what = f"{_IMPOSSIBLE}. {agreeing(others, 'is', 'are')} not eligible for failover"
+        remedy = f"To allow failover, set eligible: true for {listed(others)}."
+    else:
+        what = f"{pool.name} has no standby to fail over to"
+        remedy = "To allow failover, add a second cluster to the pool."
+    return Takeover(failure.name, TakeoverOutcome.ALONE, what, remedy=remedy)
 
 
 def _part(present: Present, pools: Mapping[str, Pool]) -> Fleet:
@@ -405,7 +413,7 @@ def _answer(
 ) -> Takeover:
     """Return what the simulations of a region that is down, and of one that starts no runners, mean for the jobs."""
     if down.cycle is None:
-        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, "not known")
+        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, _UNKNOWN)
     courses, timing = (down, stalled or down), present.fleet.timing
     # A poll of a cluster that is down ends with a timeout, and the next cycle acts on it.
     delay = timing.request_timeout + timing.cycle + _OPENING - present.at
@@ -414,17 +422,24 @@ def _answer(
         found = _without_failover(present, part, pool, failure, down.cycle)
         if opened is None or down.opened is None:
             return found
-        return replace(found, what=f"{down.opened[1]} opens as an overflow within {_minutes(opened)}; {found.what}")
+        overflow = f"{down.opened[1]} will open as overflow within {_minutes(opened)}"
+        return replace(found, what=f"{overflow}. After that, {found.what}")
     target = down.cycle.decided[pool.name].target
     failover = max(one.failover + delay for one in courses if one.failover is not None)
-    after, what = failover, f"jobs move to {_called(pool, target)} within {_minutes(failover)}"
+    after, what = failover, f"new jobs will go to {_called(pool, target)} within {_minutes(failover)}"
     if {*target} <= {*present.situation.pools[pool.name].open}:
-        after, what = 0.0, f"{listed(target)} is open already, and the failover follows within {_minutes(failover)}"
+        after, what = (
+            0.0,
+            (
+                f"new jobs will go to {listed(target)}, which is already open."
+                f" Failover will follow within {_minutes(failover)}"
+            ),
+        )
     elif opened is not None and all(one.opened for one in courses):
-        after, what = opened, f"jobs move to {listed(target)} within {_minutes(opened)}"
-        what += f", and the failover follows within {_minutes(failover)}"
+        after, what = opened, f"new jobs will go to {listed(target)} within {_minutes(opened)}"
+        what += f". Failover will follow within {_minutes(failover)}"
     if courses[1].failover is None:
-        what += "; it may need an operator if only the runners fail"
+        what += ". If only the runners fail, you may need to fail over manually"
     return Takeover(failure.name, TakeoverOutcome.AUTOMATIC, what, target, after, failover_after=failover)
 
 
@@ -438,27 +453,27 @@ def _without_failover(present: Present, part: Fleet, pool: Pool, failure: Imagin
     if decision.kind is DecisionKind.PROPOSE:
         return _after_approval(part, pool, failure, decision)
     if not decision.wanted:
-        what = "not known, as GitHub would show neither lost runners nor waiting jobs"
-        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, what, remedy="To alter that, add sentinel_repositories.")
+        what = "arc-monitor may not detect it, because GitHub would show no offline runners or queued jobs"
+        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, what, remedy="To fix this, set sentinel_repositories.")
     lasting = decision.lasting or tuple(one for one in decision.blocks if one.code is BlockCode.CORRELATED)
     if not lasting:
-        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"not known, as {_reason(decision.blocks[0])}")
+        return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"{_UNKNOWN}. {_reason(decision.blocks[0])}")
     main = _main(lasting)
     if found := way_out(part, decision, cycle.assessment, present.situation):
         observes = pool.policy.mode is Mode.OBSERVE and main.code is BlockCode.MODE_OBSERVE
-        why = found.drained or (f"mode {Mode.OBSERVE}" if observes else _reason(main))
+        why = " (observe mode)" if observes and not found.drained else f". {found.drained or _reason(main)}"
         chosen = bool(found.drained) or observes or main.code is BlockCode.PAUSED
-        what = f"no automatic failover ({why})"
-        remedy = f"`arc-monitor {found.command}` would move the jobs to {_called(pool, found.there)}."
+        what = f"there will be no automatic failover{why}"
+        remedy = f"You can fail over to {_called(pool, found.there)} with `arc-monitor {found.command}`."
         outcome = TakeoverOutcome.MANUAL if chosen else TakeoverOutcome.NONE
         return Takeover(failure.name, outcome, what, found.there, remedy=remedy, barred=not chosen)
     if main.code is BlockCode.KILL_SWITCH:
-        return Takeover(failure.name, TakeoverOutcome.MANUAL, f"no cluster takes over: {_reason(main)}")
+        return Takeover(failure.name, TakeoverOutcome.MANUAL, f"{_IMPOSSIBLE}. {_reason(main)}")
     if remedy := change(part, decision):
-        return _nobody(failure, _reason(main), "", f"To alter that, {remedy}.")
+        return _no_takeover(failure, _reason(main), "", remedy)
     lost = _lost(present.fleet, failure)
     standby = next((one for one in pool.members if one.eligible and one.cluster not in lost), None)
-    return _nobody(failure, _reason(main), standby.name if standby else pool.name)
+    return _no_takeover(failure, _reason(main), standby.name if standby else pool.name)
 
 
 def _called(pool: Pool, clusters: tuple[str, ...]) -> str:
@@ -468,24 +483,24 @@ def _called(pool: Pool, clusters: tuple[str, ...]) -> str:
 def _after_approval(part: Fleet, pool: Pool, failure: Imagined, decision: Decision) -> Takeover:
     asking = [name for name in decision.scope if part.pools[name].policy.mode is Mode.PROPOSE]
     if pool.policy.mode is Mode.PROPOSE:
-        why = f"mode {Mode.PROPOSE}"
+        why = " (propose mode)"
     elif decision.blocks:
-        why = _reason(decision.blocks[0])
+        why = f". {_reason(decision.blocks[0])}"
     else:
-        why = f"{listed(asking)} would move too, in mode {Mode.PROPOSE}"
+        why = f". {agreeing(asking, 'is', 'are')} in propose mode and would move too"
     barred = pool.policy.mode is Mode.AUTO and all(block.clears_at is None for block in decision.blocks)
-    what = f"jobs move to {_called(pool, decision.target)} once an operator approves ({why})"
+    what = f"failover to {_called(pool, decision.target)} will need approval{why}"
     return Takeover(failure.name, TakeoverOutcome.APPROVAL, what, decision.target, barred=barred)
 
 
-def _nobody(failure: Imagined, why: str, broken: str, remedy: str = "") -> Takeover:
+def _no_takeover(failure: Imagined, why: str, broken: str, remedy: str = "") -> Takeover:
     """Return that no cluster takes over; ``broken`` is what to repair, if that is the remedy."""
-    remedy = remedy or f"`arc-monitor explain {quoted(broken)}` shows what to repair."
-    return Takeover(failure.name, TakeoverOutcome.NONE, f"no cluster takes over: {why}", remedy=remedy, barred=True)
+    remedy = remedy or f"Run `arc-monitor explain {quoted(broken)}` to see what to fix."
+    return Takeover(failure.name, TakeoverOutcome.NONE, f"{_IMPOSSIBLE}. {why}", remedy=remedy, barred=True)
 
 
 def _reason(block: Block) -> str:
-    """Return a block's reason as a part of a sentence."""
+    """Return a block's reason without the final full stop, which ``Takeover.sentence`` adds."""
     return block.sentence.rstrip(".")
 
 

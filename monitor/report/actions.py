@@ -19,6 +19,7 @@ import msgspec
 
 from monitor.decide.manual import joint_remedy
 from monitor.decide.premise import pause_premise, switch_premise
+from monitor.decide.wording import paused_by
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock
 from monitor.model.request import Verb
@@ -134,7 +135,7 @@ def offers(status: Status) -> tuple[Offer, ...]:
     found += [_approval(status, approval) for approval in approvals(status)]
     found += [
         Offer(
-            inline(f"Automation of {one.pool or 'every pool'} is paused by {one.owner}: {one.reason}"),
+            inline(paused_by(one)),
             (OfferedCommand(f"unpause {quoted(one.pool)}" if one.pool else "unpause", pause_premise(one)),),
         )
         for one in status.pauses
@@ -155,7 +156,7 @@ def _impact(status: Status, pools: Sequence[str]) -> str:
     for incident in open_incidents(status.records.incidents):
         if set(pools).intersection(incident.open_pools):
             longest = incident.impact.longest_wait
-            waited = f" Longest wait: {span(longest)}." if longest else ""
+            waited = f" Longest queue time: {span(longest)}." if longest else ""
             cause = f" Cause: {incident.cause.title}." if incident.cause.title else ""
             return f"{incident_title(incident)}.{waited}{cause}"
     return ""

@@ -8,7 +8,7 @@ from typing import Any
 from rich.console import Group, RenderableType
 from rich.text import Text
 
-from monitor.model.text import ago, duration, plain
+from monitor.model.text import ago, count, duration, plain
 from monitor.model.verdict import Decision, DecisionKind
 from monitor.replay import DecisionChange, ReplayedCycle
 from monitor.report.layout import Listing, date
@@ -23,16 +23,16 @@ _STYLES = {
 
 def replay_table(changes: Sequence[DecisionChange], *, seconds: float, cycles: int) -> RenderableType:
     """Return the changes as a table, with a line for each pool beneath; ``seconds`` is the recording's length."""
-    head = Text(f"{cycles} recorded cycles over {duration(seconds)}", style="bold")
+    head = Text(f"{count(cycles, 'recorded cycle')} over {duration(seconds)}", style="bold")
     if not changes:
-        return Group(head, Text("No decision other than to do nothing, neither then nor now."))
-    listing = Listing("When", "Pool", "Then", "With this policy", "In words")
+        return Group(head, Text("No action was needed, either as recorded or with this policy."))
+    listing = Listing("When", "Pool", "Recorded", "With this policy", "Details")
     for change in changes:
         listing.add(
             Text(date(change.at)),
             Text(plain(change.pool)),
             _short(change.recorded),
-            Text("the same", style="dim") if not change.differs else _short(change.decided),
+            Text("same", style="dim") if not change.differs else _short(change.decided),
             Text("\n".join(plain(step.sentence) for step in _steps_of(change.decided))),
         )
     return Group(head, Text(), listing, Text(), *(Text(line) for line in _tally(changes)))
@@ -73,12 +73,12 @@ def _steps_of(decision: Decision) -> tuple[Decision, ...]:
 
 def _short(decision: Decision | None) -> Text:
     if decision is None:
-        return Text("not watched", style="dim")
+        return Text("not monitored", style="dim")
     return Text("\n").join(_step(step, routine=step is decision.relief) for step in _steps_of(decision))
 
 
 def _step(decision: Decision, *, routine: bool) -> Text:
-    route = f" {', '.join(decision.source)} > {', '.join(decision.target) or 'nowhere'}" if decision.wanted else ""
+    route = f" {', '.join(decision.source)} > {', '.join(decision.target) or 'no target'}" if decision.wanted else ""
     if routine:
         route = f" {', '.join((*decision.source, *decision.target))}"
     blocks = f" ({', '.join(str(block.code) for block in decision.blocks)})" if decision.blocks else ""
@@ -92,13 +92,13 @@ def _tally(changes: Sequence[DecisionChange]) -> list[str]:
         then = sum(change.recorded is not None and change.recorded.kind is DecisionKind.SWITCH for change in mine)
         now = sum(change.decided.kind is DecisionKind.SWITCH for change in mine)
         held = Counter(str(block.code) for change in mine if change.decided.wanted for block in change.decided.blocks)
-        named = "; held by " * bool(held) + ", ".join(f"{code} {count}x" for code, count in held.most_common())
-        lines.append(f"{plain(pool)}: {_times(then)} then, {_times(now)} with this policy{named}")
+        named = "; blocked by " * bool(held) + ", ".join(f"{code} ({times}x)" for code, times in held.most_common())
+        lines.append(f"{plain(pool)}: {_switches(then)} recorded, {_switches(now)} with this policy{named}")
     return lines
 
 
-def _times(count: int) -> str:
-    return "1 switch" if count == 1 else f"{count} switches"
+def _switches(number: int) -> str:
+    return count(number, "switch", "switches")
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,17 +140,17 @@ def imagined_text(
     changes: Sequence[Step], faults: Sequence[str], seen_at: float, now: float, horizon: float
 ) -> RenderableType:
     """Return the steps as a table, with a sentence for each pool beneath."""
-    head = Text(f"If {' and '.join(faults)}", style="bold")
-    listing = Listing("After", "Pool", "Decision", "In words")
+    head = Text(f"Simulating {' and '.join(faults)}", style="bold")
+    listing = Listing("After", "Pool", "Decision", "Details")
     for step in changes:
         decision = step.decision
         for part in _steps_of(decision):
-            words = [part.sentence, *(f"blocked by {block.code}: {block.sentence}" for block in part.blocks)]
+            words = [part.sentence, *(f"Blocked ({block.code}): {block.sentence}" for block in part.blocks)]
             cells = (duration(step.after), step.pool, f"{part.kind.word} {part.code}", "\n".join(words))
             listing.add(*(Text(plain(cell)) for cell in cells))
     last = {step.pool: step.decision for step in changes}
     ends = [Text(f"{plain(pool)}: {_end(decision, horizon)}") for pool, decision in last.items()]
-    foot = Text(f"Based on the recording of {ago(seen_at, now)}; nothing was changed.", style="dim")
+    foot = Text(f"Based on data recorded {ago(seen_at, now)}. Nothing was changed.", style="dim")
     return Group(head, Text(), listing, Text(), *ends, foot)
 
 
@@ -160,14 +160,14 @@ def imagined_data(changes: Sequence[Step]) -> list[dict[str, Any]]:
 
 
 def _end(decision: Decision, horizon: float) -> str:
-    route = f"{', '.join(decision.source)} to {', '.join(decision.target) or 'nowhere'}"
+    route = ", ".join(decision.source) + (f" to {', '.join(decision.target)}" if decision.target else "")
     match decision.kind:
         case DecisionKind.SWITCH:
-            return f"would be moved from {route}"
+            return f"would switch from {route}"
         case DecisionKind.PROPOSE:
-            return f"a move from {route} would be proposed"
+            return f"a switch from {route} would need approval"
         case _ if decision.wanted:
             codes = ", ".join(str(block.code) for block in decision.blocks)
-            return f"a move from {route} would be wanted and blocked by {codes} (looked {duration(horizon)} ahead)"
+            return f"a switch from {route} would be blocked by {codes} (simulated {duration(horizon)})"
         case _:
-            return f"nothing would be moved (looked {duration(horizon)} ahead)"
+            return f"no switch within the simulated {duration(horizon)}"

@@ -10,11 +10,11 @@ from monitor.model.trial import Assumption, Observed, Result, TrialResults
 from monitor.model.urls import GitHubUrl
 
 CLAIMS = {
-    Assumption.WHOLE_LISTS: "The credentials see whole access lists",
+    Assumption.WHOLE_LISTS: "The credentials can read complete access lists",
     Assumption.EMPTY_LIST: "An access list can be emptied and restored",
-    Assumption.PATCH: "A change of visibility keeps the settings that it sends",
-    Assumption.JOBS_FOLLOW: "Jobs follow a changed access list within a minute",
-    Assumption.QUEUED_JOBS_MOVE: "Queued jobs go to a group that opens later",
+    Assumption.PATCH: "Changing a group's visibility preserves its other settings",
+    Assumption.JOBS_FOLLOW: "Access list changes take effect within a minute",
+    Assumption.QUEUED_JOBS_MOVE: "Queued jobs are routed to a group that opens later",
     Assumption.RERUN: "A job without a runner can be cancelled and re-run",
 }
 
@@ -26,21 +26,27 @@ def consequence(observed: Observed, pools: Sequence[Pool]) -> str:
     names = listed([pool.name for pool in pools])
     match observed.assumption:
         case Assumption.WHOLE_LISTS:
-            return f"A failover of {names} may leave hidden repositories behind. Install the App on all repositories."
+            return (
+                f"A failover of {names} may miss repositories that the App can't see. Install it on all repositories."
+            )
         case Assumption.EMPTY_LIST:
             if bare := [pool.name for pool in pools if not pool.canary_repositories]:
-                return f"The groups of {listed(bare)} can't be closed. Set canary_repositories for them."
+                return f"The runner groups of {listed(bare)} can't be closed. Set canary_repositories for them."
             return "Every pool has a canary repository, so no list is emptied. Confirm with arc-monitor drill."
         case Assumption.PATCH:
-            return f"A group that serves all repositories can't be switched. Give the groups of {names} access lists."
+            return f"Groups that are open to all repositories can't be switched. Use selected repositories for {names}."
         case Assumption.JOBS_FOLLOW:
-            return f"After a failover of {names}, jobs stay queued and the target may look stalled. Use mode propose."
+            return (
+                f"After a failover of {names}, jobs will stay queued and the target may look stalled. Use propose mode."
+            )
         case Assumption.QUEUED_JOBS_MOVE:
-            return f"Only new jobs of {names} reach a standby. Cancel and re-run those that were queued before."
+            return f"Only new {names} jobs will reach a standby. Cancel and re-run jobs that were already queued."
         case Assumption.RERUN:
             if automatic := [pool.name for pool in pools if pool.policy.rescue is RescueMode.AUTO]:
-                return f"rescue: auto may cancel runs of {listed(automatic)} and not re-run them. Set rescue: manual."
-            return "arc-monitor stranded --rescue may cancel runs and not re-run them."
+                return (
+                    f"With rescue: auto, {listed(automatic)} runs may be cancelled but not re-run. Set rescue: manual."
+                )
+            return "arc-monitor stranded --rescue may cancel runs without re-running them."
 
 
 def _kind(url: GitHubUrl) -> str:
@@ -57,10 +63,10 @@ def markdown(results: TrialResults, url: GitHubUrl, pools: Sequence[Pool]) -> It
         yield f"- **{observed.result}**: {CLAIMS[observed.assumption]}."
         yield f"  {inline(observed.evidence)}"
         if meaning := consequence(observed, pools):
-            yield f"  For this configuration: {meaning}"
+            yield f"  Impact: {meaning}"
     yield ""
     if not results.leftovers:
-        yield "The scratch group and scale set were removed, and the canary runs were cancelled."
+        yield "The temporary runner group and scale set were removed, and the canary runs were cancelled."
     yield from (f"Not removed: {inline(leftover)}" for leftover in results.leftovers)
 
 

@@ -75,11 +75,11 @@ def named(gate: GateRef, name: str, shapes: Iterable[GroupShape]) -> GroupShape:
     alike = [shape for shape in shapes if shape.name.casefold() == name.casefold()]
     found = sorted((shape for shape in alike if shape.name == name), key=lambda shape: shape.inherited)
     if not found:
-        hint = f"; GitHub spells it {alike[0].name}, and so must the configuration" if alike else ""
-        raise Refused("gate-unknown", f"there is no runner group {name} in {gate.organization}{hint}")
+        hint = f" Names are case-sensitive here. Did you mean {alike[0].name}?" if alike else ""
+        raise Refused("gate-unknown", f"Runner group {name} not found in {gate.organization}.{hint}")
     if found[0].inherited:
         whose = f"{gate.organization}/{name}"
-        raise Refused("gate-inherited", f"runner group {whose} belongs to the enterprise and can't be changed here")
+        raise Refused("gate-inherited", f"Runner group {whose} is managed by the enterprise and can't be changed here.")
     return found[0]
 
 
@@ -90,7 +90,7 @@ async def _whole(
         group = shape.value()
     except ValueError:
         whose = f"{gate.organization}/{shape.name}"
-        raise Refused("gate-unknown", f"runner group {whose} has an unknown visibility") from None
+        raise Refused("gate-unknown", f"Runner group {whose} has an unsupported visibility setting.") from None
     if group.visibility is not Visibility.SELECTED:
         return group, frozenset()
     # Read the list last: the write that replaces it follows at once, so that others have little time for changes.
@@ -124,7 +124,9 @@ class GateBase:
         try:
             return self._clients[gate.connection]
         except KeyError:
-            raise Refused("gate-unknown", f"there is no connection {gate.connection} for {gate}") from None
+            raise Refused(
+                "gate-unknown", f"GitHub connection {gate.connection} is not configured, but {gate} needs it."
+            ) from None
 
 
 def no_edits(before: GateImage, after: GateImage, access: Access) -> tuple[str, ...]:

@@ -22,6 +22,7 @@ from monitor.model.fleet import GateRef
 from monitor.model.github import Repository, Visibility
 from monitor.model.ports import Call
 from monitor.model.switch import Access, GateImage
+from monitor.model.text import count
 from monitor.model.verdict import GateState
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.access_lists import sees_whole
@@ -51,7 +52,11 @@ def open_calls(image: GateImage, access: Access) -> tuple[Call, ...]:
     added = {repository.id for repository in access.repositories} - listed
     if not added:
         return ()
-    return _write(image, listed | added, f"give {len(added)} more repositories access to {image.gate.group}")
+    return _write(
+        image,
+        listed | added,
+        f"give {count(len(added), 'more repository', 'more repositories')} access to {image.gate.group}",
+    )
 
 
 def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tuple[Call, ...]:
@@ -67,14 +72,18 @@ def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tupl
     kept = {repository.id for repository in known} - without(known, canary)
     if image.visibility is not Visibility.SELECTED:
         settings = _Settings.of(image, Visibility.SELECTED)
-        why = f"shut {image.gate.group}: from {image.visibility} to a list"
-        return _patch(image, settings, why), *_write(image, kept, f"keep {len(kept)} canaries in {image.gate.group}")
+        why = f"close {image.gate.group}: change visibility from {image.visibility} to selected"
+        keep = f"keep {count(len(kept), 'canary repository', 'canary repositories')} in {image.gate.group}"
+        return _patch(image, settings, why), *_write(image, kept, keep)
     listed = {repository.id for repository in image.repositories}
     served = {repository.id for repository in access.repositories}
     wanted = kept if access.visibility is not Visibility.SELECTED else (listed - served) | kept
     if wanted == listed:
         return ()
-    why = f"shut {image.gate.group}: remove {len(listed - wanted)} repositories, keep {len(wanted)}"
+    why = (
+        f"close {image.gate.group}: remove {count(len(listed - wanted), 'repository', 'repositories')},"
+        f" keep {len(wanted)}"
+    )
     return _write(image, wanted, why)
 
 
@@ -98,10 +107,10 @@ def restore_calls(image: GateImage, before: GateImage, access: Access | None = N
         # With ``access``, the next reading would take this precaution for a change by others, and keep it.
         narrow = replace(narrow, allows_public_repositories=False)
     ids = {repository.id for repository in before.repositories}
-    why = f"restore the list of {image.gate.group}: {len(ids)} entries"
+    why = f"restore the access list of {image.gate.group} ({count(len(ids), 'entry', 'entries')})"
     emptied = replace(image, repositories=())
     if narrow != now:
-        calls.append(_patch(image, narrow, f"narrow {image.gate.group} to its previous settings"))
+        calls.append(_patch(image, narrow, f"restrict {image.gate.group} to its previous settings"))
     if has_list and (narrow != now or ids != {repository.id for repository in image.repositories}):
         calls += _write(image if narrow == now else emptied, ids, why)
     if narrow != then:
@@ -137,10 +146,10 @@ def edits(before: GateImage, after: GateImage, access: Access) -> tuple[str, ...
     if before.visibility is after.visibility is Visibility.SELECTED and access.visibility is Visibility.SELECTED:
         ours = {repository.id for repository in access.repositories}
         then, now = ({one for one in image.repositories if one.id not in ours} for image in (before, after))
-        found += [f"kept a change by others: {_names(now - then)} added"] if now - then else []
-        found += [f"kept a change by others: {_names(then - now)} removed"] if then - now else []
+        found += [f"Kept an external change: {_names(now - then)} added."] if now - then else []
+        found += [f"Kept an external change: {_names(then - now)} removed."] if then - now else []
     if _Settings.of(before, after.visibility) != _Settings.of(after):
-        found.append("kept a change by others: the group's settings")
+        found.append("Kept an external change to the group's settings.")
     return tuple(found)
 
 

@@ -47,8 +47,8 @@ def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tupl
         return ()
     raise Refused(
         "last-open",
-        f"{gate.holder}'s variable {gate.variable} names {gate.scale_set} and can't be empty: shut it by"
-        " opening another member of the pool",
+        f"Variable {gate.variable} in {gate.holder} is set to {gate.scale_set} and can't be empty."
+        " Switch the pool to another cluster instead.",
     )
 
 
@@ -82,7 +82,7 @@ class RunsOnVariable(GateBase):
         try:
             variable = reply.data.variable()
         except ValueError:
-            raise Refused("gate-unknown", f"{gate} has an unknown visibility") from None
+            raise Refused("gate-unknown", f"{gate} has an unsupported visibility setting.") from None
         return bare_image(gate, at, variable=variable)
 
 
@@ -93,7 +93,7 @@ def _names_it(image: GateImage) -> bool:
 
 def _variable(image: GateImage) -> Variable:
     if image.variable is None:
-        raise Refused("gate-unknown", f"the variable of {image.gate} was not read")
+        raise Refused("gate-unknown", f"The value of {image.gate} hasn't been read.")
     return image.variable
 
 

@@ -16,6 +16,7 @@ from monitor.model.errors import Permanent, Refused
 from monitor.model.fleet import GateRef
 from monitor.model.ports import Call
 from monitor.model.switch import Access, GateImage, Placement
+from monitor.model.text import count
 from monitor.model.verdict import GateState
 from monitor.observe.github.actions_service import ActionsService
 
@@ -50,17 +51,24 @@ def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tupl
     gate, place = image.gate, _placement(image)
     let_in = serving_ids(place.parking_visibility, place.parking_repositories, canary)
     if let_in is None or let_in:
-        who = f"{place.parking_visibility} repositories" if let_in is None else f"{len(let_in)} repositories"
-        raise Refused("parking-serves", f"parking group {gate.parking_group} serves {who}; it must serve only canaries")
+        who = (
+            f"{place.parking_visibility} repositories"
+            if let_in is None
+            else count(len(let_in), "repository", "repositories")
+        )
+        raise Refused(
+            "parking-serves",
+            f"Parking group {gate.parking_group} is open to {who}. Only canary repositories may have access.",
+        )
     if place.parked:
         return ()
     if place.twin is not None:
         raise Refused(
             "parking-taken",
-            f"parking group {gate.parking_group} has another scale set {gate.scale_set} (id {place.twin}), and GitHub"
-            " allows each name once per group; delete that scale set if it is unused",
+            f"Parking group {gate.parking_group} already has a scale set named {gate.scale_set} (ID"
+            f" {place.twin}). Names must be unique in a group, so delete that one if it is unused.",
         )
-    return (_move(image, place.parking_id, f"to {gate.parking_group}, which serves no repository"),)
+    return (_move(image, place.parking_id, f"to the parking group {gate.parking_group}"),)
 
 
 def restore_calls(image: GateImage, before: GateImage, access: Access | None = None) -> tuple[Call, ...]:
@@ -124,28 +132,28 @@ class ScaleSetGroup(GateBase):
         scale_set, _, tail = call.path.removeprefix(PATH).partition("/")
         group = (call.body or {}).get("runnerGroupId")
         if call.method != "PATCH" or tail or not scale_set.isdigit() or not isinstance(group, int):
-            raise Permanent(f"{call} does not move a scale set")
+            raise Permanent(f"{call} is not a valid request to move a scale set.")
         return await self._client(gate).service.move(int(scale_set), group)
 
 
 def _missing(gate: GateRef) -> Refused:
     return Refused(
         "gate-unknown",
-        f"there is no scale set {gate.scale_set} in runner group {gate.group}, nor in {gate.parking_group}: it"
-        " was deleted or moved to another group",
+        f"Scale set {gate.scale_set} not found in runner group {gate.group} or {gate.parking_group}."
+        " It was deleted or moved to another group.",
     )
 
 
 async def _group_id(service: ActionsService, name: str) -> int:
     group = await service.group(name, fresh=True)
     if group is None:
-        raise Refused("gate-unknown", f"the Actions service has no runner group {name}")
+        raise Refused("gate-unknown", f"Runner group {name} not found in the Actions service.")
     return group.id
 
 
 def _placement(image: GateImage) -> Placement:
     if image.placement is None:
-        raise Refused("gate-unknown", f"the placement of {image.gate} was not read")
+        raise Refused("gate-unknown", f"The runner group of {image.gate} hasn't been read.")
     return image.placement
 
 
