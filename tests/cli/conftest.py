@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator
 
 import pytest
-from cli.site import Said, Served, new_world
+from cli.site import CommandResult, Served, new_world
 
 from monitor.cli import main as root
 
@@ -16,11 +16,11 @@ def served() -> Iterator[Served]:
 
 
 @pytest.fixture
-def here(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> Callable[..., Said]:
+def here(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> Callable[..., CommandResult]:
     """Run ``arc-monitor`` through its own entry point, in this process: the same road, started sooner."""
     monkeypatch.setenv("COLUMNS", "110")
 
-    def run(*arguments: str) -> Said:
+    def run(*arguments: str) -> CommandResult:
         monkeypatch.setattr("sys.argv", ["arc-monitor", *arguments])
         capsys.readouterr()
         try:
@@ -30,6 +30,6 @@ def here(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) ->
             code = error.code if isinstance(error.code, int) else 1
         out, err = capsys.readouterr()
         assert "Traceback" not in err
-        return Said(code, out, err)
+        return CommandResult(code, out, err)
 
     return run

@@ -80,7 +80,7 @@ class Gatekeeper:
     """GitHub's door with rules before it; counts every write that came.
 
     Attributes:
-        witness: is told of each write as it comes, before anything becomes of it.
+        witness: is called for each write before it is handled.
     """
 
     def __init__(self, app: Any) -> None:
@@ -113,8 +113,8 @@ class Gatekeeper:
 
     @staticmethod
     async def _answer(rule: Rule, send: Any) -> None:
-        told = {"content-type": rule.kind, **rule.headers}
-        headers = [(name.encode(), value.encode()) for name, value in told.items()]
+        extra = {"content-type": rule.kind, **rule.headers}
+        headers = [(name.encode(), value.encode()) for name, value in extra.items()]
         await send({"type": "http.response.start", "status": rule.status, "headers": headers})
         await send({"type": "http.response.body", "body": rule.body.encode()})
 
@@ -284,7 +284,7 @@ class Site:
             status = self.status()
             return None if status is None else look(status)
 
-        return poll(ask, self.told, within)
+        return poll(ask, self.diagnostics, within)
 
     def later(self, readings: int = 6) -> StatusDocument:
         """The status once that many more cycles have ended, each with the world as it is now."""
@@ -295,12 +295,12 @@ class Site:
 
     def ready(self) -> StatusDocument:
         """Wait until everything is read, healthy and proven ready."""
-        return self.until(all_well)
+        return self.until(all_healthy)
 
-    def told(self) -> str:
-        """What the daemon tells, for a failing test."""
+    def diagnostics(self) -> str:
+        """Return the daemon's state and log, for a failing test."""
         status = self.status()
-        log = "\n".join((self.daemon.said() if self.daemon else "").splitlines()[-15:])
+        log = "\n".join((self.daemon.output() if self.daemon else "").splitlines()[-15:])
         if status is None:
             return f"no status\n{log}"
         lines = [f"{status.headline.title}: {status.headline.sentence}"]
@@ -316,13 +316,13 @@ class Site:
             ]
         return "\n".join([*lines, log])
 
-    def run(self, *arguments: str, **more: Any) -> "Said":
+    def run(self, *arguments: str, **more: Any) -> "CommandResult":
         """An ``arc-monitor`` command on this configuration, in a process of its own."""
         return arc_monitor(*arguments, "--config", str(self.config), **more)
 
 
 @dataclass(frozen=True)
-class Said:
+class CommandResult:
     """How a command ended and what it wrote."""
 
     code: int
@@ -339,7 +339,7 @@ class Said:
 
 def arc_monitor(
     *arguments: str, cwd: Path | None = None, given: str = "", env: Mapping[str, str] | None = None
-) -> Said:
+) -> CommandResult:
     """Run ``arc-monitor`` as a person would."""
     done = subprocess.run(
         [sys.executable, "-m", "monitor", *arguments],
@@ -352,7 +352,7 @@ def arc_monitor(
         check=False,
     )
     assert "Traceback" not in done.stderr, done.stderr
-    return Said(done.returncode, done.stdout, done.stderr)
+    return CommandResult(done.returncode, done.stdout, done.stderr)
 
 
 class Process:
@@ -383,10 +383,10 @@ class Process:
     def ended(self) -> bool:
         return self._process.poll() is not None
 
-    def said(self) -> str:
+    def output(self) -> str:
         return self.log.read_text(encoding="utf-8")
 
-    def tell(self, number: signal.Signals) -> None:
+    def send_signal(self, number: signal.Signals) -> None:
         self._process.send_signal(number)
 
     def wait(self) -> int:
@@ -401,7 +401,7 @@ class Process:
     def end(self, number: signal.Signals = signal.SIGTERM) -> int:
         """Stop it, and its exit status; it is killed, and the test fails, when it does not stop."""
         if not self.ended:
-            self.tell(number)
+            self.send_signal(number)
         try:
             return self.wait()
         except subprocess.TimeoutExpired:
@@ -441,24 +441,24 @@ def new_world(pools: tuple[str, ...] = POOLS) -> Iterator[Served]:
         served.stop()
 
 
-def poll(look: Callable[[], T | None], told: Callable[[], str] = str, within: float = TIMEOUT) -> T:
-    """Ask until there is an answer; fails with what is ``told`` when the time is over."""
+def poll(look: Callable[[], T | None], describe: Callable[[], str] = str, within: float = TIMEOUT) -> T:
+    """Ask until there is an answer; on timeout, fail with ``describe()``."""
     deadline = time.monotonic() + within
     while True:
         found = look()
         if found:
             return found
-        assert time.monotonic() < deadline, told()
+        assert time.monotonic() < deadline, describe()
         time.sleep(LOOK_EVERY)
 
 
-def granted(ask: Callable[..., Said], *arguments: str) -> Said:
+def granted(ask: Callable[..., CommandResult], *arguments: str) -> CommandResult:
     """Ask again for as long as it is refused: readiness is judged anew all the time, and asked at any moment of it."""
     deadline = time.monotonic() + TIMEOUT
-    said = ask(*arguments)
-    while said.code == Exit.REFUSED and time.monotonic() < deadline:
-        said = ask(*arguments)
-    return said
+    result = ask(*arguments)
+    while result.code == Exit.REFUSED and time.monotonic() < deadline:
+        result = ask(*arguments)
+    return result
 
 
 def other(served: Served) -> str:
@@ -483,8 +483,12 @@ def codes(status: StatusDocument) -> set[str]:
     return {finding.code for verdict in verdicts for finding in verdict.findings}
 
 
-def all_well(status: StatusDocument) -> StatusDocument | None:
+def all_healthy(status: StatusDocument) -> StatusDocument | None:
     """Every gate is known, every member healthy, every standby ready, and the daemon leads."""
-    well = all(member.actual in {"open", "shut"} and member.verdict.health == "healthy" for member in members(status))
+    healthy = all(
+        member.actual in {"open", "shut"} and member.verdict.health == "healthy" for member in members(status)
+    )
     ready = all(check.passed for member in members(status) if member.cluster == AWAY for check in member.checks)
-    return status if status.leader and well and ready and all(one.epoch is not None for one in status.pools) else None
+    return (
+        status if status.leader and healthy and ready and all(one.epoch is not None for one in status.pools) else None
+    )

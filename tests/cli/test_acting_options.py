@@ -22,12 +22,12 @@ def options(command: str) -> set[str]:
 
 
 @pytest.mark.parametrize("command", ACTING)
-def test_it_can_be_rehearsed_asks_first_and_answers_programs(command: str) -> None:
+def test_command_supports_dry_run_confirmation_and_json(command: str) -> None:
     assert {"--dry-run", "--yes", "--output", "--config"} <= options(command)
 
 
 @pytest.mark.parametrize("command", sorted(map(str, SENDS_NOTHING)))
-def test_what_sends_nothing_answers_programs_too(command: str) -> None:
+def test_command_without_github_writes_supports_json(command: str) -> None:
     assert {"--output", "--config"} <= options(command)
 
 

@@ -15,9 +15,9 @@ async def test_releasing_memory_has_no_side_effect() -> None:
 
 @pytest.mark.skipif(platform.libc_ver()[0] != "glibc", reason="another C library than glibc")
 @pytest.mark.parametrize("name", ["mallopt", "malloc_trim"])
-def test_glibc_has_what_is_called(name: str) -> None:
+def test_glibc_has_the_required_functions(name: str) -> None:
     assert process._function(name) is not None
 
 
-def test_a_library_without_it_is_none() -> None:
+def test_missing_library_function_returns_none() -> None:
     assert process._function("no_such_function_anywhere") is None

@@ -1,4 +1,4 @@
-"""``arc-monitor check`` on a world over HTTP: what is well passes, and each broken thing is named with what to do."""
+"""``arc-monitor check`` on a world over HTTP: a healthy setup passes, and each problem is reported with its fix."""
 
 import json
 import socket
@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 
 import pytest
 import yaml
-from cli.site import AWAY, HOME, Said, Served, Site, new_site, poll
+from cli.site import AWAY, HOME, CommandResult, Served, Site, new_site, poll
 
 from monitor.cli.check_facts.cluster import _rights
 from monitor.cli.options import Exit
@@ -49,13 +49,13 @@ def _listens(world: Any) -> bool:
 
 
 @pytest.fixture
-def check(site: Site, here: Callable[..., Said]) -> Callable[..., tuple[int, dict[Key, dict[str, Any]]]]:
+def check(site: Site, here: Callable[..., CommandResult]) -> Callable[..., tuple[int, dict[Key, dict[str, Any]]]]:
     """Run the check; its exit status, and its rows by area and check."""
 
     def run() -> tuple[int, dict[Key, dict[str, Any]]]:
         site.write()
-        said = here("check", "-o", "json", "--config", str(site.config))
-        return said.code, {(row["area"], row["check"]): row for row in json.loads(said.out)["checks"]}
+        output = here("check", "-o", "json", "--config", str(site.config))
+        return output.code, {(row["area"], row["check"]): row for row in json.loads(output.out)["checks"]}
 
     return run
 
@@ -67,7 +67,7 @@ def bad(rows: dict[Key, dict[str, Any]]) -> dict[Key, str]:
     return {key: row["result"] for key, row in rows.items() if row["result"] != "pass"}
 
 
-def test_a_world_that_is_well_passes_and_nothing_is_written(site: Site, served: Served, check: Check) -> None:
+def test_healthy_setup_passes_without_writes(site: Site, served: Served, check: Check) -> None:
     site.document["github"]["acme"]["actions_service"] = True
     landed = served.do(lambda world: len(world.github.landed))
     code, rows = check()
@@ -138,8 +138,8 @@ CANARIES: dict[str, tuple[str | None, bool, tuple[str, str], str]] = {
 
 @pytest.mark.unlike_github  # its description, as far as it is kept for tests, leaves the contents of repositories out
 @pytest.mark.parametrize("name", CANARIES)
-def test_a_canary_workflow_is_looked_at_and_not_run(site: Site, served: Served, check: Check, name: str) -> None:
-    text, disabled, results, told = CANARIES[name]
+def test_canary_workflow_is_checked_but_not_run(site: Site, served: Served, check: Check, name: str) -> None:
+    text, disabled, results, expected = CANARIES[name]
     repository, full_name = CANARY, f"acme/{CANARY}"
     site.document["pools"]["linux"]["canary_workflow"] = f"{repository}/try.yaml@main"
     jobs = served.do(lambda world: len(world.jobs.all()))
@@ -153,7 +153,7 @@ def test_a_canary_workflow_is_looked_at_and_not_run(site: Site, served: Served, 
         del site.document["pools"]["linux"]["canary_workflow"]
     seen = {what: rows["pool linux", f"canary {what}"] for what in ("workflow", "inputs", "permission")}
     assert (seen["workflow"]["result"], seen["inputs"]["result"]) == results
-    assert told in seen["inputs"]["text"]
+    assert expected in seen["inputs"]["text"]
     assert seen["permission"]["result"] == "unknown", "GitHub does not show the permissions of this token"
     assert all(row["hint"] for row in seen.values() if row["result"] != "pass")
     assert ("pool gpu", "canary workflow") not in rows
@@ -217,7 +217,7 @@ BROKEN: dict[str, tuple[Break, dict[Key, str], str]] = {
 
 
 @pytest.mark.parametrize("name", BROKEN)
-def test_one_broken_thing_is_one_row_with_a_way_out(name: str, site: Site, check: Check) -> None:
+def test_each_problem_is_one_row_with_a_fix(name: str, site: Site, check: Check) -> None:
     breaks, wanted, hint = BROKEN[name]
     with breaks(site):
         code, rows = check()
@@ -229,7 +229,7 @@ def test_one_broken_thing_is_one_row_with_a_way_out(name: str, site: Site, check
 @pytest.mark.parametrize(
     "breaks", [fault("api_unreachable", cluster=HOME), fault("api_slow", cluster=HOME, seconds=8.0)]
 )
-def test_a_dead_cluster_takes_no_row_from_the_others(breaks: Break, site: Site, check: Check) -> None:
+def test_unreachable_cluster_does_not_hide_other_rows(breaks: Break, site: Site, check: Check) -> None:
     with breaks(site):
         code, rows = check()
     assert code == Exit.CHECK_FAILED
@@ -240,7 +240,7 @@ def test_a_dead_cluster_takes_no_row_from_the_others(breaks: Break, site: Site, 
     assert rows["member linux@us-east", "listener"]["result"] == "pass"
 
 
-def test_credentials_that_a_cluster_refuses_are_no_dead_cluster(check: Check, served: Served) -> None:
+def test_rejected_credentials_are_not_an_outage(check: Check, served: Served) -> None:
     with served.fault("api_unauthorised", cluster=HOME):
         _, rows = check()
     assert "401" in rows[f"cluster {HOME}", "reachable"]["text"]
@@ -255,9 +255,7 @@ def test_credentials_that_a_cluster_refuses_are_no_dead_cluster(check: Check, se
         (fault("github_truncated_json"), "unknown"),
     ],
 )
-def test_a_github_that_does_not_answer_leaves_the_clusters_their_rows(
-    breaks: Break, result: str, site: Site, check: Check
-) -> None:
+def test_unreachable_github_does_not_hide_cluster_rows(breaks: Break, result: str, site: Site, check: Check) -> None:
     site.document["github"]["acme"]["actions_service"] = True
     with breaks(site):
         code, rows = check()
@@ -268,8 +266,8 @@ def test_a_github_that_does_not_answer_leaves_the_clusters_their_rows(
     assert code == (Exit.CHECK_FAILED if "fail" in {row["result"] for row in rows.values()} else Exit.CHECK_UNKNOWN)
 
 
-def test_everything_is_dead_and_the_table_is_whole(site: Site, check: Check) -> None:
-    well = set(check()[1])
+def test_table_is_complete_when_everything_is_down(site: Site, check: Check) -> None:
+    baseline = set(check()[1])
     site.document["alertmanager"] = {"urls": ["http://127.0.0.1:9"]}
     with ExitStack() as stack:
         for breaks in (
@@ -281,7 +279,7 @@ def test_everything_is_dead_and_the_table_is_whole(site: Site, check: Check) -> 
             stack.enter_context(breaks(site))
         code, rows = check()
     assert code == Exit.CHECK_FAILED
-    assert {area for area, _ in rows} >= {area for area, _ in well} - {"fleet"}
+    assert {area for area, _ in rows} >= {area for area, _ in baseline} - {"fleet"}
     assert rows["surroundings", "Alertmanager http://127.0.0.1:9"]["result"] == "fail"
     assert rows["surroundings", "store"]["result"] == "pass"
     assert all(row["text"] for row in rows.values())
@@ -308,14 +306,14 @@ def test_a_failing_actions_service_is_reported(site: Site, check: Check) -> None
 
 
 def test_tokens_and_a_certificate_that_a_daemon_could_not_use(site: Site, check: Check) -> None:
-    for web, told in (
+    for web, expected in (
         ({"token_file": "nowhere"}, "web token file"),
         ({"tls": {"cert_file": "nowhere", "key_file": "nowhere"}}, "certificate"),
     ):
         site.document["web"] = {"listen": f"127.0.0.1:{site.port}", **web}
         _, rows = check()
         row = rows["surroundings", "web address"]
-        assert (row["result"], row["text"].startswith(told)) == ("fail", True)
+        assert (row["result"], row["text"].startswith(expected)) == ("fail", True)
         assert "web.token_file and web.tls" in row["hint"]
 
 
@@ -332,25 +330,25 @@ def test_a_store_that_can_not_be_written(site: Site, check: Check) -> None:
     assert rows["surroundings", "store"]["result"] == "fail"
 
 
-def test_output_is_a_table_or_yaml(site: Site, here: Callable[..., Said]) -> None:
+def test_output_is_a_table_or_yaml(site: Site, here: Callable[..., CommandResult]) -> None:
     with site.served.fault("api_forbidden", cluster=HOME, resource="events"):
-        told = here("check", "--config", str(site.config))
+        table = here("check", "--config", str(site.config))
         data = yaml.safe_load(here("check", "-o", "yaml", "--config", str(site.config)).out)
-    assert told.code == Exit.CHECK_FAILED
-    lines = told.out.splitlines()
+    assert table.code == Exit.CHECK_FAILED
+    lines = table.out.splitlines()
     assert any(line.startswith("fail") and "list events" in line for line in lines)
     failed = [line for line in lines if line.startswith("fail")]
     assert f" {len(failed)} failed, 0 unknown" in lines[-1]
     assert data["result"] == "fail"
     assert data["counts"]["fail"] == sum(row["result"] == "fail" for row in data["checks"])
-    assert told.err == ""
+    assert table.err == ""
 
 
-def test_a_configuration_that_is_wrong_is_told_as_ever(tmp_path: Path, here: Callable[..., Said]) -> None:
+def test_invalid_configuration_is_reported(tmp_path: Path, here: Callable[..., CommandResult]) -> None:
     (tmp_path / "config.yaml").write_text("pools: 3\n")
-    said = here("check", "--config", str(tmp_path / "config.yaml"))
-    assert said.code == Exit.ERROR
-    assert "config.yaml:1" in said.err
+    output = here("check", "--config", str(tmp_path / "config.yaml"))
+    assert output.code == Exit.ERROR
+    assert "config.yaml:1" in output.err
 
 
 @pytest.mark.parametrize(
@@ -362,6 +360,6 @@ def test_a_configuration_that_is_wrong_is_told_as_ever(tmp_path: Path, here: Cal
         (ClusterAccess("x", controller_namespace="arc", runner_namespaces=("arc",)), ["arc"]),
     ],
 )
-def test_pods_are_asked_for_where_listeners_and_where_runners_are(access: ClusterAccess, namespaces: list[str]) -> None:
+def test_pod_permissions_cover_listener_and_runner_namespaces(access: ClusterAccess, namespaces: list[str]) -> None:
     asked = [right for right in _rights(access, home="arc") if (right.verb, right.resource) == ("list", "pods")]
     assert [right.namespace for right in asked] == namespaces

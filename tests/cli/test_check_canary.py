@@ -1,4 +1,4 @@
-"""Whether we may run a canary workflow, from what GitHub tells of a token."""
+"""Check the permission to run a canary workflow, based on what GitHub reports about a token."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -17,19 +17,19 @@ from typing import Any
 import httpx
 import pytest
 import yaml
-from cli.site import AWAY, HOME, TIMEOUT, UNHURRIED, Said, Served, Site, granted, new_site, poll
+from cli.site import AWAY, HOME, TIMEOUT, UNHURRIED, CommandResult, Served, Site, granted, new_site, poll
 
 from monitor.cli.options import Exit
 from monitor.report.document.schema import StatusDocument
 from monitor.sim.server import held_port
 from monitor.store.sqlite_file import APPLICATION_ID
 
-Here = Callable[..., Said]
+Here = Callable[..., CommandResult]
 
 
 @pytest.fixture(scope="module")
 def site(served: Served, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """A daemon that sees everything well and ready; tests leave it so."""
+    """A daemon that sees everything healthy and ready; tests restore that state."""
     with new_site(tmp_path_factory.mktemp("site"), served, timing=UNHURRIED) as one:
         one.start()
         one.ready()
@@ -51,10 +51,10 @@ def alone(served: Served, tmp_path: Path, here: Here) -> Iterator[tuple[Site, He
 
 
 def test_status_shows_every_pool_and_cluster(ask: Here, site: Site) -> None:
-    said = ask("status", "--long")
-    assert (said.code, said.err) == (0, "")
+    result = ask("status", "--long")
+    assert (result.code, result.err) == (0, "")
     for word in ("Pool linux", "Pool gpu", HOME, AWAY, "Wanted", "Actual", "leader"):
-        assert word in said.out
+        assert word in result.out
     lines = ask("status").out.splitlines()
     assert [sum(line.startswith(f"{name} ") for line in lines) for name in ("linux", "gpu")] == [1, 1]
     assert site.store.exists()
@@ -79,36 +79,36 @@ def test_any_width_and_no_colour_break_nothing(
 ) -> None:
     monkeypatch.setenv("COLUMNS", columns)
     monkeypatch.setenv("NO_COLOR", "1")
-    said = ask(*command)
-    assert (said.code in {0, Exit.UNHEALTHY}, said.err) == (True, "")
-    assert "\x1b" not in said.out
+    result = ask(*command)
+    assert (result.code in {0, Exit.UNHEALTHY}, result.err) == (True, "")
+    assert "\x1b" not in result.out
 
 
 @pytest.mark.parametrize("subject", ["linux", f"linux@{HOME}", AWAY, "eu", "acme", "arc-monitor"], ids=str)
 def test_explain_answers_for_everything_that_has_a_name(ask: Here, subject: str) -> None:
-    said = ask("explain", subject)
+    result = ask("explain", subject)
     data = ask("explain", subject, "-o", "json")
-    assert subject in said.out
-    assert (said.err, data.err) == ("", "")
+    assert subject in result.out
+    assert (result.err, data.err) == ("", "")
     verdicts = json.loads(data.out)["verdicts"]
     assert verdicts
-    well = all(one["health"] == "healthy" for one in verdicts.values())
-    assert data.code == (Exit.OK if well else Exit.UNHEALTHY)
+    healthy = all(one["health"] == "healthy" for one in verdicts.values())
+    assert data.code == (Exit.OK if healthy else Exit.UNHEALTHY)
 
 
 def test_explain_has_a_status_for_what_is_not_healthy(ask: Here, served: Served, site: Site) -> None:
     with served.rule("actions/runner-groups", 500):
         site.until(lambda status: status.github[0].verdict.health != "healthy" or None)
-        said = ask("explain", "acme", "--url", site.url)
-        assert said.code == Exit.UNHEALTHY
-        assert "500" in said.out
+        result = ask("explain", "acme", "--url", site.url)
+        assert result.code == Exit.UNHEALTHY
+        assert "500" in result.out
     site.until(lambda status: status.github[0].verdict.health == "healthy" or None)
 
 
 def test_an_unknown_name_is_answered_with_the_known_ones(ask: Here) -> None:
-    said = ask("explain", "nix")
-    assert said.code == Exit.ERROR
-    assert all(name in said.line for name in ("'nix'", "linux", "gpu", HOME, "eu", "acme", "arc-monitor"))
+    result = ask("explain", "nix")
+    assert result.code == Exit.ERROR
+    assert all(name in result.line for name in ("'nix'", "linux", "gpu", HOME, "eu", "acme", "arc-monitor"))
     assert "linux, gpu" in ask("history", "nix").line
     assert "arc-monitor history" in ask("report", "s-1").line
 
@@ -135,22 +135,22 @@ REFUSED = {
 
 
 @pytest.mark.parametrize(("command", "code"), REFUSED.items(), ids=[" ".join(command) for command in REFUSED])
-def test_what_a_guard_refuses_is_one_line_with_its_name(ask: Here, command: tuple[str, ...], code: str) -> None:
-    said = ask(*command)
-    assert (said.code, said.out) == (Exit.REFUSED, "")
-    assert said.line.startswith(f"arc-monitor: refused ({code}): ")
+def test_refusal_is_one_line_with_its_code(ask: Here, command: tuple[str, ...], code: str) -> None:
+    result = ask(*command)
+    assert (result.code, result.out) == (Exit.REFUSED, "")
+    assert result.line.startswith(f"arc-monitor: refused ({code}): ")
 
 
 def test_a_refusal_is_data_too(ask: Here) -> None:
-    said = ask("deny", "p-1", "-o", "json")
-    assert (said.code, said.err) == (Exit.REFUSED, "")
-    answer = json.loads(said.out)
+    result = ask("deny", "p-1", "-o", "json")
+    assert (result.code, result.err) == (Exit.REFUSED, "")
+    answer = json.loads(result.out)
     assert (answer["state"], answer["code"]) == ("refused", "unknown-proposal")
 
 
-def test_a_pause_of_every_pool_is_asked_about(site: Site) -> None:
-    said = site.run("pause", "--reason", "x", given="n\n")
-    assert (said.code, "not-confirmed" in said.err) == (Exit.REFUSED, True)
+def test_pausing_all_pools_needs_confirmation(site: Site) -> None:
+    result = site.run("pause", "--reason", "x", given="n\n")
+    assert (result.code, "not-confirmed" in result.err) == (Exit.REFUSED, True)
 
 
 def test_a_pause_is_kept_shown_and_lifted(ask: Here, site: Site) -> None:
@@ -165,51 +165,51 @@ def test_a_pause_is_kept_shown_and_lifted(ask: Here, site: Site) -> None:
 
 def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(ask: Here, served: Served) -> None:
     before = list(served.door.writes)
-    said = granted(ask, "switchover", "linux", "--to", AWAY, "--dry-run")
-    assert (said.code, said.err) == (0, "")
+    result = granted(ask, "switchover", "linux", "--to", AWAY, "--dry-run")
+    assert (result.code, result.err) == (0, "")
     calls = re.findall(
-        r"^  (PUT /orgs/acme/actions/runner-groups/\d+/repositories)  (\{.*?\})  #", said.out, re.MULTILINE
+        r"^  (PUT /orgs/acme/actions/runner-groups/\d+/repositories)  (\{.*?\})  #", result.out, re.MULTILINE
     )
     assert len(calls) == 2
     assert [list(json.loads(body)) for _, body in calls] == [["selected_repository_ids"]] * 2
-    assert "linux, gpu" in said.out, "pools that share a gate move too, and are named"
+    assert "linux, gpu" in result.out, "pools that share a gate move too, and are named"
     assert served.door.writes == before
 
 
 @pytest.mark.parametrize(
-    ("answer", "told"), [("n\n", "nothing was changed"), ("", "--yes")], ids=["no", "nobody there"]
+    ("answer", "expected"), [("n\n", "nothing was changed"), ("", "--yes")], ids=["no", "no input"]
 )
-def test_without_a_yes_nothing_is_sent(site: Site, served: Served, answer: str, told: str) -> None:
+def test_without_a_yes_nothing_is_sent(site: Site, served: Served, answer: str, expected: str) -> None:
     before = list(served.door.writes)
-    said = site.run("switchover", "linux", "--to", AWAY, given=answer)
-    assert said.code == Exit.REFUSED
-    assert "PUT /orgs/acme" in said.out
-    assert told in said.err
-    assert "nothing was changed" in said.err
+    result = site.run("switchover", "linux", "--to", AWAY, given=answer)
+    assert result.code == Exit.REFUSED
+    assert "PUT /orgs/acme" in result.out
+    assert expected in result.err
+    assert "nothing was changed" in result.err
     assert (served.door.writes, served.serving()) == (before, {HOME})
 
 
-def test_with_data_asked_for_the_plan_and_the_question_are_beside_it(site: Site) -> None:
-    said = site.run("switchover", "linux", "--to", AWAY, "-o", "json", given="n\n")
-    assert (said.code, said.out) == (Exit.REFUSED, "")
-    assert "PUT /orgs/acme" in said.err
+def test_plan_and_prompt_go_to_stderr_with_json_output(site: Site) -> None:
+    result = site.run("switchover", "linux", "--to", AWAY, "-o", "json", given="n\n")
+    assert (result.code, result.out) == (Exit.REFUSED, "")
+    assert "PUT /orgs/acme" in result.err
 
 
 def test_the_url_of_something_else_is_one_line(here: Here, served: Served, site: Site) -> None:
     closed = held_port()
-    for url, told in {
+    for url, expected in {
         f"http://127.0.0.1:{closed}": "refused",
         "nonsense": "'nonsense' is not a valid address such as http://host:9630",
         "file:///etc/passwd": "is not a valid address",
         served.places.api: "is this arc-monitor?",
         f"{site.url}/metrics#": "holds no status that this version (",
     }.items():
-        said = here("status", "--url", url)
-        assert (said.code, said.out) == (Exit.ERROR, "")
-        assert told in said.line
+        result = here("status", "--url", url)
+        assert (result.code, result.out) == (Exit.ERROR, "")
+        assert expected in result.line
 
 
-def test_status_on_a_terminal_keeps_itself_up_until_interrupted(site: Site) -> None:
+def test_status_watch_refreshes_until_interrupted(site: Site) -> None:
     leader, follower = pty.openpty()
     watching = subprocess.Popen(
         [sys.executable, "-m", "monitor", "status", "--watch", "--config", str(site.config)],
@@ -271,15 +271,15 @@ def test_a_standby_is_drained_and_resumed_without_a_call(ask: Here, served: Serv
 
 
 def test_what_is_scheduled_is_kept_and_withdrawn(ask: Here, served: Served) -> None:
-    said = granted(ask, "switchover", "linux", "--to", AWAY, "--at", "+2h", "--yes")
-    (name,) = re.findall(r"arc-monitor deny (r-[0-9a-f]{8})", said.out)
-    assert (said.code, "scheduled for" in said.out) == (0, True)
+    result = granted(ask, "switchover", "linux", "--to", AWAY, "--at", "+2h", "--yes")
+    (name,) = re.findall(r"arc-monitor deny (r-[0-9a-f]{8})", result.out)
+    assert (result.code, "scheduled for" in result.out) == (0, True)
     assert ask("deny", name).code == 0
     assert served.serving() == {HOME}
 
 
 @pytest.mark.parametrize(
-    ("option", "value", "told"),
+    ("option", "value", "expected"),
     [
         ("--at", "soon", "expected +2h"),
         ("--at", "2001-01-01T00:00Z", "is in the past"),
@@ -288,9 +288,9 @@ def test_what_is_scheduled_is_kept_and_withdrawn(ask: Here, served: Served) -> N
         ("--for", "never", "expected a duration"),
     ],
 )
-def test_an_invalid_time_is_reported(ask: Here, option: str, value: str, told: str) -> None:
-    said = ask("drain", AWAY, "--reason", "x", option, value)
-    assert (said.code, told in said.line) == (Exit.USAGE, True)
+def test_an_invalid_time_is_reported(ask: Here, option: str, value: str, expected: str) -> None:
+    result = ask("drain", AWAY, "--reason", "x", option, value)
+    assert (result.code, expected in result.line) == (Exit.USAGE, True)
 
 
 def test_a_check_beside_the_daemon_finds_its_address_and_its_store(ask: Here, site: Site) -> None:
@@ -300,8 +300,8 @@ def test_a_check_beside_the_daemon_finds_its_address_and_its_store(ask: Here, si
 
 
 def test_stranded_jobs_are_data_too(ask: Here) -> None:
-    said = ask("stranded", "-o", "json")
-    assert (said.code, json.loads(said.out)["jobs"]) == (0, [])
+    result = ask("stranded", "-o", "json")
+    assert (result.code, json.loads(result.out)["jobs"]) == (0, [])
     assert ask("stranded", "--rescue", "--yes").line.startswith("arc-monitor: refused (nothing-to-do): ")
 
 
@@ -314,8 +314,8 @@ def test_a_daemon_that_writes_no_status_any_more_is_not_waited_for(
         store.execute("UPDATE published SET at = at - 3600")
     store.close()
     monkeypatch.setattr("monitor.cli.submit.TAKEN_UP_WITHIN", 0.1)
-    said = run("drill", "linux", "--yes")
-    assert (said.code, "is the daemon running" in said.line) == (Exit.NO_ANSWER, True)
+    result = run("drill", "linux", "--yes")
+    assert (result.code, "is the daemon running" in result.line) == (Exit.NO_ANSWER, True)
 
 
 @pytest.mark.parametrize(
@@ -327,15 +327,15 @@ def test_a_daemon_that_writes_no_status_any_more_is_not_waited_for(
     ],
     ids=" ".join,
 )
-def test_with_no_daemon_a_command_says_so_and_what_becomes_of_it(
+def test_command_without_daemon_reports_the_pending_request(
     alone: tuple[Site, Here], site: Site, command: tuple[str, ...]
 ) -> None:
     here, run = alone
     _copy(site.store, here.store)
-    said = run(*command, "--timeout", "0.2")
-    assert said.code == Exit.NO_ANSWER
-    assert "is the daemon running and leading?" in said.line
-    assert re.search(r"request r-[0-9a-f]{8} (stays in the store|only asks for a plan)", said.line)
+    result = run(*command, "--timeout", "0.2")
+    assert result.code == Exit.NO_ANSWER
+    assert "is the daemon running and leading?" in result.line
+    assert re.search(r"request r-[0-9a-f]{8} (stays in the store|only asks for a plan)", result.line)
 
 
 def republish(store: Path, change: Callable[[dict[str, Any]], None]) -> None:
@@ -348,14 +348,14 @@ def republish(store: Path, change: Callable[[dict[str, Any]], None]) -> None:
     database.close()
 
 
-def test_what_was_seen_last_is_shown_with_its_age_when_the_daemon_is_gone(alone: tuple[Site, Here], site: Site) -> None:
+def test_stale_status_is_shown_with_its_age(alone: tuple[Site, Here], site: Site) -> None:
     here, run = alone
     _copy(site.store, here.store)
     republish(here.store, lambda shown: shown.update(at=shown["at"] - 3600))
     for command in (("status",), ("explain", "linux")):
-        said = run(*command)
-        assert (said.code, "linux" in said.out) == (Exit.NO_ANSWER, True)
-        assert re.fullmatch(r"arc-monitor: the data are \d+s old; is the daemon running\?", said.line)
+        result = run(*command)
+        assert (result.code, "linux" in result.out) == (Exit.NO_ANSWER, True)
+        assert re.fullmatch(r"arc-monitor: the data are \d+s old; is the daemon running\?", result.line)
 
 
 @pytest.mark.parametrize(("passed", "code"), [(True, Exit.OK), (None, Exit.OK), (False, Exit.DRIFTED)])
@@ -368,14 +368,14 @@ def test_explain_has_a_status_for_what_has_drifted(
 
     def change(shown: dict[str, Any]) -> None:
         shown["regions"][0]["clusters"][0]["drift"] = [check]
-        # Whatever the daemon has just seen: here all is well but for the drift.
+        # Whatever the daemon has just seen: here everything is healthy except for the drift.
         (pool,) = (one for one in shown["pools"] if one["name"] == "linux")
         for judged in (pool, *pool["members"]):
             judged["verdict"]["health"] = "healthy"
 
     republish(here.store, change)
-    said = run("explain", "linux")
-    assert (said.code, "NO annotation" in said.out) == (code, passed is False)
+    result = run("explain", "linux")
+    assert (result.code, "NO annotation" in result.out) == (code, passed is False)
 
 
 @pytest.mark.parametrize(
@@ -383,11 +383,11 @@ def test_explain_has_a_status_for_what_has_drifted(
     [("status",), ("explain", "linux"), ("history",), ("report", "s-1"), ("pause", "linux", "--reason", "x")],
     ids=" ".join,
 )
-def test_with_no_store_a_command_says_where_it_looked(alone: tuple[Site, Here], command: tuple[str, ...]) -> None:
+def test_missing_store_is_reported_with_its_path(alone: tuple[Site, Here], command: tuple[str, ...]) -> None:
     here, run = alone
-    said = run(*command)
-    assert (said.code, said.out) == (Exit.ERROR, "")
-    assert f"there is no store at {here.store}" in said.line
+    result = run(*command)
+    assert (result.code, result.out) == (Exit.ERROR, "")
+    assert f"there is no store at {here.store}" in result.line
     assert not here.store.exists()
 
 
@@ -407,7 +407,7 @@ def _newer(path: Path) -> None:
 
 @pytest.mark.parametrize("command", [("status",), ("run",)], ids=" ".join)
 @pytest.mark.parametrize(
-    ("make", "told"),
+    ("make", "expected"),
     [
         (lambda path: path.write_bytes(b"no database at all " * 100), "it is not a database; set store.sqlite"),
         (Path.mkdir, "it can't be opened; run this as"),
@@ -417,14 +417,14 @@ def _newer(path: Path) -> None:
     ids=["noise", "a folder", "another program", "a newer version"],
 )
 def test_a_store_of_another_program_is_reported_and_not_changed(
-    alone: tuple[Site, Here], make: Callable[[Path], object], told: str, command: tuple[str, ...]
+    alone: tuple[Site, Here], make: Callable[[Path], object], expected: str, command: tuple[str, ...]
 ) -> None:
     here, run = alone
     make(here.store)
     before = here.store.read_bytes() if here.store.is_file() else b""
-    said = run(*command)
-    assert (said.code, said.out) == (Exit.ERROR, "")
-    assert told in said.line
+    result = run(*command)
+    assert (result.code, result.out) == (Exit.ERROR, "")
+    assert expected in result.line
     assert (here.store.read_bytes() if here.store.is_file() else b"") == before
 
 
@@ -434,9 +434,9 @@ def test_a_status_that_can_not_be_read_is_one_line(alone: tuple[Site, Here], sit
     with sqlite3.connect(here.store) as store:
         store.execute("UPDATE published SET document = ?", (b'{"schema": 99}',))
     store.close()
-    said = run("status")
-    assert said.code == Exit.ERROR
-    assert "holds no status that this version (" in said.line
+    result = run("status")
+    assert result.code == Exit.ERROR
+    assert "holds no status that this version (" in result.line
 
 
 def test_nothing_on_the_web_acts(site: Site) -> None:
@@ -454,17 +454,17 @@ def _copy(source: Path, target: Path) -> None:
 
 def test_a_demo_does_not_show_another_daemon_for_its_own(site: Site, here: Here) -> None:
     port = site.url.rpartition(":")[2]
-    said = here("demo", "--port", port)
-    assert (said.code, f"port {port} can't be had" in said.line) == (Exit.ERROR, True)
+    result = here("demo", "--port", port)
+    assert (result.code, f"port {port} can't be had" in result.line) == (Exit.ERROR, True)
 
 
 @pytest.mark.parametrize(
-    ("command", "told"),
+    ("command", "expected"),
     [
         (("status", "--watch"), "needs a terminal and a table"),
         (("explain", "linux", "--url", "http://127.0.0.1:1", "--if", "region=eu:dark"), "can't be combined with --url"),
     ],
 )
-def test_options_that_do_not_go_together_are_refused(here: Here, command: tuple[str, ...], told: str) -> None:
-    said = here(*command)
-    assert (said.code, told in said.line) == (Exit.USAGE, True)
+def test_options_that_do_not_go_together_are_refused(here: Here, command: tuple[str, ...], expected: str) -> None:
+    result = here(*command)
+    assert (result.code, expected in result.line) == (Exit.USAGE, True)

@@ -1,4 +1,4 @@
-"""A configuration that can't be used is told with file, line, key and what to do, by every command that reads it."""
+"""Every command reports an invalid configuration with its file, line, key and a fix."""
 
 import io
 import json
@@ -11,12 +11,12 @@ from pathlib import Path
 import jsonschema_rs
 import pytest
 import yaml
-from cli.site import Said, arc_monitor
+from cli.site import CommandResult, arc_monitor
 
 from monitor.cli.options import Exit
 from monitor.config import example
 
-Here = Callable[..., Said]
+Here = Callable[..., CommandResult]
 
 GOOD = """\
 github:
@@ -56,18 +56,18 @@ FAULTS = {
 
 
 @pytest.mark.parametrize("command", [("config", "validate"), ("config", "show"), ("run", "--config")], ids=" ".join)
-@pytest.mark.parametrize(("text", "told"), FAULTS.values(), ids=list(FAULTS))
-def test_what_is_wrong_is_one_line_with_its_place(
-    here: Here, tmp_path: Path, command: tuple[str, ...], text: str, told: str
+@pytest.mark.parametrize(("text", "expected"), FAULTS.values(), ids=list(FAULTS))
+def test_configuration_error_is_one_line_with_its_position(
+    here: Here, tmp_path: Path, command: tuple[str, ...], text: str, expected: str
 ) -> None:
     file = tmp_path / "config.yaml"
     file.write_text(text)
-    said = here(*command, str(file))
-    assert said.code == Exit.ERROR
-    assert said.out == ""
-    assert said.line.startswith(f"{file}:")
-    assert told in said.line
-    assert "ghp_" not in said.line
+    result = here(*command, str(file))
+    assert result.code == Exit.ERROR
+    assert result.out == ""
+    assert result.line.startswith(f"{file}:")
+    assert expected in result.line
+    assert "ghp_" not in result.line
 
 
 def test_two_problems_are_two_lines_that_begin_with_their_place(here: Here, tmp_path: Path) -> None:
@@ -80,7 +80,7 @@ def test_two_problems_are_two_lines_that_begin_with_their_place(here: Here, tmp_
 
 @pytest.mark.parametrize("inside", [False, True], ids=["by itself", "in a ConfigMap"])
 def test_a_configuration_may_come_through_a_pipe(here: Here, monkeypatch: pytest.MonkeyPatch, inside: bool) -> None:
-    def piped(text: str) -> Said:
+    def piped(text: str) -> CommandResult:
         made = yaml.safe_dump({"kind": "ConfigMap", "data": {"config.yaml": text}}) if inside else text
         monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(made.encode())))
         return here("config", "validate", "-")
@@ -91,7 +91,7 @@ def test_a_configuration_may_come_through_a_pipe(here: Here, monkeypatch: pytest
 
 
 @pytest.mark.parametrize(
-    ("make", "told"),
+    ("make", "expected"),
     [
         (lambda _: None, "No such file or directory"),
         (Path.mkdir, "Is a directory"),
@@ -101,21 +101,21 @@ def test_a_configuration_may_come_through_a_pipe(here: Here, monkeypatch: pytest
     ids=["missing", "a folder", "bytes", "a loop"],
 )
 def test_a_file_that_can_not_be_read_is_one_line(
-    here: Here, tmp_path: Path, make: Callable[[Path], object], told: str
+    here: Here, tmp_path: Path, make: Callable[[Path], object], expected: str
 ) -> None:
     file = tmp_path / "config.yaml"
     make(file)
-    said = here("config", "validate", str(file))
-    assert said.code == Exit.ERROR
-    assert told in said.line
+    result = here("config", "validate", str(file))
+    assert result.code == Exit.ERROR
+    assert expected in result.line
 
 
 def test_valid_but_unlikely_settings_give_advice_only(here: Here, tmp_path: Path) -> None:
     file = tmp_path / "config.yaml"
     file.write_text(GOOD + "timing: {freshness: 20s}\n")
-    said = here("config", "validate", str(file))
-    assert said.code == 0
-    advice, valid = said.out.splitlines()
+    result = here("config", "validate", str(file))
+    assert result.code == 0
+    advice, valid = result.out.splitlines()
     assert advice.startswith(f"{file}: advice: timing.freshness: 20s is shorter than poll + request_timeout (25s);")
     assert valid.startswith(f"{file}: valid: ")
 
@@ -125,9 +125,9 @@ def test_no_configuration_says_where_one_is_looked_for(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)
-    said = here("status")
-    assert said.code == Exit.ERROR
-    assert all(word in said.line for word in ("--config", "ARC_MONITOR_CONFIG", "config.yaml"))
+    result = here("status")
+    assert result.code == Exit.ERROR
+    assert all(word in result.line for word in ("--config", "ARC_MONITOR_CONFIG", "config.yaml"))
 
 
 def test_the_configuration_is_found_by_variable_and_in_the_folder(
@@ -168,9 +168,9 @@ def test_the_printed_schema_takes_the_printed_example_and_refuses_a_wrong_one(he
     assert not list(validator.iter_errors(document))
     document["timing"] = {"pol": "15s"}
     del document["pools"]["linux"]["members"][0]["cluster"]
-    told = " ".join(error.message for error in validator.iter_errors(document))
-    assert "pol" in told
-    assert "cluster" in told
+    printed = " ".join(error.message for error in validator.iter_errors(document))
+    assert "pol" in printed
+    assert "cluster" in printed
 
 
 @pytest.mark.parametrize(
@@ -198,9 +198,9 @@ def test_the_printed_schema_takes_the_printed_example_and_refuses_a_wrong_one(he
     ids=" ".join,
 )
 def test_a_wrong_command_line_has_its_own_status(here: Here, arguments: tuple[str, ...]) -> None:
-    said = here(*arguments)
-    assert (said.code, said.out) == (Exit.USAGE, "")
-    assert said.line.startswith("arc-monitor: ")
+    result = here(*arguments)
+    assert (result.code, result.out) == (Exit.USAGE, "")
+    assert result.line.startswith("arc-monitor: ")
 
 
 def test_a_wrong_command_line_names_the_help_option(here: Here) -> None:
@@ -232,30 +232,30 @@ def test_help_is_printed_for_every_command_at_any_width(
     here: Here, monkeypatch: pytest.MonkeyPatch, command: tuple[str, ...], columns: str
 ) -> None:
     monkeypatch.setenv("COLUMNS", columns)
-    said = here(*command, "--help")
-    assert (said.code, said.err) == (0, "")
-    assert "arc-monitor" in said.out
+    result = here(*command, "--help")
+    assert (result.code, result.err) == (0, "")
+    assert "arc-monitor" in result.out
 
 
 def test_the_exit_statuses_are_in_the_help(here: Here) -> None:
-    told = " ".join(here("--help").out.split())
-    assert all(f"{code.value} {code.name.lower().replace('_', '-')}" in told for code in Exit)
+    printed = " ".join(here("--help").out.split())
+    assert all(f"{code.value} {code.name.lower().replace('_', '-')}" in printed for code in Exit)
 
 
-def test_a_reader_that_leaves_early_is_no_failure() -> None:
+def test_closed_pipe_is_not_an_error() -> None:
     reading = subprocess.Popen(
         [sys.executable, "-m", "monitor", "config", "schema"], stdout=subprocess.PIPE, stderr=subprocess.PIPE
     )
     assert reading.stdout is not None
     assert reading.stderr is not None
     reading.stdout.close()
-    said = reading.stderr.read()
+    result = reading.stderr.read()
     reading.stderr.close()
-    assert (reading.wait(30), said) == (0, b"")
+    assert (reading.wait(30), result) == (0, b"")
 
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="this system has no /dev/full")
-def test_an_answer_that_finds_no_room_is_one_line() -> None:
+def test_full_disk_on_output_is_one_line() -> None:
     with Path("/dev/full").open("w", encoding="utf-8") as full:
         done = subprocess.run(
             [sys.executable, "-m", "monitor", "config", "example"],
@@ -268,7 +268,7 @@ def test_an_answer_that_finds_no_room_is_one_line() -> None:
 def test_as_a_module_it_is_the_same_command(tmp_path: Path) -> None:
     file = tmp_path / "config.yaml"
     file.write_text("github: [\n")
-    said = arc_monitor("config", "validate", str(file))
-    assert (said.code, said.out) == (Exit.ERROR, "")
-    assert "not valid YAML" in said.line
+    result = arc_monitor("config", "validate", str(file))
+    assert (result.code, result.out) == (Exit.ERROR, "")
+    assert "not valid YAML" in result.line
     assert "Usage: arc-monitor" in arc_monitor("--help").out

@@ -53,9 +53,9 @@ def values(here):
     """Ask for the values of an unfinished command line, and whether a file name fits."""
 
     def ask(*words):
-        said = here("__complete", *words)
-        assert (said.code, said.err) == (Exit.OK, "")
-        *lines, last = said.out.splitlines()
+        result = here("__complete", *words)
+        assert (result.code, result.err) == (Exit.OK, "")
+        *lines, last = result.out.splitlines()
         return [line.partition("\t")[0] for line in lines], last == ":0"
 
     return ask
@@ -140,11 +140,11 @@ class Terminal:
     def type(self, text, expected):
         """Type a text and read until the answer has the expected one."""
         os.write(self.file, text.encode())
-        said, deadline = "", time.monotonic() + TIMEOUT
-        while not re.search(expected, said):
-            assert time.monotonic() < deadline, said
+        result, deadline = "", time.monotonic() + TIMEOUT
+        while not re.search(expected, result):
+            assert time.monotonic() < deadline, result
             if select.select([self.file], [], [], 1.0)[0]:
-                said += os.read(self.file, 4096).decode(errors="replace")
+                result += os.read(self.file, 4096).decode(errors="replace")
 
     def close(self):
         os.close(self.file)

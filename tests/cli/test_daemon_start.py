@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from cli.site import AWAY, HOME, Process, Said, Served, Site, members, new_site, poll, pool
+from cli.site import AWAY, HOME, CommandResult, Process, Served, Site, members, new_site, poll, pool
 
 from monitor.cli.options import Exit
 from monitor.model.request import Request, Verb
@@ -84,16 +84,16 @@ SPOILT: tuple[dict[str, Callable[[Site, str], str]], ...] = (
 @pytest.mark.parametrize(
     "spoilt", SPOILT, ids=lambda value: " and".join(spoil.__name__.replace("_", " ") for spoil in value.values())
 )
-def test_what_we_lack_ourselves_blinds_us_and_is_said(
+def test_local_problem_is_reported_as_no_data(
     served: Served, tmp_path: Path, spoilt: dict[str, Callable[[Site, str], str]]
 ) -> None:
     with new_site(tmp_path, served) as site:
-        told = {name: spoil(site, name) for name, spoil in spoilt.items()}
+        expected = {name: spoil(site, name) for name, spoil in spoilt.items()}
         daemon = site.start()
         status = site.until(
-            lambda found: found if all(_verdicts(found)[name].findings for name in told) and found.leader else None
+            lambda found: found if all(_verdicts(found)[name].findings for name in expected) and found.leader else None
         )
-        for name, sentence in told.items():
+        for name, sentence in expected.items():
             verdict = _verdicts(status)[name]
             assert verdict.health == "blind"
             assert verdict.findings[0].code in {"ClusterAccessDenied", "GitHubAccessDenied"}
@@ -105,8 +105,8 @@ def test_what_we_lack_ourselves_blinds_us_and_is_said(
         assert not status.running
         assert {member.wanted for member in members(status)} == {None}, "nothing is wanted of gates nobody has seen"
         assert site.stop() == 0
-        log = daemon.said().replace("\\", "").replace("'", "")
-        for name, sentence in told.items():
+        log = daemon.output().replace("\\", "").replace("'", "")
+        for name, sentence in expected.items():
             subject = f"subject=github {name}" if name == "acme" else f"subject=cluster {name}"
             (line,) = [line for line in log.splitlines() if "AccessDenied" in line and subject in line]
             assert sentence.replace("'", "") in line
@@ -128,10 +128,10 @@ def test_of_two_daemons_on_one_store_one_leads_and_the_other_takes_over(served: 
         try:
             status = site.until(lambda found: found)
             assert not status.leader
-            assert "this process does not lead; it watches and does not act" in second.said()
+            assert "this process does not lead; it watches and does not act" in second.output()
             assert first.end() == 0
             site.until(lambda found: found.leader or None)
-            assert second.said().count("this process leads") == 2, "both logged to one file, one after the other"
+            assert second.output().count("this process leads") == 2, "both logged to one file, one after the other"
         finally:
             first.end()
 
@@ -154,7 +154,7 @@ def test_a_switch_that_was_asked_for_long_ago_is_not_begun(served: Served, tmp_p
     with new_site(tmp_path, served) as site:
         asyncio.run(submit())
         site.start()
-        answer = poll(lambda: asyncio.run(answered()), site.told)
+        answer = poll(lambda: asyncio.run(answered()), site.diagnostics)
         assert (answer.state, answer.code) == ("refused", "lapsed")
         assert "due 17m ago, while no daemon was running; ask again" in answer.answer
         assert site.stop() == 0
@@ -167,15 +167,15 @@ UNUSABLE = {
 }
 
 
-@pytest.mark.parametrize(("path", "told"), UNUSABLE.values(), ids=list(UNUSABLE))
+@pytest.mark.parametrize(("path", "expected"), UNUSABLE.values(), ids=list(UNUSABLE))
 def test_a_store_that_can_not_be_made_ends_the_start(
-    served: Served, tmp_path: Path, here: Callable[..., Said], path: str, told: str
+    served: Served, tmp_path: Path, here: Callable[..., CommandResult], path: str, expected: str
 ) -> None:
     with new_site(tmp_path, served, store={"sqlite": path}) as site:
-        said = here("run", "--config", str(site.config))
-        assert (said.code, said.out) == (Exit.ERROR, "")
-        assert said.line.startswith(f"arc-monitor: store {path}: {told}")
-        assert "set store.sqlite" in said.line
+        result = here("run", "--config", str(site.config))
+        assert (result.code, result.out) == (Exit.ERROR, "")
+        assert result.line.startswith(f"arc-monitor: store {path}: {expected}")
+        assert "set store.sqlite" in result.line
 
 
 @pytest.mark.skipif(ROOT, reason="root may read everything")
@@ -186,13 +186,13 @@ def test_a_configuration_that_may_not_be_read_is_one_line(served: Served, tmp_pa
 
 
 @pytest.mark.parametrize("listen", ["no-such-host.invalid:9630", "203.0.113.7:9630"])
-def test_an_address_that_is_not_ours_ends_the_start(
-    served: Served, tmp_path: Path, here: Callable[..., Said], listen: str
+def test_unusable_listen_address_fails_startup(
+    served: Served, tmp_path: Path, here: Callable[..., CommandResult], listen: str
 ) -> None:
     with new_site(tmp_path, served, web={"listen": listen}) as site:
-        said = here("run", "--config", str(site.config))
-        assert said.code == Exit.ERROR
-        assert f"can't listen on {listen}: " in said.line
+        result = here("run", "--config", str(site.config))
+        assert result.code == Exit.ERROR
+        assert f"can't listen on {listen}: " in result.line
         assert not site.store.exists()
 
 
@@ -201,17 +201,17 @@ def test_an_address_that_is_not_ours_ends_the_start(
 def test_sigterm_stops_the_daemon_during_its_start(served: Served, tmp_path: Path, number: signal.Signals) -> None:
     with new_site(tmp_path, served) as site:
         daemon: Process = site.start()
-        poll(lambda: "watching" in daemon.said(), daemon.said)
+        poll(lambda: "watching" in daemon.output(), daemon.result)
         assert daemon.end(number) == 0
-        assert daemon.said().splitlines()[-1].endswith("stopped")
-        assert "Traceback" not in daemon.said()
+        assert daemon.output().splitlines()[-1].endswith("stopped")
+        assert "Traceback" not in daemon.output()
 
 
 def test_kinds_of_decision_are_the_words_that_are_tested_here() -> None:
     assert {"none", "hold", "alert"} < {kind.word for kind in DecisionKind}
 
 
-def test_a_command_takes_as_many_open_files_as_it_may(here: Callable[..., Said]) -> None:
+def test_a_command_takes_as_many_open_files_as_it_may(here: Callable[..., CommandResult]) -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most // 2, most))
     here("--version")

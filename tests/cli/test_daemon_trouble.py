@@ -17,7 +17,7 @@ from cli.site import (
     HOME,
     TIMEOUT,
     UNHURRIED,
-    Said,
+    CommandResult,
     Served,
     Site,
     codes,
@@ -41,24 +41,24 @@ SMALL = 60_000
 
 @pytest.fixture(scope="module")
 def site(served: Served, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """A daemon in mode auto that sees everything well; tests leave it so."""
+    """A daemon in mode auto that sees everything healthy; tests restore that state."""
     with new_site(tmp_path_factory.mktemp("site"), served) as one:
         daemon = one.start()
         one.ready()
         yield one
         assert one.stop() == 0
-        assert "Traceback" not in daemon.said()
-        assert served.world.github.token not in daemon.said()
+        assert "Traceback" not in daemon.output()
+        assert served.world.github.token not in daemon.output()
 
 
 @pytest.fixture
-def ask(here: Callable[..., Said], site: Site) -> Callable[..., Said]:
+def ask(here: Callable[..., CommandResult], site: Site) -> Callable[..., CommandResult]:
     """A command on the daemon's configuration."""
     return lambda *arguments: here(*arguments, "--config", str(site.config))
 
 
-def _unwell(status: StatusDocument) -> str:
-    """Why the newest reading of GitHub is none; empty while it is one."""
+def _github_errors(status: StatusDocument) -> str:
+    """Return why the last poll of GitHub failed; empty if it succeeded."""
     return " ".join(
         one.detail for one in status.github[0].verdict.signals if one.path == "github" and one.answer != "ok"
     )
@@ -85,13 +85,15 @@ GITHUB: dict[str, tuple[Callable[[Served], AbstractContextManager[object]], str]
 }
 
 
-@pytest.mark.parametrize(("trouble", "told"), GITHUB.values(), ids=list(GITHUB))
-def test_githubs_trouble_is_unknown_one_sentence_and_no_switch(
-    site: Site, served: Served, trouble: Callable[[Served], AbstractContextManager[object]], told: str
+@pytest.mark.parametrize(("trouble", "expected"), GITHUB.values(), ids=list(GITHUB))
+def test_github_error_is_reported_without_failover(
+    site: Site, served: Served, trouble: Callable[[Served], AbstractContextManager[object]], expected: str
 ) -> None:
     before = list(served.door.writes)
     with trouble(served):
-        status, text = site.until(lambda found: (found, _unwell(found)) if told in _unwell(found) else None)
+        status, text = site.until(
+            lambda found: (found, _github_errors(found)) if expected in _github_errors(found) else None
+        )
         assert "\n" not in text
         assert "Unicorn" not in text
         assert status.headline.title != "All is well"
@@ -99,7 +101,7 @@ def test_githubs_trouble_is_unknown_one_sentence_and_no_switch(
         assert decision is not None
         assert decision.kind in {"none", "alert", "hold"}
         assert not status.running
-    site.until(lambda found: (not _unwell(found) and not found.github[0].verdict.unknown) or None)
+    site.until(lambda found: (not _github_errors(found) and not found.github[0].verdict.unknown) or None)
     assert served.door.writes == before
 
 
@@ -115,29 +117,33 @@ def test_a_token_that_is_replaced_is_read_again(site: Site, served: Served) -> N
 
 
 @pytest.mark.parametrize("status", [403, 404, 422])
-def test_a_write_that_is_refused_is_rolled_back_and_said(ask: Callable[..., Said], served: Served, status: int) -> None:
+def test_rejected_write_is_rolled_back_and_reported(
+    ask: Callable[..., CommandResult], served: Served, status: int
+) -> None:
     with served.rule(WRITE, status, body='{"message": "Validation Failed"}') as rule:
-        said = ask("switchover", "linux", "--to", AWAY, "--yes", "--force")
+        result = ask("switchover", "linux", "--to", AWAY, "--yes", "--force")
     assert rule.hits == 1
-    assert said.code == Exit.INCOMPLETE
-    assert re.fullmatch(r"(begun: s-\S+\n)?", said.err)
-    assert "rolled back" in said.out
-    assert str(status) in said.out
+    assert result.code == Exit.INCOMPLETE
+    assert re.fullmatch(r"(begun: s-\S+\n)?", result.err)
+    assert "rolled back" in result.out
+    assert str(status) in result.out
     assert served.serving() == {HOME}
 
 
 @pytest.mark.parametrize("status", [409, 500, 503])
-def test_a_write_that_fails_for_now_is_tried_again_from_what_is_read(
-    ask: Callable[..., Said], served: Served, status: int
+def test_transient_write_error_is_retried_after_a_read(
+    ask: Callable[..., CommandResult], served: Served, status: int
 ) -> None:
     there = other(served)
     with served.rule(WRITE, status, left=1) as rule:
-        said = ask("switchover", "linux", "--to", there, "--yes", "--force")
-    assert (rule.hits, said.code) == (1, 0)
+        result = ask("switchover", "linux", "--to", there, "--yes", "--force")
+    assert (rule.hits, result.code) == (1, 0)
     assert served.serving() == {there}
 
 
-def test_a_full_disk_stops_switches_and_not_the_watching(ask: Callable[..., Said], site: Site, served: Served) -> None:
+def test_full_disk_stops_switches_but_not_monitoring(
+    ask: Callable[..., CommandResult], site: Site, served: Served
+) -> None:
     assert site.daemon is not None
     target = other(served)
     history = ask("history", "-n", "1000", "-o", "json").out
@@ -190,20 +196,20 @@ def test_a_switch_interrupted_by_sigterm_is_finished_after_the_next_start(
         with elsewhere.rule(WRITE, delay=TIMEOUT) as slow:
             asked = site.run("switchover", "linux", "--to", target, "--yes", "--force", "--timeout", "0")
             assert asked.code == Exit.NO_ANSWER
-            poll(lambda: slow.hits or None, site.told)
-            first.tell(number)
-            poll(lambda: first.ended or "stopping" in first.said(), first.said)
+            poll(lambda: slow.hits or None, site.diagnostics)
+            first.send_signal(number)
+            poll(lambda: first.ended or "stopping" in first.output(), first.result)
         assert first.wait() == (0 if number is not signal.SIGKILL else -signal.SIGKILL)
         assert slow.hits == 1, "no step was begun after the signal"
         assert elsewhere.serving() >= before, "what was open stays open until the target is"
-        assert "Traceback" not in first.said()
+        assert "Traceback" not in first.output()
         second = site.start()
         site.until(lambda status: (not status.running and status.switches) or None)
         assert elsewhere.serving() == {target}
         status = site.until(lambda found: found)
         assert [(one.kind, one.outcome) for one in status.switches] == [("switchover", "done")]
         assert site.stop() == 0
-        assert "Traceback" not in second.said()
+        assert "Traceback" not in second.output()
 
 
 IMPATIENT = """
@@ -214,9 +220,7 @@ main()
 """
 
 
-def test_one_that_does_not_come_to_rest_in_time_is_cut_short_with_one_line_and_loses_nothing(
-    elsewhere: Served, tmp_path: Path
-) -> None:
+def test_shutdown_timeout_logs_one_line_and_loses_nothing(elsewhere: Served, tmp_path: Path) -> None:
     """Its bound is a tenth of a second here, and GitHub holds the request that is under way for longer than that."""
     with new_site(tmp_path, elsewhere, defaults={"mode": "observe"}, timing=UNHURRIED) as site:
         first, before, target = site.start(program=("-c", IMPATIENT)), elsewhere.serving(), other(elsewhere)
@@ -224,11 +228,11 @@ def test_one_that_does_not_come_to_rest_in_time_is_cut_short_with_one_line_and_l
         with elsewhere.rule(WRITE, delay=TIMEOUT) as held:
             asked = site.run("switchover", "linux", "--to", target, "--yes", "--force", "--timeout", "0")
             assert asked.code == Exit.NO_ANSWER
-            poll(lambda: held.hits or None, site.told)
+            poll(lambda: held.hits or None, site.diagnostics)
             assert first.end() == Exit.ERROR
-        said = first.said().splitlines()
-        (stopping,) = [number for number, line in enumerate(said) if line.split("]", 1)[-1].strip() == "stopping"]
-        (last,) = said[stopping + 1 :]
+        result = first.output().splitlines()
+        (stopping,) = [number for number, line in enumerate(result) if line.split("]", 1)[-1].strip() == "stopping"]
+        (last,) = result[stopping + 1 :]
         assert "shutdown timed out" in last
         assert elsewhere.serving() >= before
         site.start()
@@ -266,7 +270,7 @@ print("ended")
 """
 
 
-def _log(form: str, stderr: int) -> Said:
+def _log(form: str, stderr: int) -> CommandResult:
     # Unbuffered, nothing would be left over for the interpreter's end; people run it buffered.
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONUNBUFFERED"}
     done = subprocess.run(
@@ -278,21 +282,21 @@ def _log(form: str, stderr: int) -> Said:
         check=False,
         timeout=60,
     )
-    return Said(done.returncode, done.stdout, done.stderr or "")
+    return CommandResult(done.returncode, done.stdout, done.stderr or "")
 
 
 @pytest.mark.parametrize("form", ["console", "json"])
-def test_what_goes_wrong_inside_is_logged_without_the_values_it_held(form: str) -> None:
-    said = _log(form, subprocess.PIPE)
-    assert (said.code, said.out) == (0, "ended\n")
-    assert "on purpose" in said.err
-    assert "job failed" in said.err
-    assert "ghp_secret" not in said.err
+def test_internal_error_is_logged_without_local_values(form: str) -> None:
+    result = _log(form, subprocess.PIPE)
+    assert (result.code, result.out) == (0, "ended\n")
+    assert "on purpose" in result.err
+    assert "job failed" in result.err
+    assert "ghp_secret" not in result.err
 
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="this system has no /dev/full")
 @pytest.mark.parametrize("form", ["console", "json"])
-def test_a_log_that_finds_no_room_stops_nothing(form: str) -> None:
+def test_full_log_disk_does_not_stop_the_daemon(form: str) -> None:
     with Path("/dev/full").open("w", encoding="utf-8") as full:
-        said = _log(form, full.fileno())
-    assert (said.code, said.out) == (0, "ended\n")
+        result = _log(form, full.fileno())
+    assert (result.code, result.out) == (0, "ended\n")

@@ -44,7 +44,7 @@ def no_world(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("serve", [True, False])
-def test_ended_in_the_middle_is_no_success(
+def test_interrupted_demo_fails(
     serve: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(PLAY, "play_story", signalled)
@@ -54,6 +54,6 @@ def test_ended_in_the_middle_is_no_success(
     assert capsys.readouterr().out.endswith("Demo interrupted by SIGTERM.\n")
 
 
-def test_ended_while_it_serves_is_how_it_is_meant_to_end(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_stopping_a_serving_demo_succeeds(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(PLAY, "play_story", completed)
     assert demo(speed=20.0, serve=True, port=0)

@@ -52,9 +52,9 @@ pytestmark = pytest.mark.anyio
         ),
         ({"fault": "runners_pending", "cluster": EU}, "Runners do not start: no node has room"),
     ],
-    ids=["all is well", "no controller", "an orphaned listener", "runners that do not start"],
+    ids=["healthy", "no controller", "an orphaned listener", "runners that do not start"],
 )
-async def test_what_is_wrong_is_named_at_the_first_look(fault, title):
+async def test_problems_are_reported_on_the_first_poll(fault, title):
     here = Clusters()
     await here.clock.sleep(60.0)
     if fault:

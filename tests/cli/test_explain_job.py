@@ -107,7 +107,7 @@ FAULTS = [
 @pytest.mark.parametrize(
     ("fault", "args", "waited", "stage", "said", "step"), FAULTS, ids=[str(one[:2]) for one in FAULTS]
 )
-async def test_a_waiting_job_is_explained_by_the_fault(fault, args, waited, stage, said, step, tmp_path):
+async def test_a_waiting_job_is_explained_by_the_fault(fault, args, waited, stage, result, step, tmp_path):
     here = Here(tmp_path)
     here.world.faults.start(fault, **args)
     here.wait(60)
@@ -115,7 +115,7 @@ async def test_a_waiting_job_is_explained_by_the_fault(fault, args, waited, stag
     here.wait(waited)
     place = await here.ask(job)
     assert place.stage == stage, here.text
-    assert said in place.sentence, here.text
+    assert result in place.sentence, here.text
     assert step in " ".join(place.step), here.text
     assert place.stuck
     assert sum(map(is_command, place.step)) <= 1
@@ -184,7 +184,7 @@ async def test_all_runners_are_busy(tmp_path):
     assert place.sentence == "linux in cluster eu has as many runners as it may have, and all are busy"
 
 
-async def test_a_job_that_is_bound_to_a_sick_cluster_is_freed(tmp_path):
+async def test_job_assigned_to_an_unhealthy_cluster_gets_rerun_commands(tmp_path):
     here = Here(tmp_path, layout="active-active")
     here.world.faults.start("assignment_race", cluster=EU)
     here.world.faults.start("runners_pending", cluster=EU)
@@ -258,7 +258,7 @@ async def test_a_renamed_repository_is_followed(tmp_path):
     assert "acme/site, queued" in here.text
 
 
-async def test_what_a_token_may_not_read_is_not_known(tmp_path):
+async def test_data_without_permission_is_unknown(tmp_path):
     here = Here(tmp_path)
     job = here.queue()
     here.token.write_text(here.world.github.add_token("ghp_less", {"actions": "read", "metadata": "read"}).value)
@@ -314,14 +314,14 @@ async def test_a_cluster_that_may_not_be_read_proves_nothing(tmp_path):
         ("7", "its repository is not known"),
     ],
 )
-async def test_nothing_is_sent_without_a_token_for_the_host(address, said, monkeypatch):
+async def test_nothing_is_sent_without_a_token_for_the_host(address, result, monkeypatch):
     monkeypatch.setenv("PATH", "")  # there is no gh
     monkeypatch.delenv("GH_TOKEN", raising=False)
     monkeypatch.delenv("GITHUB_TOKEN", raising=False)
     if "ghe." in address:
         monkeypatch.setenv("GH_TOKEN", "for github.com")
     seams = Seams(kube=lambda *_: pytest.fail("no cluster is asked"), http=lambda *_: pytest.fail("nothing is sent"))
-    with pytest.raises(Permanent, match=said):
+    with pytest.raises(Permanent, match=result):
         await find(JobAddress.parse(address), Sources(), SimClock(), seams)
 
 
@@ -338,20 +338,20 @@ def queue(served, label):
 def test_the_command_with_a_configuration_and_without_one(served, tmp_path):
     address = queue(served, "linx")
     with new_site(tmp_path, served) as site:
-        said = site.run("explain", address)
-        assert said.code == Exit.UNHEALTHY, said
-        assert said.out.startswith("build: no scale set has the labels that it asks for: linx.")
-        said = site.run("explain", address.rpartition("/")[2], "-o", "json")
-        assert json.loads(said.out)["stage"] == "not-served"
+        result = site.run("explain", address)
+        assert result.code == Exit.UNHEALTHY, result
+        assert result.out.startswith("build: no scale set has the labels that it asks for: linx.")
+        result = site.run("explain", address.rpartition("/")[2], "-o", "json")
+        assert json.loads(result.out)["stage"] == "not-served"
         reach = {"KUBECONFIG": ":".join(map(str, site.files.kubeconfigs.values()))}
         token = "--github-token-file", str(site.files.token)
-        said = arc_monitor("explain", address, "--all-contexts", *token, "-o", "yaml", cwd=tmp_path, env=reach)
-        assert said.code == Exit.UNHEALTHY, said
-        assert "stage: not-served" in said.out
+        result = arc_monitor("explain", address, "--all-contexts", *token, "-o", "yaml", cwd=tmp_path, env=reach)
+        assert result.code == Exit.UNHEALTHY, result
+        assert "stage: not-served" in result.out
         served.do(lambda world: world.github.allow(group_name(HOME), "canary"))
-        said = site.run("explain", queue(served, "linux"))
-        assert "$ arc-monitor explain linux" in said.out, "the daemon may have shut the group"
-        said = site.run("explain", "31415", "--url", "http://127.0.0.1:1")
-        assert said.code == Exit.ERROR, "a number is a name too, which the daemon may know"
+        result = site.run("explain", queue(served, "linux"))
+        assert "$ arc-monitor explain linux" in result.out, "the daemon may have shut the group"
+        result = site.run("explain", "31415", "--url", "http://127.0.0.1:1")
+        assert result.code == Exit.ERROR, "a number is a name too, which the daemon may know"
         for wrong in (("linux", "--context", HOME), (address, "--url", "http://127.0.0.1:1", "--all-contexts")):
             assert site.run("explain", *wrong).code == Exit.USAGE

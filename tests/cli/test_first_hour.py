@@ -5,7 +5,7 @@ from pathlib import Path
 
 import httpx
 import pytest
-from cli.site import PLAIN, Process, Said, arc_monitor, poll
+from cli.site import PLAIN, CommandResult, Process, arc_monitor, poll
 from sim.test_sim_alone import alone, ask
 
 from monitor.cli.options import Exit
@@ -37,9 +37,9 @@ WRONG = {
 }
 
 
-def following(said: Said) -> tuple[str, ...]:
+def following(result: CommandResult) -> tuple[str, ...]:
     """The arguments of the command that comes next, as a shell reads them."""
-    (line,) = [line for line in said.out.splitlines() if line.startswith("Next: ")]
+    (line,) = [line for line in result.out.splitlines() if line.startswith("Next: ")]
     program, *arguments = shlex.split(line.removeprefix("Next: ").removeprefix("$ "))
     assert program == "arc-monitor"
     return tuple(arguments)
@@ -51,8 +51,8 @@ def test_three_commands_lead_from_an_empty_folder_to_a_daemon(tmp_path: Path, mo
     home.mkdir()
     monkeypatch.chdir(home)
     monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)
-    with alone(str(tmp_path / "world.yaml"), "--port", "0", "--folder", str(tmp_path / "files")) as (_, told):
-        api = told["GitHub"].partition(" ")[0]
+    with alone(str(tmp_path / "world.yaml"), "--port", "0", "--folder", str(tmp_path / "files")) as (_, printed):
+        api = printed["GitHub"].partition(" ")[0]
         for repository in ("web", "models"):
             poll(lambda path=f"{api}/repos/acme/{repository}/actions/runs": ask("GET", path)["total_count"] or None)
         files = tmp_path / "files"
@@ -78,7 +78,7 @@ def test_three_commands_lead_from_an_empty_folder_to_a_daemon(tmp_path: Path, mo
         (home / "config.yaml").write_text(f"{text}web: {{listen: '127.0.0.1:{port}'}}\n")
         daemon = Process(following(written), tmp_path / "daemon.log")
         try:
-            poll(lambda: _answers(port), daemon.said)
+            poll(lambda: _answers(port), daemon.result)
         finally:
             assert daemon.end() == 0
 

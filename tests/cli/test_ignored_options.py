@@ -48,9 +48,9 @@ def beside_a_configuration(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize(("command", "options"), IGNORED.items(), ids=IGNORED)
 def test_option_without_effect_is_refused(here, command, options):
-    said = here(*command.split())
-    assert (said.code, said.out) == (Exit.USAGE, "")
-    assert f": {options} would be ignored, because " in said.line
+    result = here(*command.split())
+    assert (result.code, result.out) == (Exit.USAGE, "")
+    assert f": {options} would be ignored, because " in result.line
 
 
 @pytest.mark.parametrize("variable", ["ARC_MONITOR_TOKEN_FILE", "ARC_MONITOR_CA_FILE"])
@@ -89,7 +89,7 @@ def from_another_pod(served):
 )
 def test_status_shows_why_it_was_refused(here, monkeypatch, served, reason):
     monkeypatch.setattr(http, "HttpClient", partial(http.HttpClient, app=served()))
-    said = here("status", "--url", "http://monitor.example:9630")
-    assert said.code == Exit.ERROR
-    assert reason in said.line
-    assert "\x1b" not in said.err
+    result = here("status", "--url", "http://monitor.example:9630")
+    assert result.code == Exit.ERROR
+    assert reason in result.line
+    assert "\x1b" not in result.err

@@ -20,12 +20,12 @@ def test_lines_can_be_followed(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served, log={"format": "json", "level": "debug"}) as site:
         daemon = site.start()
         site.ready()
-        said = granted(site.run, "switchover", "linux", "--to", AWAY, "--yes")
-        assert said.code == Exit.OK, said
-        daemon.tell(signal.SIGHUP)
-        poll(lambda: "SIGHUP received" in daemon.said(), daemon.said)
+        result = granted(site.run, "switchover", "linux", "--to", AWAY, "--yes")
+        assert result.code == Exit.OK, result
+        daemon.send_signal(signal.SIGHUP)
+        poll(lambda: "SIGHUP received" in daemon.output(), daemon.result)
         assert site.stop() == 0
-        lines: list[dict[str, Any]] = [json.loads(line) for line in daemon.said().splitlines()]
+        lines: list[dict[str, Any]] = [json.loads(line) for line in daemon.output().splitlines()]
     assert all(line.keys() >= FIELDS for line in lines)
     begun = next(line for line in lines if line["event"] == "switch started")
     ended = next(line for line in lines if line["event"] == "switch ended")

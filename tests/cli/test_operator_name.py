@@ -53,7 +53,7 @@ def test_the_name_that_is_given_comes_before_the_user_behind_sudo_and_the_user(m
 
 
 @pytest.mark.parametrize("given", [" ", "ada\nroot", "\x1b[2J"])
-def test_what_is_no_name_is_refused(given: str) -> None:
+def test_invalid_name_is_rejected(given: str) -> None:
     with pytest.raises(UsageError, match="--as: expected a name"):
         operator(given)
 
@@ -91,7 +91,7 @@ def test_a_command_of_a_nameless_user_reaches_the_store(tmp_path: Path) -> None:
 
 @pytest.mark.skipif(os.getuid() != 0, reason="gives a folder to another user")
 @pytest.mark.parametrize("closed", ["state", "config"])
-def test_a_closed_folder_is_named_in_one_line(tmp_path: Path, closed: str) -> None:
+def test_inaccessible_folder_is_reported_in_one_line(tmp_path: Path, closed: str) -> None:
     for folder in ("state", "config"):
         (tmp_path / folder).mkdir()
     config, store = tmp_path / "config" / "config.yaml", tmp_path / "state" / "state.db"

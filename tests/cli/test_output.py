@@ -10,7 +10,7 @@ TOLD = "linux@eu-west is failed: ClusterAccessDenied: the API server lets us in 
 
 
 @pytest.mark.parametrize(("columns", "whole"), [(None, True), ("80", False)])
-def test_what_is_piped_is_folded_only_when_asked(
+def test_piped_output_wraps_only_with_columns_set(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, columns: str | None, whole: bool
 ) -> None:
     monkeypatch.delenv("COLUMNS", raising=False)

@@ -29,4 +29,4 @@ async def test_an_operator_ends_a_pause_from_the_page(served: Served, tmp_path: 
         assert "ann" in site.run("history", "linux").out
         assert site.stop() == 0
         assert site.daemon is not None
-        assert "token=" not in site.daemon.said()
+        assert "token=" not in site.daemon.output()

@@ -1,4 +1,4 @@
-"""A daemon in a process of its own reads its configuration again: told by SIGHUP, and by a file that changes."""
+"""A daemon in a process of its own reads its configuration again: on SIGHUP, and when the file changes."""
 
 import json
 import re
@@ -34,15 +34,15 @@ def test_the_configuration_is_read_again_and_a_wrong_one_is_not_used(served: Ser
         site.document["log"] = {"format": "json"}
         site.document["web"] = {"listen": "127.0.0.1:1"}
         site.write()
-        daemon.tell(signal.SIGHUP)
+        daemon.send_signal(signal.SIGHUP)
         status = site.until(lambda status: status if [pool.name for pool in status.pools] == ["linux"] else None)
         assert status.leader
-        assert "this part of the new configuration needs a restart; it stays as it is" in daemon.said()
+        assert "this part of the new configuration needs a restart; it stays as it is" in daemon.output()
         assert (metric(site, "config_last_reload_success_timestamp_seconds") or 0.0) > first
 
         site.config.write_text(json.dumps({**whole, "log": {"level": "loud"}}, indent=2))
-        poll(lambda: metric(site, "config_last_reload_successful") == 0, daemon.said)
-        refused = [line for line in map(_logged, daemon.said().splitlines()) if "not used" in line.get("event", "")]
+        poll(lambda: metric(site, "config_last_reload_successful") == 0, daemon.result)
+        refused = [line for line in map(_logged, daemon.output().splitlines()) if "not used" in line.get("event", "")]
         assert len(refused) == 1, "one line"
         assert re.match(rf"{site.config}:\d+:\d+: log\.level: ", refused[0]["reason"])
         shown = site_run(site, "status")
@@ -52,9 +52,9 @@ def test_the_configuration_is_read_again_and_a_wrong_one_is_not_used(served: Ser
         site.document = whole
         site.write()
         site.until(lambda status: len(status.pools) == 2 or None)
-        poll(lambda: metric(site, "config_last_reload_successful") == 1, daemon.said)
+        poll(lambda: metric(site, "config_last_reload_successful") == 1, daemon.result)
         assert site.stop() == 0
-        assert "Traceback" not in daemon.said()
+        assert "Traceback" not in daemon.output()
     assert served.serving() == {HOME}
 
 
@@ -62,9 +62,9 @@ def site_run(site: Site, command: str) -> str:
     """A command that looks, with the configuration that the daemon began with beside the one that lies there."""
     usable = site.folder / "usable.yaml"
     usable.write_text(json.dumps(site.document))
-    said = arc_monitor(command, "--config", str(usable))
-    assert said.code == Exit.OK
-    return said.out
+    result = arc_monitor(command, "--config", str(usable))
+    assert result.code == Exit.OK
+    return result.out
 
 
 def _logged(line: str) -> dict[str, Any]:
@@ -88,5 +88,5 @@ def test_a_mounted_file_that_is_swapped_is_taken(served: Served, tmp_path: Path)
         (tmp_path / "..new").symlink_to("two")
         (tmp_path / "..new").rename(tmp_path / "..data")
         site.until(lambda status: len(status.pools) == 1 or None)
-        assert "a new configuration is in force" in daemon.said()
+        assert "a new configuration is in force" in daemon.output()
         assert site.stop() == 0

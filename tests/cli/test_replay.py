@@ -6,10 +6,10 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from cli.site import Said
+from cli.site import CommandResult
 from e2e.rig import HOME, Rig
 
-Here = Callable[..., Said]
+Here = Callable[..., CommandResult]
 
 
 @pytest.fixture(scope="module")
@@ -30,21 +30,23 @@ def flown(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-def test_the_policy_of_then_differs_nowhere(here: Here, flown: Path) -> None:
-    said = here("replay", "--config", str(flown / "observe.yaml"), "-o", "json")
-    told = json.loads(said.out)
-    assert said.code == 0
-    assert {change["pool"] for change in told} == {"linux"}
-    assert not any(change["differs"] for change in told)
-    assert told[-1]["recorded"]["kind"] == "alert"
+def test_recorded_policy_shows_no_differences(here: Here, flown: Path) -> None:
+    result = here("replay", "--config", str(flown / "observe.yaml"), "-o", "json")
+    changes = json.loads(result.out)
+    assert result.code == 0
+    assert {change["pool"] for change in changes} == {"linux"}
+    assert not any(change["differs"] for change in changes)
+    assert changes[-1]["recorded"]["kind"] == "alert"
 
 
 def test_another_policy_shows_the_switch_that_it_would_have_made(here: Here, flown: Path) -> None:
-    said = here("replay", "--config", str(flown / "observe.yaml"), "--policy", str(flown / "auto.yaml"), "--different")
-    assert said.code == 0
-    assert "switch" in said.out
-    assert "linux: 0 switches then, 1 switch with this policy" in said.out
-    assert said.err == ""
+    result = here(
+        "replay", "--config", str(flown / "observe.yaml"), "--policy", str(flown / "auto.yaml"), "--different"
+    )
+    assert result.code == 0
+    assert "switch" in result.out
+    assert "linux: 0 switches then, 1 switch with this policy" in result.out
+    assert result.err == ""
 
 
 @pytest.mark.parametrize(
@@ -56,15 +58,15 @@ def test_another_policy_shows_the_switch_that_it_would_have_made(here: Here, flo
     ],
 )
 def test_bad_input_is_one_line(here: Here, flown: Path, arguments: tuple[str, ...], status: int, line: str) -> None:
-    said = here("replay", "--config", str(flown / "observe.yaml"), *arguments)
-    assert said.code == status
-    assert line in said.err
-    assert said.err.count("\n") == 1
+    result = here("replay", "--config", str(flown / "observe.yaml"), *arguments)
+    assert result.code == status
+    assert line in result.err
+    assert result.err.count("\n") == 1
 
 
 def test_without_a_recording_it_says_which_file_to_give(here: Here, flown: Path) -> None:
     document = json.loads((flown / "observe.yaml").read_text())
     (flown / "off.yaml").write_text(json.dumps({**document, "recording": "off"}))
-    said = here("replay", "--config", str(flown / "off.yaml"))
-    assert said.code == 1
-    assert "give --recording FILE" in said.err
+    result = here("replay", "--config", str(flown / "off.yaml"))
+    assert result.code == 1
+    assert "give --recording FILE" in result.err

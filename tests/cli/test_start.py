@@ -53,7 +53,7 @@ def test_the_help_loads_the_commands_alone() -> None:
 
 
 @pytest.mark.anyio
-async def test_a_look_at_the_status_loads_no_rules_and_no_schema(tmp_path: Path) -> None:
+async def test_status_loads_no_rules_or_schema(tmp_path: Path) -> None:
     store = SqliteStore.open(str(tmp_path / "state.db"), SystemClock())
     await store.publish(packed(switching(time.time())), time.time())
     await store.close()

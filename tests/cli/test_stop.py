@@ -24,13 +24,13 @@ def test_a_request_under_way_is_read_to_its_end_and_the_next_start_goes_on(serve
         site.ready()
         with served.rule(WRITES, delay=TIMEOUT) as slow:
             asked, earlier = asks(site, target), len(served.door.writes)
-            poll(lambda: slow.hits, daemon.said)
-            daemon.tell(signal.SIGTERM)
-            poll(lambda: "stopping" in daemon.said(), daemon.said)
+            poll(lambda: slow.hits, daemon.result)
+            daemon.send_signal(signal.SIGTERM)
+            poll(lambda: "stopping" in daemon.output(), daemon.result)
         assert daemon.wait() == 0
         asked.kill()
         writes = len(served.door.writes) - earlier
-        lines = [json.loads(line) for line in daemon.said().splitlines()]
+        lines = [json.loads(line) for line in daemon.output().splitlines()]
         events = [line["event"] for line in lines]
         assert events.index("stopping") < events.index("gate written"), "its answer came after the signal"
         assert events.count("gate written") == writes == 1, "and no further one was sent"
@@ -39,7 +39,7 @@ def test_a_request_under_way_is_read_to_its_end_and_the_next_start_goes_on(serve
         site.start()
         site.until(lambda status: (not status.running and served.serving() == {target}) or None, 90.0)
         assert site.stop() == 0
-        assert "this process leads" in daemon.said()
+        assert "this process leads" in daemon.output()
 
 
 def test_a_second_signal_cuts_it_short(served: Served, tmp_path: Path) -> None:
@@ -48,10 +48,10 @@ def test_a_second_signal_cuts_it_short(served: Served, tmp_path: Path) -> None:
         site.ready()
         with served.rule(WRITES, delay=TIMEOUT) as slow:
             asked = asks(site, other(served))
-            poll(lambda: slow.hits, daemon.said)
-            daemon.tell(signal.SIGTERM)
-            poll(lambda: "stopping" in daemon.said(), daemon.said)
-            daemon.tell(signal.SIGTERM)
+            poll(lambda: slow.hits, daemon.result)
+            daemon.send_signal(signal.SIGTERM)
+            poll(lambda: "stopping" in daemon.output(), daemon.result)
+            daemon.send_signal(signal.SIGTERM)
             assert daemon.wait() == 128 + signal.SIGTERM
         asked.kill()
-        assert daemon.said().splitlines()[-1].endswith("signal=SIGTERM")
+        assert daemon.output().splitlines()[-1].endswith("signal=SIGTERM")

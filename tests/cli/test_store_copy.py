@@ -4,14 +4,14 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from cli.site import Said
+from cli.site import CommandResult
 from sim_clock import FakeClock
 from store.values import state
 
 from monitor.cli.options import Exit
 from monitor.store.sqlite import SqliteStore
 
-Here = Callable[..., Said]
+Here = Callable[..., CommandResult]
 
 
 @pytest.fixture
@@ -29,9 +29,9 @@ def old(tmp_path: Path) -> Path:
 
 def test_a_store_is_copied_once_and_never_written_over(here: Here, old: Path) -> None:
     new = str(old.with_name("new.db"))
-    said = here("store", "copy", str(old), new)
-    assert (said.code, said.err) == (Exit.OK, "")
-    assert f"copied from {old} to {new}: 1 pool, 0 switches" in said.out
+    result = here("store", "copy", str(old), new)
+    assert (result.code, result.err) == (Exit.OK, "")
+    assert f"copied from {old} to {new}: 1 pool, 0 switches" in result.out
     assert "is not empty; nothing was copied" in here("store", "copy", str(old), new).line
     assert here("store", "copy", str(old), new, "--once").code == Exit.OK
 
@@ -39,9 +39,9 @@ def test_a_store_is_copied_once_and_never_written_over(here: Here, old: Path) ->
 def test_a_store_that_a_daemon_writes_is_not_copied(here: Here, old: Path) -> None:
     with Path(f"{old}.lock").open("w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        said = here("store", "copy", str(old), str(old.with_name("new.db")))
-    assert said.code == Exit.REFUSED
-    assert f"a daemon leads on {old}; stop it" in said.line
+        result = here("store", "copy", str(old), str(old.with_name("new.db")))
+    assert result.code == Exit.REFUSED
+    assert f"a daemon leads on {old}; stop it" in result.line
     assert not old.with_name("new.db").exists()
 
 
@@ -49,7 +49,7 @@ def test_a_store_that_a_daemon_writes_is_not_copied(here: Here, old: Path) -> No
     ("target", "why"),
     [("kubernetes:arc-monitor", "expected kubernetes:NAMESPACE/NAME"), ("old.db", "used for both stores")],
 )
-def test_a_place_that_is_none_is_refused(here: Here, old: Path, target: str, why: str) -> None:
-    said = here("store", "copy", str(old), str(old) if target == "old.db" else target)
-    assert said.code == Exit.USAGE
-    assert why in said.line
+def test_invalid_store_location_is_rejected(here: Here, old: Path, target: str, why: str) -> None:
+    result = here("store", "copy", str(old), str(old) if target == "old.db" else target)
+    assert result.code == Exit.USAGE
+    assert why in result.line

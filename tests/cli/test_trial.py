@@ -85,17 +85,17 @@ def github(tmp_path, monkeypatch):
     return GitHub(tmp_path, monkeypatch)
 
 
-def results(said):
-    return {each["name"]: each["result"] for each in json.loads(said.out)["assumptions"]}
+def results(result):
+    return {each["name"]: each["result"] for each in json.loads(result.out)["assumptions"]}
 
 
 @pytest.mark.parametrize("url", ["https://github.com/acme", "https://github.example/acme"])
 def test_every_assumption_is_confirmed_and_nothing_is_left(here, tmp_path, monkeypatch, url):
     github = GitHub(tmp_path, monkeypatch, url)
     own = [f"/runner-groups/{group.id}" for group in github.github.groups.all()]
-    said = here("trial", "--yes")
-    assert (said.code, said.out.count("- **confirmed**")) == (Exit.OK, 6), said.out
-    assert "acme" not in said.out
+    result = here("trial", "--yes")
+    assert (result.code, result.out.count("- **confirmed**")) == (Exit.OK, 6), result.out
+    assert "acme" not in result.out
     assert github.state() == github.at_start
     assert not [write for write in github.github.landed if any(path in write.path for path in own)]
     assert {job.conclusion for job in github.world.jobs.all() if job.repository.name != "canary"} <= {"", "success"}
@@ -131,34 +131,34 @@ CONTRADICTIONS = {
 @pytest.mark.parametrize(("name", "behave", "advice"), CONTRADICTIONS.values(), ids=CONTRADICTIONS)
 def test_contradiction_is_found_and_explained(here, github, name, behave, advice):
     behave(github)
-    said = here("trial", "--yes", "-o", "json")
-    [found] = [each for each in json.loads(said.out)["assumptions"] if each["result"] == "contradicted"]
-    assert (said.code, found["name"]) == (Exit.CHECK_FAILED, name)
+    result = here("trial", "--yes", "-o", "json")
+    [found] = [each for each in json.loads(result.out)["assumptions"] if each["result"] == "contradicted"]
+    assert (result.code, found["name"]) == (Exit.CHECK_FAILED, name)
     assert advice in found["consequence"]
     assert github.state() == github.at_start
 
 
 def test_job_that_cannot_be_placed_contradicts_nothing(here, github):
     github.refuses = "/dispatches"
-    said = here("trial", "--yes", "-o", "json")
-    untested = {name for name, result in results(said).items() if result != "confirmed"}
-    assert (said.code, untested) == (Exit.CHECK_UNKNOWN, {"jobs-follow", "queued-jobs-move", "rerun"})
+    result = here("trial", "--yes", "-o", "json")
+    untested = {name for name, outcome in results(result).items() if outcome != "confirmed"}
+    assert (result.code, untested) == (Exit.CHECK_UNKNOWN, {"jobs-follow", "queued-jobs-move", "rerun"})
     assert github.state() == github.at_start
 
 
 @pytest.mark.parametrize("at", ["POST .*/runner-groups ", "POST .*/sessions", "POST .*/dispatches", "PATCH "])
 def test_ctrl_c_cleans_up(here, github, at):
     github.before = lambda request: re.match(at, request) and signal.raise_signal(signal.SIGINT)
-    said = here("trial", "--yes")
-    assert (said.code, "The trial was interrupted." in said.out) == (Exit.CHECK_UNKNOWN, True)
+    result = here("trial", "--yes")
+    assert (result.code, "The trial was interrupted." in result.out) == (Exit.CHECK_UNKNOWN, True)
     assert github.state() == github.at_start
 
 
 def test_what_cannot_be_removed_is_named(here, github):
     github.refuses = r"DELETE .*/runner-groups/\d+ "
-    said = here("trial", "--yes")
-    assert said.code == Exit.ERROR
-    assert "Not removed: The runner group arc-monitor-trial-" in said.out
+    result = here("trial", "--yes")
+    assert result.code == Exit.ERROR
+    assert "Not removed: The runner group arc-monitor-trial-" in result.out
 
 
 @pytest.mark.parametrize(

@@ -24,24 +24,24 @@ def test_status_over_tls_with_a_token(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         site.document["web"] |= web
         daemon = site.start()
-        poll(lambda: "watching" in daemon.said(), daemon.said)
+        poll(lambda: "watching" in daemon.output(), daemon.result)
         url = f"https://127.0.0.1:{site.port}"
-        assert f"page={url}/" in daemon.said()
+        assert f"page={url}/" in daemon.output()
         with httpx.Client(verify=ssl.create_default_context(cafile=certificate), timeout=TIMEOUT) as http:
-            poll(lambda: http.get(f"{url}/healthz").status_code == 200, daemon.said)
+            poll(lambda: http.get(f"{url}/healthz").status_code == 200, daemon.result)
             assert http.get(f"{url}/metrics").status_code == 401
             assert http.get(f"{url}/", auth=("anybody", TOKEN)).status_code == 200
         trust = {"ARC_MONITOR_CA_FILE": str(certificate)}
-        for arguments, told in (
+        for arguments, expected in (
             ((), "needs a token; name a file with the token by --token-file"),
             (("--token-file", str(wrong)), "the one in --token-file is not accepted"),
             (("--token-file", str(tmp_path / "none")), "can't be read: No such file or directory"),
         ):
             refused = arc_monitor("status", "--url", url, *arguments, env=trust)
             assert (refused.code, refused.out) == (Exit.ERROR, "")
-            assert told in refused.line
-        said = arc_monitor("status", "--url", url, "--token-file", str(token), "--ca-file", str(certificate))
-        assert (said.code, said.err) == (Exit.OK, "")
-        assert "linux" in said.out
+            assert expected in refused.line
+        result = arc_monitor("status", "--url", url, "--token-file", str(token), "--ca-file", str(certificate))
+        assert (result.code, result.err) == (Exit.OK, "")
+        assert "linux" in result.out
         assert site.stop() == 0
-        assert TOKEN not in daemon.said()
+        assert TOKEN not in daemon.output()

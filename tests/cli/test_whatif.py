@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.site import Said
+from cli.site import CommandResult
 from e2e.rig import AWAY, HOME, Rig
 
 from monitor.model.board import Frame
 from monitor.store import recording
 
-Here = Callable[..., Said]
+Here = Callable[..., CommandResult]
 
 
 @pytest.fixture(scope="module")
@@ -42,24 +42,24 @@ def flown(world: tuple[Path, float], monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def test_it_says_what_would_be_decided_and_when(here: Here, flown: Path) -> None:
-    said = here("explain", "--if", f"cluster={HOME}:dark", "--config", str(flown))
-    assert said.code == 0
-    assert f"linux: would be moved from {HOME} to {AWAY}" in said.out
-    assert "nothing was changed" in said.out
+    result = here("explain", "--if", f"cluster={HOME}:dark", "--config", str(flown))
+    assert result.code == 0
+    assert f"linux: would be moved from {HOME} to {AWAY}" in result.out
+    assert "nothing was changed" in result.out
 
 
 def test_as_data(here: Here, flown: Path) -> None:
-    said = here("explain", "linux", "--if", f"cluster={AWAY}:dark", "--config", str(flown), "-o", "json")
-    told = json.loads(said.out)
-    assert {step["pool"] for step in told} == {"linux"}
-    assert all(step["kind"] != "switch" for step in told)
+    result = here("explain", "linux", "--if", f"cluster={AWAY}:dark", "--config", str(flown), "-o", "json")
+    steps = json.loads(result.out)
+    assert {step["pool"] for step in steps} == {"linux"}
+    assert all(step["kind"] != "switch" for step in steps)
 
 
 @pytest.mark.parametrize("subject", ["linux", f"linux@{HOME}", HOME, "eu"])
 def test_a_cluster_or_region_stands_for_its_pools(here: Here, flown: Path, subject: str) -> None:
-    said = here("explain", subject, "--if", f"cluster={HOME}:dark", "--config", str(flown))
-    assert (said.code, said.err) == (0, "")
-    assert f"linux: would be moved from {HOME} to {AWAY}" in said.out
+    result = here("explain", subject, "--if", f"cluster={HOME}:dark", "--config", str(flown))
+    assert (result.code, result.err) == (0, "")
+    assert f"linux: would be moved from {HOME} to {AWAY}" in result.out
 
 
 def test_a_simulated_incident_without_a_status_page_has_no_effect(
@@ -76,14 +76,12 @@ def test_a_simulated_incident_without_a_status_page_has_no_effect(
     assert "the status page was not read" in here(*asked).err
 
 
-def test_an_old_recording_is_said_to_be_old(
-    here: Here, world: tuple[Path, float], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_old_recording_prints_a_warning(here: Here, world: tuple[Path, float], monkeypatch: pytest.MonkeyPatch) -> None:
     config, end = world
     monkeypatch.setattr(time, "time", lambda: end + 300.0)
-    said = here("explain", "--if", f"cluster={HOME}:dark", "--config", str(config))
-    assert said.code == 0
-    assert "is the daemon running?" in said.err
+    result = here("explain", "--if", f"cluster={HOME}:dark", "--config", str(config))
+    assert result.code == 0
+    assert "is the daemon running?" in result.err
 
 
 @pytest.mark.parametrize(
@@ -96,7 +94,7 @@ def test_an_old_recording_is_said_to_be_old(
     ],
 )
 def test_bad_input_is_one_line(here: Here, flown: Path, arguments: tuple[str, ...], line: str) -> None:
-    said = here("explain", *arguments, "--config", str(flown))
-    assert said.code == 2
-    assert line in said.err
-    assert said.err.count("\n") == 1
+    result = here("explain", *arguments, "--config", str(flown))
+    assert result.code == 2
+    assert line in result.err
+    assert result.err.count("\n") == 1

@@ -27,9 +27,9 @@ def validated(folder: Path, **modes: str) -> list[str]:
     document = dict(rig.document())
     document["pools"] = {name: {**pool, "mode": modes[name]} for name, pool in document["pools"].items()}  # type: ignore[attr-defined]
     (folder / "config.yaml").write_text(json.dumps(document), "utf-8")
-    said = CliRunner().invoke(app, ["config", "validate"])
-    assert said.exit_code == 0, said.output
-    return said.output.splitlines()
+    result = CliRunner().invoke(app, ["config", "validate"])
+    assert result.exit_code == 0, result.output
+    return result.output.splitlines()
 
 
 def test_the_configuration_says_what_moves_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

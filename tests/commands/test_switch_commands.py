@@ -22,17 +22,17 @@ def jobs_of(rig: Rig, run: int) -> tuple[Job, ...]:
     return found.jobs
 
 
-async def test_what_messages_tell_people_to_type_leads_to_the_end(tmp_path: Path) -> None:
+async def test_suggested_commands_complete_the_recovery(tmp_path: Path) -> None:
     rig = Rig(tmp_path, changes={"defaults": {"mode": "propose"}}, duration=600.0, sentinels=("web", "api", "worker"))
-    shell, told = Shell(rig, 0.0), dict[str, None]()
+    shell, suggested = Shell(rig, 0.0), dict[str, None]()
 
     def read(status: Status) -> None:
         for alert in (*alerts_of(status, {}, status.at), *ended_well(status, {})):
             lines = alert.annotations["description"].splitlines()
-            told.update(dict.fromkeys(line[2:] for line in lines if line.startswith("$ arc-monitor ")))
+            suggested.update(dict.fromkeys(line[2:] for line in lines if line.startswith("$ arc-monitor ")))
 
     def lines(*verbs: str) -> list[str]:
-        return [line for line in told if line.split()[1] in verbs]
+        return [line for line in suggested if line.split()[1] in verbs]
 
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -68,10 +68,10 @@ async def test_what_messages_tell_people_to_type_leads_to_the_end(tmp_path: Path
         ("observe", False, False, "failover"),
         ("propose", False, False, "approve"),
         ("auto", True, False, "failover"),
-        ("auto", False, True, "switchover"),  # back to the region that was left, and is well again
+        ("auto", False, True, "switchover"),  # back to the region that was left, and has recovered
     ],
 )
-async def test_the_command_that_everything_leads_with_lets_jobs_run_again(
+async def test_suggested_remedy_lets_jobs_run_again(
     tmp_path: Path, mode: str, paused: bool, failed_before: bool, verb: str
 ) -> None:
     rig = Rig(tmp_path, changes={"defaults": {"mode": mode}})
@@ -87,8 +87,8 @@ async def test_the_command_that_everything_leads_with_lets_jobs_run_again(
         await rig.run(4000.0)
     rig.world.faults.start("runners_pending", cluster=source)
     status = await rig.run(900.0, lambda status: status.decisions["linux"].remedy)
-    told = status.decisions["linux"].remedy
-    assert told.startswith(f"{target} can run the jobs: `arc-monitor {verb} ")
-    assert {alert.annotations.get("remedy") for alert in alerts_of(status, {}, status.at)} >= {told}
-    await shell.run(told.split("`")[1])
+    suggested = status.decisions["linux"].remedy
+    assert suggested.startswith(f"{target} can run the jobs: `arc-monitor {verb} ")
+    assert {alert.annotations.get("remedy") for alert in alerts_of(status, {}, status.at)} >= {suggested}
+    await shell.run(suggested.split("`")[1])
     assert rig.serving() == {target}

@@ -206,6 +206,6 @@ def test_names_that_would_clash_differ():
     assert fleet.pools["big-one"].members[0].scale_set == "big one"
 
 
-def test_what_is_not_known_stands_as_a_question():
+def test_missing_information_is_marked():
     questions = re.findall(r"# \? (.*)", draft((cluster("eu", scale_set()),)))
     assert [one.split()[0] for one in questions] == ["a", "one"]

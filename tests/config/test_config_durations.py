@@ -46,14 +46,14 @@ def test_an_invalid_duration_is_answered_with_examples(text: str) -> None:
         ("soon", "'soon'"),
     ],
 )
-def test_a_duration_in_other_words_is_answered_with_ours(text: str, meant: str) -> None:
+def test_spelled_out_duration_gets_a_suggestion(text: str, meant: str) -> None:
     with pytest.raises(ValueError, match=f"{meant}$"):
         parse_duration(text)
 
 
-@pytest.mark.parametrize(("text", "told"), [("9999h", "at most a year"), ("5ms", "at least 100ms")])
-def test_what_is_surely_a_slip_is_refused(text: str, told: str) -> None:
-    with pytest.raises(ValueError, match=told):
+@pytest.mark.parametrize(("text", "expected"), [("9999h", "at most a year"), ("5ms", "at least 100ms")])
+def test_implausible_duration_is_rejected(text: str, expected: str) -> None:
+    with pytest.raises(ValueError, match=expected):
         parse_duration(text)
 
 

@@ -37,7 +37,7 @@ OTHERWISE = re.compile("#(token_env|app|parking_group|variable|last_resort|last_
 
 
 @pytest.mark.parametrize("line", [line for line in UNWRITTEN if not OTHERWISE.search(line)])
-def test_every_line_that_may_be_left_out_is_right_as_it_stands(line: str) -> None:
+def test_every_optional_line_is_valid_when_uncommented(line: str) -> None:
     assert example().count(f"\n{line}\n") >= 1
     assert parse(example().replace(f"\n{line}\n", f"\n{line.replace('#', '', 1)}\n"), SOURCE)
 

@@ -32,19 +32,19 @@ NEEDS_A_RESTART = {
 
 
 @pytest.mark.parametrize(("text", "kept"), NEEDS_A_RESTART.items())
-def test_what_can_not_change_stays_and_is_said(text: str, kept: tuple[str, ...]) -> None:
+def test_restart_only_keys_are_kept_and_reported(text: str, kept: tuple[str, ...]) -> None:
     wanted = parse(f"{MINIMAL}{text}\n", SOURCE)
-    fit, told = applicable(RUNNING, wanted)
-    assert told == kept
+    fit, unchanged = applicable(RUNNING, wanted)
+    assert unchanged == kept
     assert (fit == RUNNING) is (bool(kept) or not text)
     if not kept:
         assert fit == wanted
 
 
-def test_what_is_new_goes_through_beside_what_stays() -> None:
+def test_other_keys_apply_despite_restart_only_keys() -> None:
     wanted = parse(f"{MINIMAL}log: {{level: debug}}\nstore: {{sqlite: other.db}}\n", SOURCE)
-    fit, told = applicable(RUNNING, wanted)
-    assert told == ("store", "recording")
+    fit, unchanged = applicable(RUNNING, wanted)
+    assert unchanged == ("store", "recording")
     assert fit == replace(RUNNING, log=wanted.log)
 
 
@@ -77,7 +77,7 @@ def test_a_switch_that_runs_goes_on_where_it_began(text: str, waits: bool) -> No
     assert awaited(RUNNING, wanted, (replace(switch, pools=("gone",)),)) == ""
 
 
-def test_a_change_counts_once_it_has_come_to_rest(tmp_path: Path) -> None:
+def test_change_counts_once_the_file_is_stable(tmp_path: Path) -> None:
     path = tmp_path / "config.yaml"
     path.write_text("one")
     file = ConfigFile(str(path), digest_of(b"one"))
@@ -93,7 +93,7 @@ def test_a_change_counts_once_it_has_come_to_rest(tmp_path: Path) -> None:
     assert [file.changed(), file.changed(), file.changed()] == [False, True, False]
 
 
-def test_a_change_while_the_daemon_starts_is_one(tmp_path: Path) -> None:
+def test_change_during_startup_is_detected(tmp_path: Path) -> None:
     """Between the reading and the first look a socket is opened and a store, which may take seconds."""
     path = tmp_path / "config.yaml"
     path.write_text(MINIMAL)

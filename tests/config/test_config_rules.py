@@ -1,4 +1,4 @@
-"""Rules that span keys: each is broken alone, and says why at the place to mend."""
+"""Rules that span keys: each is broken alone, and is reported at the place to fix."""
 
 import pytest
 from config.samples import MINIMAL, SOURCE, changed, problems
@@ -145,13 +145,13 @@ def test_a_broken_rule_is_one_problem_at_its_place(text: str, expected: str) -> 
 def test_of_many_problems_alike_the_first_are_printed_with_the_count_of_the_rest() -> None:
     clusters = "".join(f"  c{number}: {{context: c{number}}}\n" for number in range(50))
     pools = "".join(f"  p{number}: {{members: [{{cluster: x, runner_group: g}}]}}\n" for number in range(50))
-    told = problems(changed("pools:\n", f"{clusters}pools:\n{pools}") + "logg: {}\n")
-    assert len(told) == MOST_ALIKE + 1
-    assert told[0].endswith(
+    messages = problems(changed("pools:\n", f"{clusters}pools:\n{pools}") + "logg: {}\n")
+    assert len(messages) == MOST_ALIKE + 1
+    assert messages[0].endswith(
         "unknown cluster 'x'; expected one of c0, c1, c10, c11, c12, c13, c14, c15, c16, c17 and 42 more"
     )
-    assert told[MOST_ALIKE - 1].endswith(" (30 more like this)")
-    assert "logg: unknown key" in told[MOST_ALIKE]
+    assert messages[MOST_ALIKE - 1].endswith(" (30 more like this)")
+    assert "logg: unknown key" in messages[MOST_ALIKE]
 
 
 def test_what_is_written_twice_counts_once() -> None:
@@ -178,7 +178,7 @@ def test_what_is_written_twice_counts_once() -> None:
         AUTO,
     ],
 )
-def test_what_is_unusual_and_right_is_allowed(text: str) -> None:
+def test_unusual_valid_settings_are_accepted(text: str) -> None:
     assert parse(text, SOURCE).fleet.members
 
 
@@ -204,7 +204,7 @@ def test_good_settings_need_no_advice() -> None:
         (changed("arc-us}", "arc-us, eligible: false}", AUTO), "fewer than two members are eligible"),
     ],
 )
-def test_what_is_allowed_and_hardly_meant_gets_advice(text: str, expected: str) -> None:
+def test_questionable_settings_get_advice(text: str, expected: str) -> None:
     assert any(expected in sentence for sentence in advise(parse(text, SOURCE)))
 
 

@@ -54,7 +54,7 @@ def test_the_store_is_where_the_file_says(section: str, expected: StoreSettings)
         ),
     ],
 )
-def test_what_is_wrong_with_a_store_is_said(section: str, expected: str) -> None:
+def test_invalid_store_is_reported(section: str, expected: str) -> None:
     assert any(expected in problem for problem in problems(MINIMAL + section)), problems(MINIMAL + section)
 
 

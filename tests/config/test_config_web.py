@@ -53,9 +53,9 @@ WRONG = {
 }
 
 
-@pytest.mark.parametrize(("web", "told"), WRONG.items())
-def test_what_can_not_be_meant_is_refused(web: str, told: str) -> None:
-    with pytest.raises(ConfigError, match=told):
+@pytest.mark.parametrize(("web", "expected"), WRONG.items())
+def test_invalid_web_settings_are_rejected(web: str, expected: str) -> None:
+    with pytest.raises(ConfigError, match=expected):
         parse(f"{MINIMAL}web: {web}\n", SOURCE)
 
 
@@ -77,8 +77,8 @@ ADVISED = {
 }
 
 
-@pytest.mark.parametrize(("web", "told"), ADVISED.items())
-def test_what_others_could_read_is_worth_a_second_look(web: str, told: str) -> None:
+@pytest.mark.parametrize(("web", "expected"), ADVISED.items())
+def test_exposed_page_gets_advice(web: str, expected: str) -> None:
     found = [line for line in advise(parse(f"{MINIMAL}web: {web}\n", SOURCE)) if line.startswith("web")]
-    assert len(found) == bool(told)
-    assert all(line.startswith(told) for line in found)
+    assert len(found) == bool(expected)
+    assert all(line.startswith(expected) for line in found)

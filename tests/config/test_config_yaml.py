@@ -21,7 +21,7 @@ def test_nothing_is_none_unless_it_is_quoted(text: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["no", "123", "0123", "on", "true", "1.10"])
-def test_names_that_yaml_would_bend_are_names(name: str) -> None:
+def test_names_that_look_like_other_yaml_types_stay_names(name: str) -> None:
     text = changed("  us: {context: us}", f"  {name}: {{context: {name}, region: {name}}}")
     settings = parse(changed("cluster: us", f"cluster: {name}", text), "c.yaml")
     assert settings.clusters[name].context == name
@@ -74,7 +74,7 @@ def test_what_is_no_configuration_at_all_is_one_problem(text: str, expected: str
         ("--- \nlog: {level: info}\n", "11:1: a second YAML document; expected one"),
     ],
 )
-def test_what_yaml_lets_pass_is_refused_at_its_place(extra: str, expected: str) -> None:
+def test_ambiguous_yaml_is_rejected_at_its_position(extra: str, expected: str) -> None:
     assert any(problem.startswith(expected) for problem in problems(MINIMAL + extra)), problems(MINIMAL + extra)
 
 

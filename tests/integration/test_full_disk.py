@@ -141,7 +141,7 @@ def stage(disk: Disk, tmp_path: Path) -> Iterator[Stage]:
         site = stack.enter_context(new_site(tmp_path, served, defaults={"verify_within": "2m"}))
         stage = Stage(served, site, disk, stack)
         yield stage
-        assert site.daemon is None or "Traceback" not in site.daemon.said()
+        assert site.daemon is None or "Traceback" not in site.daemon.output()
 
 
 def test_full_before_a_switch_nothing_is_begun_until_there_is_room(stage: Stage) -> None:
@@ -156,7 +156,7 @@ def test_full_before_a_switch_nothing_is_begun_until_there_is_room(stage: Stage)
         assert stage.served.serving() == {HOME}
         stage.free()
         stage.site.until(lambda found: found.switches or None, TIMEOUT)
-        poll(lambda: stage.served.serving() == {AWAY}, stage.site.told, TIMEOUT)
+        poll(lambda: stage.served.serving() == {AWAY}, stage.site.diagnostics, TIMEOUT)
         stage.ended_once("failover", before=before)
     assert stage.writes == [AWAY, HOME]
 
@@ -173,7 +173,7 @@ def test_full_in_the_middle_of_a_switch_it_waits_and_goes_on(stage: Stage, *, en
     with stage.served.rule(f"PUT .*/runner-groups/{stage.group(AWAY)}/", delay=TIMEOUT) as held:
         asked = stage.site.run("switchover", "linux", "--to", AWAY, "--reason", "upgrade", "--yes", "--timeout", "0")
         assert asked.code == Exit.NO_ANSWER
-        poll(lambda: held.hits, stage.site.told)
+        poll(lambda: held.hits, stage.site.diagnostics)
         stage.fill()
     status = stage.told()
     # The target was opened; that it was can't be written down, and so the source stays open.
@@ -188,7 +188,7 @@ def test_full_in_the_middle_of_a_switch_it_waits_and_goes_on(stage: Stage, *, en
     stage.free()
     if ends:
         stage.site.until(lambda found: found.leader or None, TIMEOUT)
-    poll(lambda: stage.served.serving() == {AWAY}, stage.site.told, TIMEOUT)
+    poll(lambda: stage.served.serving() == {AWAY}, stage.site.diagnostics, TIMEOUT)
     stage.ended_once("switchover", before=before)
     assert stage.writes.count(HOME) == 1
     assert stage.site.stop() == 0
@@ -219,7 +219,7 @@ def test_full_before_the_first_start_it_ends_with_one_line(stage: Stage) -> None
     stage.disk.fill(0)
     daemon = stage.site.start()
     assert daemon.wait() == Exit.ERROR
-    (line,) = daemon.said().splitlines()
+    (line,) = daemon.output().splitlines()
     assert str(stage.store) in line
     assert "disk" in line
     stage.disk.free(0)

@@ -134,8 +134,8 @@ class Stage:
     def finished(self, by: Site, where: str = AWAY) -> None:
         """The switch is done, once, and GitHub is as it should be: each gate was changed once."""
         by.until(lambda status: status.leader or None)
-        poll(lambda: not any(one.running for one in self.switches()), by.told)
-        assert [one.outcome for one in self.switches()] == [Outcome.DONE], by.told()
+        poll(lambda: not any(one.running for one in self.switches()), by.diagnostics)
+        assert [one.outcome for one in self.switches()] == [Outcome.DONE], by.diagnostics()
         assert self.served.serving() == {where}
         assert len(self.landed()) == 2, self.landed()
 
@@ -186,12 +186,12 @@ def test_a_leader_frozen_past_its_lease_writes_nothing_when_it_wakes(stage: Stag
     with stage.refused(HOME):
         stage.ask(first)
         stage.reaches(Phase.SHUTTING)
-        first.daemon.tell(signal.SIGSTOP)
+        first.daemon.send_signal(signal.SIGSTOP)
     stage.finished(second)
     # Meanwhile a person goes back: what the frozen one was about to do would now shut what serves.
     assert second.run("switchover", "linux", "--to", HOME, "--reason", "back", "--yes").code == 0
     landed = stage.landed()
-    first.daemon.tell(signal.SIGCONT)
+    first.daemon.send_signal(signal.SIGCONT)
     first.until(lambda status: None if status.leader else True)
     assert not first.later().leader
     assert stage.landed() == landed
@@ -247,8 +247,8 @@ def test_a_stopped_switch_pauses_between_two_steps(stage: Stage, number: signal.
     with stage.served.rule(f"PUT .*/runner-groups/{group}/", delay=TIMEOUT) as rule:
         stage.ask(first)
         poll(lambda: rule.hits)
-        first.daemon.tell(number)
-        poll(lambda: "stopping" in (first.folder / "daemon.log").read_text("utf-8"), first.told)
+        first.daemon.send_signal(number)
+        poll(lambda: "stopping" in (first.folder / "daemon.log").read_text("utf-8"), first.diagnostics)
     assert first.daemon.wait() == 0
     # The request that was under way is read back and written down; the next step is somebody else's.
     (switch,) = stage.switches()
