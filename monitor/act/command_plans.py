@@ -21,7 +21,7 @@ from monitor.decide.manual import (
 from monitor.decide.moves import Effect, Move, effect_of, plan_move
 from monitor.decide.overflow_moves import requested_end, requested_overflow, routine_move
 from monitor.decide.restore import closed_by_others
-from monitor.decide.returns import refuse_short_stay
+from monitor.decide.returns import refuse_instant_failback
 from monitor.decide.situation import DAY, Situation
 from monitor.decide.wording import full_stop, reason_of, switch_state
 from monitor.model.errors import Refused
@@ -35,7 +35,7 @@ from monitor.model.verdict import Assessment, BlockCode, Decision, GateState
 AHEAD = 366 * 86_400.0
 """Longest time in seconds that a request may lie ahead; a later time is probably a mistake."""
 
-CLOCKS_AGREE = 5.0
+MAX_CLOCK_SKEW = 5.0
 """Seconds between a sender's clock and ours that are ignored."""
 
 OPERATOR_HOLD = 3600.0
@@ -58,7 +58,7 @@ def superseded_switches(request: Request, situation: Situation) -> list[Intent]:
     return [intent for intent in proving if intent.course is not Course.VISIT]
 
 
-def refuse_garbled(request: Request, now: float) -> None:
+def refuse_invalid(request: Request, now: float) -> None:
     """Refuse an invalid request, so that it can't raise errors later."""
     if request.verb is Verb.UNKNOWN:
         raise Refused("bad-request", "The daemon doesn't support this command. Upgrade it to match the client.")
@@ -74,17 +74,17 @@ def refuse_garbled(request: Request, now: float) -> None:
             raise Refused("bad-request", f"{name!r} is more than a year in the future.")
 
 
-def sender_behind(request: Request, looked_before: float | None, now: float) -> float:
+def sender_behind(request: Request, last_polled_at: float | None, now: float) -> float:
     """Return by how many seconds the clock of a new request's sender is behind ours; 0.0 if they agree.
 
     Args:
         request: one that was not open in the last cycle, so it was sent since.
-        looked_before: when the last cycle read the requests; None in the first one, which can't tell.
+        last_polled_at: when the last cycle read the requests; None in the first one, which can't tell.
         now: the current time.
     """
-    if looked_before is None or request.state is not RequestState.NEW:
+    if last_polled_at is None or request.state is not RequestState.NEW:
         return 0.0
-    agrees = looked_before - CLOCKS_AGREE <= request.at <= now + CLOCKS_AGREE
+    agrees = last_polled_at - MAX_CLOCK_SKEW <= request.at <= now + MAX_CLOCK_SKEW
     return 0.0 if agrees else now - request.at
 
 
@@ -182,7 +182,7 @@ class CommandPlanner:
             MonitorError: a gate that is needed can't be read.
         """
         switches = [
-            self._accounted(one, request, latest.assessment)
+            self._with_effect(one, request, latest.assessment)
             for one in await self._verbs[request.verb](request, latest, situation)
         ]
         refusals = [switch.refused for switch in switches if switch.refused is not None]
@@ -191,7 +191,7 @@ class CommandPlanner:
             raise refusals[0]
         return switches
 
-    def _accounted(self, switch: PlannedSwitch, request: Request, assessment: Assessment) -> PlannedSwitch:
+    def _with_effect(self, switch: PlannedSwitch, request: Request, assessment: Assessment) -> PlannedSwitch:
         """Return the switch with its effect on all members; refused if it cuts off other pools without ``--force``."""
         if switch.refused is not None:
             return switch
@@ -219,7 +219,7 @@ class CommandPlanner:
         wanted = resuming(self._fleet, pools, member, origin, changed, assessment, situation, force=force)
         return PlannedSwitch(wanted, cause)
 
-    async def why_gone(self, proposal_id: str, situation: Situation) -> str:
+    async def why_not_pending(self, proposal_id: str, situation: Situation) -> str:
         """Return why no proposal with this id is waiting, and who has approved it if an operator has."""
         for intent in reversed(situation.intents):
             asked = await self._store.request(intent.request) if intent.request else None
@@ -230,7 +230,7 @@ class CommandPlanner:
     async def _approve(self, request: Request, latest: CycleResult, situation: Situation) -> list[PlannedSwitch]:
         proposal = situation.proposal(request.target, self._clock.now())
         if proposal is None:
-            raise Refused("unknown-proposal", await self.why_gone(request.target, situation))
+            raise Refused("unknown-proposal", await self.why_not_pending(request.target, situation))
         self._pool(proposal.pool)
         decision = latest.decisions[proposal.pool]
         if proposal.code == Routine.OVERFLOW and decision.relief is not None:
@@ -260,7 +260,7 @@ class CommandPlanner:
     def _routine_cause(self, request: Request, routine: Routine) -> Cause:
         now = self._clock.now()
         until = float(request.arguments.get("until") or now + OPERATOR_HOLD)
-        if until > max(now, float(request.arguments.get("at") or 0.0)) + DAY + CLOCKS_AGREE:
+        if until > max(now, float(request.arguments.get("at") or 0.0)) + DAY + MAX_CLOCK_SKEW:
             raise Refused(
                 "bad-request", "--for is limited to 24h. To keep both clusters open permanently, set serve: all."
             )
@@ -274,7 +274,7 @@ class CommandPlanner:
 
         def wanted(pool: Pool, source: str) -> Move:
             if to == HOSTED:
-                refuse_short_stay(pool, latest.assessment, situation, now)
+                refuse_instant_failback(pool, latest.assessment, situation, now)
             return planned(self._fleet, pool, to, latest.assessment, situation, source=source, force=force)
 
         sources = self._sources(request, situation, latest.assessment)
@@ -344,7 +344,7 @@ class CommandPlanner:
             if state_of(situation, member.pool).fence(member.cluster) is not None
         ]
         if not members:
-            return self._restored(request, latest.assessment, situation) or self._taken_up(request, situation)
+            return self._restored(request, latest.assessment, situation) or self._resume_automation(request, situation)
         cause, force = _cause(request, SwitchKind.RESUME, "Resumed manually."), request.arguments.get("force") == "true"
         switches: list[PlannedSwitch] = []
         for member in members:
@@ -369,7 +369,7 @@ class CommandPlanner:
                 switches.append(PlannedSwitch(wanted, _cause(request, SwitchKind.RESUME, "Resumed manually.")))
         return switches
 
-    def _taken_up(self, request: Request, situation: Situation) -> list[PlannedSwitch]:
+    def _resume_automation(self, request: Request, situation: Situation) -> list[PlannedSwitch]:
         """Resume pools that wait for an operator because a gate did not stay open; there is no fence to lift."""
         names = dict.fromkeys(member.pool for member in members_named(self._fleet, request.target))
         states = [state_of(situation, name) for name in names]

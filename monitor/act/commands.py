@@ -17,7 +17,7 @@ from monitor.act.command_plans import (
     PlannedSwitch,
     alike,
     by_our_clock,
-    refuse_garbled,
+    refuse_invalid,
     sender_behind,
     superseded_switches,
 )
@@ -181,7 +181,7 @@ class Commands:
         self._stranded = stranded
         self._planner = CommandPlanner(fleet, store, starter, clock)
         self._began = clock.now()
-        self._looked_at: float | None = None
+        self._polled_at: float | None = None
         self._sender_behind: dict[str, float] = {}
         self._verbs: Mapping[Verb, Callable[[Request, CycleResult], Awaitable[Request]]] = {
             Verb.PAUSE: self._pause,
@@ -198,23 +198,23 @@ class Commands:
         """
         moved = False
         requests = await self._store.open_requests()
-        looked_before, self._looked_at = self._looked_at, self._clock.now()
+        last_polled_at, self._polled_at = self._polled_at, self._clock.now()
         known = self._sender_behind
         self._sender_behind = {
-            one.id: known[one.id] if one.id in known else sender_behind(one, looked_before, self._looked_at)
+            one.id: known[one.id] if one.id in known else sender_behind(one, last_polled_at, self._polled_at)
             for one in requests
         }
         for request in (by_our_clock(without_line_breaks(one), self._sender_behind[one.id]) for one in requests):
-            answered = await self._answered(request, latest, looked_before)
+            answered = await self._answered(request, latest, last_polled_at)
             if answered != request:
                 moved = True
-                await self._store_answer(request, answered, left_over=looked_before is None)
+                await self._store_answer(request, answered, left_over=last_polled_at is None)
         return moved
 
-    async def _answered(self, request: Request, latest: CycleResult, looked_before: float | None) -> Request:
+    async def _answered(self, request: Request, latest: CycleResult, last_polled_at: float | None) -> Request:
         """Return the request with its answer or progress; the same object if it has to wait."""
         try:
-            return await self._one(request, latest, looked_before)
+            return await self._one(request, latest, last_polled_at)
         except Refused as error:
             if error.code in _UNREAD and self._clock.now() < self._began + self._fleet.timing.freshness:
                 return request  # the first readings are still missing
@@ -249,20 +249,20 @@ class Commands:
         log.info("request answered", request=request.id, verb=str(request.verb), by=request.by,
                  state=str(answered.state), answer=answered.answer)  # fmt: skip
 
-    async def _one(self, request: Request, latest: CycleResult, looked_before: float | None) -> Request:
+    async def _one(self, request: Request, latest: CycleResult, last_polled_at: float | None) -> Request:
         if request.state is RequestState.RUNNING and request.intent:
             return await self._follow(request, latest)
         if is_rescue(request):
             return await self._find_stranded(request, latest)
         now = self._clock.now()
-        refuse_garbled(request, now)
+        refuse_invalid(request, now)
         at = float(request.arguments.get("at") or 0.0)
         if at > now and not request.dry_run:
             return await self._schedule(request, at)
         # Clocks may differ: a request that did not exist in the last cycle is new, whatever its timestamp.
         # One that a leader has scheduled is not: it may come from a backup, and have been carried out since.
         scheduled = bool(at) and request.state is RequestState.RUNNING
-        late = now - at if scheduled else min(now - (at or request.at), now - (looked_before or 0.0))
+        late = now - at if scheduled else min(now - (at or request.at), now - (last_polled_at or 0.0))
         # The operator may have left since, so no gate moves unexpectedly.
         if late > LAPSES_AFTER and request.verb not in _NO_LAPSE:
             raise Refused(
@@ -302,8 +302,8 @@ class Commands:
         situation = await self._situation()
         mine = [intent for intent in situation.intents if intent.request == request.id]
         if mine:
-            return await self._begin_the_rest(request, mine, latest, situation)
-        same = await self._running_twin(request)
+            return await self._begin_remaining(request, mine, latest, situation)
+        same = await self._running_duplicate(request)
         if same:
             text = f"Already in progress: {same}"
             if request.dry_run:
@@ -327,7 +327,7 @@ class Commands:
             await self._executor.cut_short(intent, request.by)
         return await self._begin(request, switches)
 
-    async def _running_twin(self, request: Request) -> str:
+    async def _running_duplicate(self, request: Request) -> str:
         """Return ids of the switches of an identical request, if one of them is still running."""
         running = {intent.id for intent in await self._store.running()}
         for other in await self._store.open_requests():
@@ -363,7 +363,7 @@ class Commands:
                 lines += [*rehearsal_lines(preview, switch.effect), *drills.outlook(self._fleet, preview.intent)]
         return "\n".join(lines)
 
-    async def _begin_the_rest(
+    async def _begin_remaining(
         self, request: Request, mine: list[Intent], latest: CycleResult, situation: Situation
     ) -> Request:
         """Start the remaining switches of a request after a crash; only those that had been planned."""
@@ -503,7 +503,7 @@ class Commands:
         situation = await self._situation()
         proposal = situation.proposal(request.target, self._clock.now())
         if proposal is None:
-            raise Refused("unknown-proposal", await self._planner.why_gone(request.target, situation))
+            raise Refused("unknown-proposal", await self._planner.why_not_pending(request.target, situation))
         if proposal.denied and PREMISE in request.arguments:
             raise Refused(OUTDATED, f"{proposal.denied_by} already denied {proposal.id}.")
         if not request.dry_run:

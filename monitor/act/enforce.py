@@ -38,7 +38,7 @@ GitHub aborts requests that take more than 10 s, so a later effect was delayed b
 
 
 @dataclass(frozen=True, slots=True)
-class NotAsDesired:
+class GateDrift:
     """A gate that differs from the desired state and has to be corrected.
 
     Attributes:
@@ -52,11 +52,11 @@ class NotAsDesired:
     opens: bool = False
 
 
-def broken(fleet: Fleet, situation: Situation, assessment: Assessment, now: float) -> tuple[NotAsDesired, ...]:
+def broken(fleet: Fleet, situation: Situation, assessment: Assessment, now: float) -> tuple[GateDrift, ...]:
     """Return the fences to shut again, but never the last open gate of a pool, whatever cluster it is in. Pure."""
     return tuple(
-        NotAsDesired(state, member, fence.intent)
-        for pool, state in _at_rest(fleet, situation, assessment, now)
+        GateDrift(state, member, fence.intent)
+        for pool, state in _correctable_pools(fleet, situation, assessment, now)
         for member in pool.members
         if (fence := state.fence(member.cluster)) is not None
         and assessment.gates.get(member.name) in {GateState.OPEN, GateState.PARTIAL}
@@ -66,7 +66,7 @@ def broken(fleet: Fleet, situation: Situation, assessment: Assessment, now: floa
     )
 
 
-def shut_late(fleet: Fleet, situation: Situation, assessment: Assessment, now: float) -> tuple[NotAsDesired, ...]:
+def shut_late(fleet: Fleet, situation: Situation, assessment: Assessment, now: float) -> tuple[GateDrift, ...]:
     """Return the gates that should be open and were shut by a late request of ours. Pure.
 
     That is assumed if a recently ended switch, or the correction of a former fence, sent a request that shuts the gate
@@ -74,8 +74,8 @@ def shut_late(fleet: Fleet, situation: Situation, assessment: Assessment, now: f
     other gate of the pool is open.
     """
     return tuple(
-        NotAsDesired(state, member, newest, opens=True)
-        for pool, state in _at_rest(fleet, situation, assessment, now)
+        GateDrift(state, member, newest, opens=True)
+        for pool, state in _correctable_pools(fleet, situation, assessment, now)
         for member in pool.places
         if member.cluster in state.open
         and assessment.gates.get(member.name) is GateState.SHUT
@@ -85,7 +85,7 @@ def shut_late(fleet: Fleet, situation: Situation, assessment: Assessment, now: f
     )
 
 
-def _at_rest(
+def _correctable_pools(
     fleet: Fleet, situation: Situation, assessment: Assessment, now: float
 ) -> Iterator[tuple[Pool, PoolState]]:
     """Yield the pools whose gates may be corrected: mode auto, not paused, no switch, and reliable readings."""
@@ -149,13 +149,13 @@ class Enforcer:
             await self._store.record(HistoryEntry(self._clock.now(), state.pool, "gate given up", sentence))
         return True
 
-    async def _correct(self, item: NotAsDesired) -> None:
+    async def _correct(self, item: GateDrift) -> None:
         epochs = {item.state.pool: item.state.epoch}
         await self._guard.epochs(epochs)
         intent = await self._store.intent(item.origin)
         if intent is None:
             return
-        ref = self._lever(item)
+        ref = self._gate_to_write(item)
         gate, wanted = self._gates[ref.strategy], self._wanted(item, ref, intent)
         if not wanted(await gate.read(ref)):
             return
@@ -181,7 +181,7 @@ class Enforcer:
             await self._note(state)
         log.warning("gate corrected", member=item.member.name, opened=item.opens, calls=result.sent)
 
-    async def _another_open(self, item: NotAsDesired) -> bool:
+    async def _another_open(self, item: GateDrift) -> bool:
         """Return whether another gate that should be open is, by a fresh reading.
 
         All gates may have been reset at once.
@@ -201,21 +201,21 @@ class Enforcer:
         after = (*(one for one in state.unanswered if one.at > since), *sent)
         await self._store.save_pool(replace(state, unanswered=after), expected_epoch=state.epoch)
 
-    def _wanted(self, item: NotAsDesired, ref: GateRef, intent: Intent) -> Callable[[GateImage], tuple[Call, ...]]:
+    def _wanted(self, item: GateDrift, ref: GateRef, intent: Intent) -> Callable[[GateImage], tuple[Call, ...]]:
         gate, access = self._gates[ref.strategy], intent.access
         if item.opens or ref != item.member.gate:
             return lambda image: gate.open_calls(image, access)
         canary = self._fleet.canaries(ref)
         return lambda image: gate.shut_calls(image, access, canary)
 
-    def _lever(self, item: NotAsDesired) -> GateRef:
+    def _gate_to_write(self, item: GateDrift) -> GateRef:
         """Return the gate to write: the differing one, or its rival that should be open, whose opening shuts it."""
         ref, state = item.member.gate, item.state
         pool = self._fleet.pools[state.pool]
         rivals = (one.gate for one in pool.places if one.cluster in state.open and one.gate.rivals(ref))
         return ref if item.opens else next(rivals, ref)
 
-    async def _count(self, item: NotAsDesired) -> PoolState:
+    async def _count(self, item: GateDrift) -> PoolState:
         """Count the correction before it is made; after too many, mark the pool for an operator."""
         state = replace(item.state, reverts=item.state.reverts + 1)
         give_up = state.reverts > MAX_REVERTS

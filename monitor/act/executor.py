@@ -34,7 +34,7 @@ from monitor.act.gate_writer import (
 )
 from monitor.act.starter import let_in
 from monitor.act.transitions import (
-    HANDS_OFF,
+    INTERRUPTED_AFTER,
     LAPSES_AFTER,
     again,
     failed_target,
@@ -46,7 +46,7 @@ from monitor.act.transitions import (
     modes_for,
     nothing_opened,
     outdated,
-    owes_a_gate,
+    replacement_pending,
     seen_shut,
     turned,
     unconfirmed,
@@ -251,8 +251,8 @@ class Executor:
             The switch if it has ended, rolls back or has to wait; None if it may continue.
         """
         now = self._clock.now()
-        queued = now - self._queued_at.get(intent.id, 0.0) <= HANDS_OFF
-        if queued or idle(intent, now) <= HANDS_OFF or not writes_next(intent):
+        queued = now - self._queued_at.get(intent.id, 0.0) <= INTERRUPTED_AFTER
+        if queued or idle(intent, now) <= INTERRUPTED_AFTER or not writes_next(intent):
             return None
         if self._stopped() or now < assessment.quiet_until:
             return intent  # operators may still be changing gates; or the first readings are missing
@@ -343,11 +343,11 @@ class Executor:
             return await self._record(plan.recorded(intent, step, text, result.sent, now, image=result.image))
         except ChangeNotVisible:
             # GitHub may need a moment. If a change was missing in an earlier attempt too, it will not appear.
-            if step.gate in intent.unanswered and (slimmer := await self._without_gone(intent, step)) is not None:
-                return slimmer
+            if step.gate in intent.unanswered and (pruned := await self._without_deleted(intent, step)) is not None:
+                return pruned
             raise
         except Permanent as error:
-            return await self._without_gone(intent, step) or await self._refused(intent, step, error)
+            return await self._without_deleted(intent, step) or await self._refused(intent, step, error)
         except (Refused, Unauthorised) as error:
             return await self._refused(intent, step, error)
 
@@ -372,14 +372,14 @@ class Executor:
         decision of an operator, who has moved the pool by hand. Then the switch ends, unless nothing else is open.
         """
         now = self._clock.now()
-        if idle(intent, now) > HANDS_OFF or now - intent.created_at > LAPSES_AFTER:
+        if idle(intent, now) > INTERRUPTED_AFTER or now - intent.created_at > LAPSES_AFTER:
             ended = await self._abandon(intent, str(error))
             if ended is not None:
                 return ended
         opening = again(intent, error.steps)
         return opening and await self._change_phase(opening, Event.SHUT_AGAIN, str(error))
 
-    async def _without_gone(self, intent: Intent, step: Step) -> Intent | None:
+    async def _without_deleted(self, intent: Intent, step: Step) -> Intent | None:
         """Return the intent without repositories that were deleted since, and store it; None if there are none."""
         if plan.goal_of(intent, step.gate) is None:
             return None
@@ -388,10 +388,10 @@ class Executor:
         gone = await self._gates[step.gate.strategy].gone(step.gate, doubtful) if doubtful else ()
         if not gone:
             return None
-        slimmer = plan.without(intent, step.gate, gone)
-        await self._store.save_intent(slimmer)
-        log.warning("deleted repositories skipped", switch=intent.id, reason=slimmer.note)
-        return slimmer
+        pruned = plan.without(intent, step.gate, gone)
+        await self._store.save_intent(pruned)
+        log.warning("deleted repositories skipped", switch=intent.id, reason=pruned.note)
+        return pruned
 
     async def _superseded(self, intent: Intent, conflict: Conflict) -> Intent:
         """End a switch whose desired state is outdated; wait if the conflict is temporary."""
@@ -415,7 +415,7 @@ class Executor:
         now = self._clock.now()
         if now < assessment.quiet_until:
             return f"Collecting fresh data for another {span(assessment.quiet_until - now)} before making changes."
-        if owes_a_gate(intent):
+        if replacement_pending(intent):
             return ""
         for pool in intent.pools:
             if self._fleet.pools[pool].policy.mode not in modes_for(intent):

@@ -156,7 +156,7 @@ class GateReader:
         images = await self.read(step.gate for step in opened)
         return tuple(step for step in opened if self._undone(intent, step, images[step.gate]))
 
-    async def look_beside(self, intent: Intent, step: Step) -> None:
+    async def require_other_open_gate(self, intent: Intent, step: Step) -> None:
         """Check right before a gate is shut that another one is open for each pool, unless the order is fence-first.
 
         Raises:
@@ -389,7 +389,7 @@ class GateWriter:
         """Bring one gate to the state that the step needs, and read it back. Raises as ``write_gate``."""
         if step.action is StepAction.SHUT and step.gate.variable:
             # A variable that was reset refuses to be shut, and its error would not explain why.
-            await self._steps.look_beside(intent, step)
+            await self._steps.require_other_open_gate(intent, step)
         return await write_gate(
             self._gates[step.gate.strategy],
             step.gate,
@@ -420,7 +420,7 @@ class GateWriter:
         """Wait for the turn to write a step's gate. Before a gate is shut, check the gates that must stay open."""
         async with self._queue(step.gate).turn(place):
             if step.action is StepAction.SHUT:
-                await self._steps.look_beside(intent, step)
+                await self._steps.require_other_open_gate(intent, step)
             yield
 
     def _queue(self, ref: GateRef) -> WriteQueue:

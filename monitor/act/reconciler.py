@@ -100,7 +100,7 @@ class Reconciler:
         await self._begin_what_is_due(assessment)
         waiting = in_order(await self._store.running(), impact)
         self.moved |= await self._executor.advance_all(waiting, assessment)
-        await self._enforcer.enforce(await self._recall(), assessment)
+        await self._enforcer.enforce(await self._read_situation(), assessment)
 
     def note_cycle(self, snapshot: Snapshot, assessment: Assessment, situation: Situation, *, leads: bool) -> None:
         """Pass the result of a cycle to the search for stranded jobs. Followers call this too, to be ready to lead."""
@@ -142,14 +142,14 @@ class Reconciler:
     async def _begin_what_is_due(self, assessment: Assessment) -> None:
         """Restore the gates of pools that have no working one, lift expired fences, and start a drill that is due."""
         now = self._clock.now()
-        situation = await self._recall()
+        situation = await self._read_situation()
         for wanted in due_restores(self._fleet, assessment, situation, now):
             if not await self._enforcer.gives_up(wanted.back_to):
                 reason = f"Another process closed {listed(wanted.target)}, and no open cluster can run jobs."
                 await self._begin(wanted, Cause(SwitchKind.SWITCHOVER, "arc-monitor", reason, RESTORE, automatic=True))
         for item in rejoins(self._fleet, assessment, situation, now):
             await self._rejoin(item, assessment, situation)
-        drill = due(self._fleet, assessment, await self._recall(), now)
+        drill = due(self._fleet, assessment, await self._read_situation(), now)
         if drill is not None:
             wanted, pool = drill
             reason = f"Scheduled drill of {pool.name}."
@@ -190,7 +190,12 @@ class Reconciler:
         early = now < assessment.quiet_until
         wanted = {decision.proposal for decision in decisions if decision.proposal}
         for proposal in situation.proposals:
-            stands = early or proposal.id in wanted or proposal.denied or _at_fault(proposal, assessment, situation)
+            stands = (
+                early
+                or proposal.id in wanted
+                or proposal.denied
+                or _source_still_failed(proposal, assessment, situation)
+            )
             if proposal.expires_at <= now or not stands:
                 await self._store.remove_proposal(proposal.id)
         known = {proposal.id for proposal in situation.proposals if proposal.expires_at > now}
@@ -198,7 +203,7 @@ class Reconciler:
             if decision.proposal and decision.proposal not in known:
                 await self._store.save_proposal(_proposal(self._fleet, decision, now))
 
-    async def _recall(self) -> Situation:
+    async def _read_situation(self) -> Situation:
         return await read_situation(self._store, self._fleet, self._clock.now(), stopped=self.stopped())
 
 
@@ -207,7 +212,7 @@ def _changed(pool: str, states: Mapping[str, PoolState], situation: Situation) -
     return pool not in states or states[pool].epoch != situation.pools[pool].epoch
 
 
-def _at_fault(proposal: Proposal, assessment: Assessment, situation: Situation) -> bool:
+def _source_still_failed(proposal: Proposal, assessment: Assessment, situation: Situation) -> bool:
     """Return whether the source still serves and is still considered failed: one good poll does not end a proposal."""
     state = situation.pools.get(proposal.pool)
     members = (Subject(SubjectKind.MEMBER, f"{proposal.pool}@{cluster}") for cluster in proposal.source)

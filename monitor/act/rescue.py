@@ -115,7 +115,7 @@ class Rescue:
             return unsent if isinstance(error, Transient) else unsent.left(full_stop(error))
         cancelled = replace(run, stage=RescueStage.CANCELLED, attempt=run.attempt or found.attempt)
         if why := _changed(run, found) or objection(run):
-            # An earlier request may have been carried out. Another one could stop a job that runs well.
+            # An earlier request may have been carried out. Another one could stop a healthy job.
             return _not_cancelled(run, why) if first else cancelled
         try:
             if not found.conclusion:

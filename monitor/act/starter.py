@@ -12,7 +12,7 @@ import structlog
 from monitor.act import plan
 from monitor.act.gate_writer import GateReader
 from monitor.act.plan import Cause
-from monitor.decide.drains import ousted
+from monitor.decide.drains import removed_access
 from monitor.decide.moves import Move
 from monitor.decide.phases import Event, move
 from monitor.decide.wording import not_adopted, store_unwritable, with_reason
@@ -43,7 +43,7 @@ async def served(
     carried = [image for ref, image in images.items() if ref.carries_access]
     if wanted.granted is not None:
         return plan.merged((wanted.granted, let_in(fleet, (one for one in carried if one.gate not in wanted.shuts))))
-    access = let_in(fleet, (*carried, *await _ousted(fleet, store, wanted, states)))
+    access = let_in(fleet, (*carried, *await _removed_accesses(fleet, store, wanted, states)))
     if not carried or _serves(access):
         return access
     # Others have closed every gate. What should be open gets the access that the last switch carried.
@@ -69,13 +69,15 @@ def let_in(fleet: Fleet, images: Iterable[GateImage]) -> Access:
     return plan.merged(tuple(parts))
 
 
-async def _ousted(fleet: Fleet, store: Store, wanted: Move, states: Mapping[str, PoolState]) -> list[GateImage]:
+async def _removed_accesses(
+    fleet: Fleet, store: Store, wanted: Move, states: Mapping[str, PoolState]
+) -> list[GateImage]:
     """Return the targets' gates as they were before the drains that this switch ends."""
     found = []
     for pool in (fleet.pools[name] for name in wanted.pools):
         for fence in (one for one in states[pool.name].fences if one.cluster in wanted.target):
             member = pool.member(fence.cluster)
-            before = ousted((pool.name,), member, await store.intent(fence.intent))
+            before = removed_access((pool.name,), member, await store.intent(fence.intent))
             if before is not None and member.gate.carries_access:
                 found.append(before)
     return found
@@ -209,13 +211,13 @@ class SwitchStarter:
         try:
             await self._store.begin(intent, desired)
         except (Transient, Permanent) as error:
-            if not await self._landed(intent):
+            if not await self._was_stored(intent):
                 raise Refused(BlockCode.STORE_UNWRITABLE, store_unwritable(error)) from error
         log.info("switch started", switch=intent.id, kind=str(intent.kind), pools=intent.pools, source=intent.source,
             target=intent.target, by=intent.by, reason=intent.reason)  # fmt: skip
         return intent
 
-    async def _landed(self, intent: Intent) -> bool:
+    async def _was_stored(self, intent: Intent) -> bool:
         """Return whether the store accepted an intent although its response was lost."""
         try:
             return await self._store.intent(intent.id) is not None

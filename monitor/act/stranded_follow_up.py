@@ -15,10 +15,10 @@ from monitor.decide.rescue import PastRescues
 from monitor.decide.situation import Situation
 from monitor.decide.stranded_jobs import (
     TOO_SOON,
+    after_search,
     assigned_until,
     closed_at,
     conclusive_at,
-    looked_after,
     members_of,
     search_due,
     shut_members,
@@ -48,7 +48,7 @@ SAVED_REQUESTS = 900.0
 REQUESTS_PER_SECOND = 0.2
 """Searches may use ``SAVED_REQUESTS`` of a rate limit at once, and then this many a second."""
 
-_WITNESSES = 10
+_SAMPLED_REPOSITORIES = 10
 """Repositories that are read for new job starts while it is open whether a job is stranded."""
 
 
@@ -175,7 +175,11 @@ class StrandedJobFollowUp:
         pending = sorted((name for name, at in read_at.items() if at < conclusive), key=read_at.__getitem__)
         undecided = any(intent.stranded and intent.stranded.undecided for intent in switches)
         query = RunQuery(
-            tuple(distinct([*(name for name, _ in runs), *pending, *list(read_at)[: _WITNESSES if undecided else 0]])),
+            tuple(
+                distinct(
+                    [*(name for name, _ in runs), *pending, *list(read_at)[: _SAMPLED_REPOSITORIES if undecided else 0]]
+                )
+            ),
             tuple(runs),
             since=min(intent.created_at for intent in switches) - self._fleet.thresholds.queue_age,
             until=max(assigned_until(intent, evidence) for intent in switches),
@@ -209,7 +213,7 @@ class StrandedJobFollowUp:
         needed = conclusive if now >= conclusive else closed_at(intent) - self._fleet.timing.freshness
         holders = (evidence.holding(member) for member in members)
         left = replace(
-            looked_after(intent, jobs, unread, unknown, now),
+            after_search(intent, jobs, unread, unknown, now),
             undecided=len(undecided),
             partial=any(progress.read_at.get(name.casefold(), 0.0) < needed for name in repositories),
             kept_up={holder.name: holder.kept_up for holder in holders if holder.kept_up and not holder.serves},

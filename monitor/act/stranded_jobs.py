@@ -24,7 +24,7 @@ from monitor.model.switch import StrandedJob
 from monitor.model.text import count
 from monitor.model.verdict import Assessment
 
-A_MOMENT = 1.0
+INITIAL_WAIT = 1.0
 """Seconds that the cycle which starts a search waits for it, as most searches are quick."""
 
 MOST_LISTED = 1000
@@ -64,7 +64,7 @@ class Stranded:
             search = asyncio.create_task(self._search.find(members, situation, assessment))
             search.add_done_callback(_ignore_error)
             self._searches[request.id] = search
-            await asyncio.wait({search}, timeout=A_MOMENT)
+            await asyncio.wait({search}, timeout=INITIAL_WAIT)
         if not search.done():
             return request
         del self._searches[request.id]

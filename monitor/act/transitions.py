@@ -19,7 +19,7 @@ from monitor.model.verdict import Assessment, Check, GateState, Health, Subject,
 MAX_AGAIN = 3
 """Times that a switch reopens a gate that others shut while it runs; after that an operator must decide."""
 
-HANDS_OFF = 120.0
+INTERRUPTED_AFTER = 120.0
 """Seconds without a request of the switch after which changes by others are no accident and are kept."""
 
 LAPSES_AFTER = 900.0
@@ -50,7 +50,7 @@ def outdated(intent: Intent, assessment: Assessment, pauses: Iterable[Pause], no
                 return f"{pause.owner} paused automation after the switch was interrupted."
     if waited <= LAPSES_AFTER:
         return ""
-    if not _leaves_a_fault(intent):
+    if not _is_active_failover(intent):
         return f"The switch was interrupted {duration(waited)} ago."
     if all(one is Health.HEALTHY for one in _seen(intent, assessment)):
         return (
@@ -63,10 +63,10 @@ def outdated(intent: Intent, assessment: Assessment, pauses: Iterable[Pause], no
 def unconfirmed(intent: Intent, assessment: Assessment, now: float) -> bool:
     """Return whether an interrupted failover has to wait until its source is seen failed, or healthy, again."""
     seen = _seen(intent, assessment)
-    return idle(intent, now) > LAPSES_AFTER and _leaves_a_fault(intent) and Health.FAILED not in seen
+    return idle(intent, now) > LAPSES_AFTER and _is_active_failover(intent) and Health.FAILED not in seen
 
 
-def _leaves_a_fault(intent: Intent) -> bool:
+def _is_active_failover(intent: Intent) -> bool:
     return intent.automatic and intent.kind is SwitchKind.FAILOVER and intent.phase is not Phase.ROLLING_BACK
 
 
@@ -176,10 +176,10 @@ def failed_target(intent: Intent, assessment: Assessment) -> str:
 def nothing_opened(intent: Intent) -> bool:
     """Return whether a rollback would change nothing, as no gate was opened or shut."""
     done = any(step.name in intent.finished for step in intent.steps)
-    return intent.phase is Phase.OPENING and not done and not owes_a_gate(intent)
+    return intent.phase is Phase.OPENING and not done and not replacement_pending(intent)
 
 
-def owes_a_gate(intent: Intent) -> bool:
+def replacement_pending(intent: Intent) -> bool:
     """Return whether the switch has shut a gate and not yet opened its replacement."""
     shut = {step.gate for step in intent.steps if step.action is StepAction.SHUT}
     return intent.phase is Phase.OPENING and any(image.gate in shut for image in intent.after)

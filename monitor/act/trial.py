@@ -27,14 +27,14 @@ from monitor.observe.github.workflows import GitHubJobs
 FOLLOW_WITHIN = 60.0
 """Seconds in which jobs must follow a changed access list; with more, a healthy target looks stalled."""
 
-PATIENCE = 180.0
+TIMEOUT = 180.0
 """Seconds to wait for anything that GitHub should do."""
 
 _NOT_OFFERED_AFTER = 30.0
 """Seconds without an offer after which a job counts as kept out."""
 
 _READ_BACK_WITHIN = 30.0
-_LOOK_EVERY = 2.0
+_POLL_EVERY = 2.0
 
 
 class _Id(msgspec.Struct, frozen=True):
@@ -129,7 +129,7 @@ class Trial:
                 return None
             if self._scale_set is not None:
                 await self._scale_set.poll()
-            await self._clock.sleep(_LOOK_EVERY)
+            await self._clock.sleep(_POLL_EVERY)
         return self._clock.now() - began
 
     # The group.
@@ -228,7 +228,7 @@ class Trial:
             await self._find_runs()
             return len(self._own) > before
 
-        if await self._until(listed, PATIENCE) is None:
+        if await self._until(listed, TIMEOUT) is None:
             raise Transient("the canary workflow didn't queue a job for the temporary scale set")
         return self._own[-1]
 
@@ -245,7 +245,7 @@ class Trial:
             await self._scale_set.create()
             await self._scale_set.poll()  # GitHub learns its capacity from a poll
             first = await self._start_job()
-            if await self._offered(first, PATIENCE) is None:
+            if await self._offered(first, TIMEOUT) is None:
                 raise Transient("GitHub didn't route a job to the temporary scale set while its group was open")
         except MonitorError as error:
             for assumption in (Assumption.JOBS_FOLLOW, Assumption.QUEUED_JOBS_MOVE, Assumption.RERUN):
@@ -264,7 +264,7 @@ class Trial:
         if failure := await self._set_list():
             return self._note_lists(failure)
         kept_out, closed_after = 0, 0.0
-        while not kept_out and closed_after < PATIENCE:
+        while not kept_out and closed_after < TIMEOUT:
             closed_after, run_id = self._clock.now() - began, await self._start_job()
             if await self._offered(run_id, _NOT_OFFERED_AFTER) is None:
                 kept_out = run_id
@@ -278,14 +278,14 @@ class Trial:
             return self._note(Assumption.JOBS_FOLLOW, False, evidence)
         if failure:
             return None
-        if await self._offered(await self._start_job(), PATIENCE) is None:
-            evidence = f"No job reached the group within {duration(PATIENCE)} of opening it."
+        if await self._offered(await self._start_job(), TIMEOUT) is None:
+            evidence = f"No job reached the group within {duration(TIMEOUT)} of opening it."
             return self._note(Assumption.JOBS_FOLLOW, False, evidence)
         opened_after = self._clock.now() - began
         evidence = f"Closing took effect within {duration(closed_after)}, and opening within {duration(opened_after)}."
         self._note(Assumption.JOBS_FOLLOW, max(closed_after, opened_after) <= FOLLOW_WITHIN, evidence)
-        if await self._offered(kept_out, PATIENCE) is None:
-            evidence = f"A newer job reached the group, but the queued one did not within {duration(PATIENCE)}."
+        if await self._offered(kept_out, TIMEOUT) is None:
+            evidence = f"A newer job reached the group, but the queued one did not within {duration(TIMEOUT)}."
             return self._note(Assumption.QUEUED_JOBS_MOVE, False, evidence)
         evidence = "A job queued while the group was closed was routed to it once it reopened."
         return self._note(Assumption.QUEUED_JOBS_MOVE, True, evidence)
@@ -303,14 +303,14 @@ class Trial:
 
         try:
             await self._jobs.cancel(*run)
-            took = await self._until(ended, PATIENCE)
+            took = await self._until(ended, TIMEOUT)
             if took is None:
-                evidence = f"A cancelled run had not ended after {duration(PATIENCE)}."
+                evidence = f"A cancelled run had not ended after {duration(TIMEOUT)}."
                 return self._note(Assumption.RERUN, False, evidence)
             await self._jobs.rerun(*run, failed=True)
         except (Conflict, Permanent, Unauthorised) as error:
             return self._note(Assumption.RERUN, False, f"GitHub rejected the request: {full_stop(error)}")
-        if await self._until(repeated, PATIENCE) is None:
+        if await self._until(repeated, TIMEOUT) is None:
             return self._note(Assumption.RERUN, False, "GitHub accepted the re-run but didn't start a new attempt.")
         return self._note(Assumption.RERUN, True, f"The run was cancelled within {duration(took)} and then re-run.")
 
@@ -331,7 +331,7 @@ class Trial:
                     break
                 except MonitorError as error:
                     if attempts_left:
-                        await self._clock.sleep(5 * _LOOK_EVERY)
+                        await self._clock.sleep(5 * _POLL_EVERY)
                     else:
                         leftovers.append(f"{what}: {error}")
         return tuple(leftovers)
@@ -339,7 +339,7 @@ class Trial:
     async def _cancel_runs(self) -> None:
         if self._others is None:
             return
-        await self._clock.sleep(_LOOK_EVERY)  # a run that was just dispatched is not listed at once
+        await self._clock.sleep(_POLL_EVERY)  # a run that was just dispatched is not listed at once
         await self._find_runs()
         for run_id in self._own:
             run = (self._connection, self._workflow.repository, run_id)

@@ -270,7 +270,7 @@ def less_capacity(case: Case) -> Block | None:
 def shared_gate(case: Case) -> Block | None:
     """Block if a healthy pool in the failed cluster would move too; an operator must approve that.
 
-    That the pool serves its users speaks against a fault of the cluster. One in another cluster says nothing about it,
+    A healthy pool there suggests that the cluster itself is fine. A pool in another cluster is no such evidence,
     and moves along if it has a ready target. If a pool is failing too, but not for long enough, the switch waits.
     Approval is also needed if the target's gate would open a second cluster to a pool that must run in only one.
     """
@@ -288,7 +288,7 @@ def shared_gate(case: Case) -> Block | None:
         for name in case.moving.scope
         if case.member.cluster in {*case.situation.pools.get(name, _NOTHING).active} & case.moving.leaves(pools[name])
     }
-    beside = {name: verdict for name, verdict in beside.items() if not _suffers(verdict, case.now)}
+    beside = {name: verdict for name, verdict in beside.items() if not _has_lasting_impact(verdict, case.now)}
     healthy = [name for name, verdict in beside.items() if verdict.seen is not Health.FAILED]
     if healthy:
         pools_are = wording.agreeing(healthy, "is", "are")
@@ -302,10 +302,10 @@ def shared_gate(case: Case) -> Block | None:
     return None
 
 
-def _suffers(verdict: Verdict, now: float) -> bool:
+def _has_lasting_impact(verdict: Verdict, now: float) -> bool:
     """Return whether users of a member that has not failed have waited for too long, for as long as a fault must last.
 
-    Such a member does not speak against a fault of the cluster.
+    Such a member is no evidence that the cluster is fine.
     """
     if verdict.seen is not Health.DEGRADED or now - verdict.seen_since < verdict.confirm_after:
         return False
@@ -394,7 +394,7 @@ def ask_first(case: Case) -> Block | None:
     Slow starts need it while it is not known how long the pool's runners take: its nodes may take minutes to come.
     """
     asking = _asking(case)
-    if asking is None and (slow := _perhaps_slow(case)) is not None:
+    if asking is None and (slow := _maybe_slow_start(case)) is not None:
         return slow
     triggering = next((finding for finding in case.findings if finding.reaction.requests_failover), None)
     if asking is None or (triggering and (_lasted(case, triggering) or case.verdict.health is not Health.FAILED)):
@@ -418,7 +418,7 @@ def _did_not_help(case: Case, switch: Intent) -> bool:
     return case.member.cluster in switch.target and (started is None or started < switch.created_at)
 
 
-def _perhaps_slow(case: Case) -> Block | None:
+def _maybe_slow_start(case: Case) -> Block | None:
     """Block if only slow starts request the switch, and the pool's starts were not seen or all took as long before.
 
     A quick start shows that the nodes are there; a slow one may have been an outage. Once starts were seen for a day,

@@ -80,14 +80,14 @@ def _decide_pool(
     if failed:
         cases = (_case(fleet, pool, state, one, assessment, situation, now) for one in failed)
         # A block on one member must not affect another one: the first that can be left is chosen.
-        return min((_with_switch(replace(case, traffic=pace)) for case in cases), key=_held_back)
+        return min((_with_switch(replace(case, traffic=pace)) for case in cases), key=_blocked_rank)
     back = returns.case(fleet, pool, assessment, situation, pace, now)
     if back is None or back.target is None:
         return _without_switch(pool, assessment, now)
     return _with_failback(back, back.target)
 
 
-def _held_back(decision: Decision) -> int:
+def _blocked_rank(decision: Decision) -> int:
     """Return a sort key: switches first, then proposals, then blocked switches."""
     return {DecisionKind.SWITCH: 0, DecisionKind.PROPOSE: 1}.get(decision.kind, 2)
 
@@ -172,7 +172,7 @@ def _with_switch(case: Case) -> Decision:
         scope=case.moves[1:],
         blocks=found,
         evidence=finding.evidence,
-        hints=(*finding.hints, *_way_past(case)),
+        hints=(*finding.hints, *_override_hints(case)),
         proposal=case.proposal if kind is DecisionKind.PROPOSE else "",
         undoes=case.undoes,
         loses=(*case.effect.loses, *case.effect.unmanaged),
@@ -213,7 +213,7 @@ def _with_failback(case: Case, target: Member) -> Decision:
     )
 
 
-def _way_past(case: Case) -> tuple[str, ...]:
+def _override_hints(case: Case) -> tuple[str, ...]:
     """Return how an operator may do what would cut off other pools."""
     if not case.effect.cut_off:
         return ()

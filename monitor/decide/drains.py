@@ -100,7 +100,7 @@ def reopens(fleet: Fleet, pools: tuple[str, ...], cluster: str, origin: Intent |
     )
 
 
-def ousted(pools: tuple[str, ...], member: Member, origin: Intent | None) -> GateImage | None:
+def removed_access(pools: tuple[str, ...], member: Member, origin: Intent | None) -> GateImage | None:
     """Return the gate's state before a switch removed access that did not come from the pools.
 
     Others had given repositories access to a standby; the drain removed it, because a drained member serves none. The
@@ -147,7 +147,7 @@ def resuming(
     refuse_running(pools, situation)
     refuse_stopped(situation)
     if origin is None or not reopens(fleet, pools, member.cluster, origin, situation):
-        return _lifting(pools, member, ousted(pools, member, origin), origin, situation)
+        return _lifting(pools, member, removed_access(pools, member, origin), origin, situation)
     if not force:
         _refuse_changed(changed, origin)
         _refuse_unfit(pools, member.cluster, assessment)

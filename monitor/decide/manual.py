@@ -344,7 +344,7 @@ _OVERRULED = frozenset(
 
 
 @dataclass(frozen=True, slots=True)
-class WayOut:
+class ManualSwitch:
     """A request that would be accepted now, and lets a pool's jobs run.
 
     Attributes:
@@ -358,7 +358,9 @@ class WayOut:
     drained: str = ""
 
 
-def way_out(fleet: Fleet, decision: Decision, assessment: Assessment, situation: Situation) -> WayOut | None:
+def manual_switch(
+    fleet: Fleet, decision: Decision, assessment: Assessment, situation: Situation
+) -> ManualSwitch | None:
     """Return the first command that moves a pool's jobs away from a failed cluster, planned here as its request is."""
     pool, state = fleet.pools[decision.pool], state_of(situation, decision.pool)
     for command, plan in _requests(fleet, pool, decision.source[0], assessment, situation):
@@ -368,12 +370,12 @@ def way_out(fleet: Fleet, decision: Decision, assessment: Assessment, situation:
         except Refused:
             continue
         if pool.last_resort and pool.last_resort.gate in wanted.opens:
-            return WayOut(command, (pool.last_resort.cluster,))
+            return ManualSwitch(command, (pool.last_resort.cluster,))
         if pool.name in wanted.pools and not losses(fleet, wanted, assessment):
             there = tuple(member.cluster for member in pool.members if member.gate in wanted.opens)
             drains = [fence for fence in state.fences if fence.cluster in there and fence.kind is SwitchKind.DRAIN]
             drained = "".join(f"{one.cluster} was drained by {one.by} ({one.reason})" for one in drains)
-            return WayOut(command, there, inline(drained))
+            return ManualSwitch(command, there, inline(drained))
     return None
 
 
@@ -392,7 +394,7 @@ def remedy(fleet: Fleet, decision: Decision, assessment: Assessment, situation: 
     pool, state = fleet.pools[decision.pool], state_of(situation, decision.pool)
     if BlockCode.CORRELATED in codes:
         return _repair(pool, state, assessment)
-    if found := way_out(fleet, decision, assessment, situation):
+    if found := manual_switch(fleet, decision, assessment, situation):
         note = f"{found.drained}. " if found.drained else ""
         there = listed([pool.called(cluster) for cluster in found.there])
         return f"{note}{there} can run the jobs: `arc-monitor {found.command}`"

@@ -43,7 +43,7 @@ BUSY_STANDBY = 7.5
 
 
 @dataclass(frozen=True, slots=True)
-class Wish:
+class RoutineNeed:
     """A routine switch that a pool needs.
 
     Attributes:
@@ -119,23 +119,23 @@ class PoolLoad:
         return self.seconds(min(windows * 2.0 ** min(max(repeats, 0), 10), LONGEST_HOLD))
 
 
-def wishes(load: PoolLoad) -> Iterator[Wish]:
+def routine_needs(load: PoolLoad) -> Iterator[RoutineNeed]:
     """Yield the routine switches that a pool needs now, the most important first."""
     for member in load.members(load.state.shed):
         if reason := _why_reopen(load, member):
-            yield Wish(Routine.SHED_END, member, reason, urgent=True)
+            yield RoutineNeed(Routine.SHED_END, member, reason, urgent=True)
     for member in load.members(load.state.overflow):
         if reason := _why_failed(load, member):
-            yield Wish(Routine.OVERFLOW_FAILED, member, reason, urgent=True)
+            yield RoutineNeed(Routine.OVERFLOW_FAILED, member, reason, urgent=True)
         elif reason := why_unneeded(load, member):
-            yield Wish(Routine.OVERFLOW_END, member, reason)
+            yield RoutineNeed(Routine.OVERFLOW_END, member, reason)
     if load.pool.policy.overflow is Overflow.NEVER or exclusive(load.pool):
         return
     yield from _overflow(load)
     for member in load.members(load.state.open) if load.pool.policy.mode is Mode.AUTO else ():
         relief = load.relief(member)
         if relief.shed and member.cluster in load.state.active and relieved_by(load, member):
-            yield Wish(Routine.SHED, member, relief.reason or f"{member.cluster} is slow")
+            yield RoutineNeed(Routine.SHED, member, relief.reason or f"{member.cluster} is slow")
 
 
 def exclusive(pool: Pool) -> bool:
@@ -143,9 +143,9 @@ def exclusive(pool: Pool) -> bool:
     return pool.policy.order is Order.FENCE_FIRST or any(member.gate.variable for member in pool.members)
 
 
-def not_before(load: PoolLoad, wish: Wish) -> tuple[float, str]:
+def not_before(load: PoolLoad, need: RoutineNeed) -> tuple[float, str]:
     """Return the earliest time for a step and the reason for it; the time is 0.0 if nothing delays the step."""
-    member, kind = wish.member, wish.routine.kind
+    member, kind = need.member, need.routine.kind
     delays = [(0.0, "")]
     attempts = load.switches(kind, member)
     if attempts and attempts[-1].outcome is not Outcome.DONE:
@@ -159,7 +159,7 @@ def not_before(load: PoolLoad, wish: Wish) -> tuple[float, str]:
     reversed_ = [switch for switch in load.switches(_OPPOSITE[kind], member) if switch.outcome is Outcome.DONE]
     last = reversed_[-1] if reversed_ else None
     # An operator's overflow is no reason to let a standby swallow jobs.
-    if last is not None and last.until is not None and wish.routine is not Routine.OVERFLOW_FAILED:
+    if last is not None and last.until is not None and need.routine is not Routine.OVERFLOW_FAILED:
         delays.append((last.until, f"{kind_name(last.kind)} was requested by {last.by} and is still in effect."))
     if last is not None and last.swallowed:
         hold = load.backoff(FAILED_HOLD, [switch for switch in reversed_ if switch.swallowed])
@@ -181,7 +181,7 @@ def _ended(switch: Intent) -> float:
     return switch.finished_at or switch.created_at
 
 
-def _overflow(load: PoolLoad) -> Iterator[Wish]:
+def _overflow(load: PoolLoad) -> Iterator[RoutineNeed]:
     """Yield the standbys to open, the best first, if no open member has room for the jobs."""
     state, active = load.state, load.members(load.state.active)
     if load.pool.policy.serve is Serve.ALL or state.shed or not active:
@@ -198,7 +198,7 @@ def _overflow(load: PoolLoad) -> Iterator[Wish]:
     reason = load.relief(active[0]).reason or f"{active[0].cluster} is {load.flow(active[0]).service}"
     urgent = any(load.flow(member).service in FAILING for member in active)
     for standby in sorted(standbys, key=lambda member: member != best):
-        yield Wish(Routine.OVERFLOW, standby, reason, urgent)
+        yield RoutineNeed(Routine.OVERFLOW, standby, reason, urgent)
 
 
 def _why_failed(load: PoolLoad, standby: Member) -> str:

@@ -14,11 +14,11 @@ from monitor.decide.overflow import (
     FAILING,
     RUNNING_JOBS,
     PoolLoad,
-    Wish,
+    RoutineNeed,
     not_before,
     relieved_by,
+    routine_needs,
     why_unneeded,
-    wishes,
 )
 from monitor.decide.overflow_moves import RUNNERS, routine_move, sharing_obstacle, unready_behind
 from monitor.decide.situation import DAY, Situation, proposal_id
@@ -69,16 +69,16 @@ def relief_decisions(
         if (name in strained or state.overflow or state.shed) and name in fleet.pools and name not in moving
         if state.phase is not Phase.NEEDS_HUMAN
     ]
-    wanted = [(load, found) for load in loads if (found := list(wishes(load)))]
+    wanted = [(load, found) for load in loads if (found := list(routine_needs(load)))]
     judged: set[tuple[Routine, GateRef]] = set()
     result: dict[str, Decision] = {}
     starting = 0
     for load, found in sorted(wanted, key=lambda pair: (not pair[1][0].urgent, pair[0].pool.name)):
-        fresh = [wish for wish in found if (wish.routine, wish.member.gate) not in judged]
+        fresh = [need for need in found if (need.routine, need.member.gate) not in judged]
         if not fresh or load.pool.name in moving:
             continue
-        judged.update((wish.routine, wish.member.gate) for wish in fresh)
-        options = [_decision(load, wish, starting) for wish in fresh if _all_agree(load, wish)]
+        judged.update((need.routine, need.member.gate) for need in fresh)
+        options = [_decision(load, need, starting) for need in fresh if _no_pool_objects(load, need)]
         if not options:
             continue
         result[load.pool.name] = chosen = max(options, key=lambda option: option.kind)
@@ -101,10 +101,10 @@ def _behind(load: PoolLoad, gate: GateRef) -> Iterator[tuple[PoolLoad, Member]]:
             yield replace(load, pool=load.fleet.pools[member.pool], state=state), member
 
 
-def _all_agree(load: PoolLoad, wish: Wish) -> bool:
+def _no_pool_objects(load: PoolLoad, need: RoutineNeed) -> bool:
     """Return whether no other pool behind the gate still needs it open."""
-    behind = _behind(load, wish.member.gate)
-    match wish.routine:
+    behind = _behind(load, need.member.gate)
+    match need.routine:
         case Routine.OVERFLOW_END:
             return all(member.cluster in one.state.overflow and why_unneeded(one, member) for one, member in behind)
         case Routine.OVERFLOW_FAILED:
@@ -117,9 +117,9 @@ def _all_agree(load: PoolLoad, wish: Wish) -> bool:
             return True
 
 
-def _decision(load: PoolLoad, wish: Wish, starting: int) -> Decision:
-    """Return the decision on one wish; ``starting`` routine switches of other pools were decided in this cycle."""
-    pool, member, kind = load.pool, wish.member, wish.routine.kind
+def _decision(load: PoolLoad, need: RoutineNeed, starting: int) -> Decision:
+    """Return the decision on one need; ``starting`` routine switches of other pools were decided in this cycle."""
+    pool, member, kind = load.pool, need.member, need.routine.kind
     move = routine_move(load.fleet, load.situation, kind, member)
     proposal = proposal_id(pool.name, "", member.cluster, kind)
     case = Case(
@@ -138,7 +138,7 @@ def _decision(load: PoolLoad, wish: Wish, starting: int) -> Decision:
         now=load.now,
     )
     guards = (*_GUARDS, guard.correlated) if kind is SwitchKind.OVERFLOW else _GUARDS
-    blocks = (*guard.blocks(case, guards), *_of_gate(load, wish, move), *_of_pace(load, wish, starting))
+    blocks = (*guard.blocks(case, guards), *_of_gate(load, need, move), *_of_pace(load, need, starting))
     asks = kind is SwitchKind.OVERFLOW and any(
         load.fleet.pools[name].policy.mode is Mode.PROPOSE for name in move.pools
     )
@@ -147,8 +147,8 @@ def _decision(load: PoolLoad, wish: Wish, starting: int) -> Decision:
     return Decision(
         pool=pool.name,
         kind=verdict,
-        code=wish.routine.value,
-        sentence=decision_sentence(action, verdict, wish.reason, blocks),
+        code=need.routine.value,
+        sentence=decision_sentence(action, verdict, need.reason, blocks),
         at=load.now,
         source=move.source,
         target=move.target,
@@ -158,11 +158,11 @@ def _decision(load: PoolLoad, wish: Wish, starting: int) -> Decision:
     )
 
 
-def _of_gate(load: PoolLoad, wish: Wish, move: Move) -> Iterator[Block]:
-    """Yield what speaks against changing the gate, for any of the scale sets behind it."""
-    fleet, assessment, member, kind = load.fleet, load.assessment, wish.member, wish.routine.kind
+def _of_gate(load: PoolLoad, need: RoutineNeed, move: Move) -> Iterator[Block]:
+    """Yield the blocks on changing the gate, for any of the scale sets behind it."""
+    fleet, assessment, member, kind = load.fleet, load.assessment, need.member, need.routine.kind
     if kind in {SwitchKind.OVERFLOW, SwitchKind.SHED}:
-        if obstacle := sharing_obstacle(fleet, load.situation, member) or _not_allowed(fleet, wish, move):
+        if obstacle := sharing_obstacle(fleet, load.situation, member) or _not_allowed(fleet, need, move):
             yield Block(BlockCode.SHARED_GATE, obstacle)
         if unexpected := _unexpected_gate(load, member):
             yield Block(BlockCode.GATE_UNKNOWN, unexpected)
@@ -185,14 +185,14 @@ def _fenced(load: PoolLoad, gate: GateRef) -> str:
     return next((disabled(name, fence) for name, fence in fences if fence is not None), "")
 
 
-def _not_allowed(fleet: Fleet, wish: Wish, move: Move) -> str:
+def _not_allowed(fleet: Fleet, need: RoutineNeed, move: Move) -> str:
     """Return which other pool behind the gate does not allow the step; empty if all do."""
     for name in move.scope:
         policy = fleet.pools[name].policy
-        for_load = wish.routine is Routine.OVERFLOW and not wish.urgent
+        for_load = need.routine is Routine.OVERFLOW and not need.urgent
         if policy.overflow is Overflow.NEVER or (for_load and policy.overflow is not Overflow.ON_LOAD):
             return f"{name} shares the gate and has overflow set to {policy.overflow}."
-        if wish.routine is Routine.SHED and policy.mode is not Mode.AUTO:
+        if need.routine is Routine.SHED and policy.mode is not Mode.AUTO:
             return f"{name} shares the gate and is in {policy.mode} mode."
     return ""
 
@@ -211,9 +211,9 @@ def _writes(switch: Intent) -> int:
     return max(1, sum(len(record.calls) for record in switch.records))
 
 
-def _of_pace(load: PoolLoad, wish: Wish, starting: int) -> Iterator[Block]:
+def _of_pace(load: PoolLoad, need: RoutineNeed, starting: int) -> Iterator[Block]:
     """Yield the limits on how often and how many routine switches start."""
-    until, why = not_before(load, wish)
+    until, why = not_before(load, need)
     if load.now < until:
         yield Block(BlockCode.COOL_DOWN, why, until)
     routine = load.situation.routine
@@ -221,7 +221,7 @@ def _of_pace(load: PoolLoad, wish: Wish, starting: int) -> Iterator[Block]:
         running = count(changing, "change is", "changes are")
         yield Block(BlockCode.MANY_AT_ONCE, f"{running} already in progress for overflow or load shedding.")
     # A failover would need the same write, and what has begun must be able to end.
-    if wish.urgent or wish.routine is Routine.OVERFLOW_END:
+    if need.urgent or need.routine is Routine.OVERFLOW_END:
         return
     for limit, seconds, period in ((PER_HOUR, 3600.0, "hour"), (PER_DAY, DAY, "day")):
         recent = (switch for switch in routine if switch.created_at > load.now - seconds)

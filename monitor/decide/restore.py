@@ -14,7 +14,7 @@ from monitor.model.verdict import Assessment, GateState, Health
 RESTORE = "Restore"
 """Code of a switch that changes no desired state, only the gates."""
 
-_AJAR = frozenset({GateState.OPEN, GateState.PARTIAL})
+_OPEN_OR_PARTIAL = frozenset({GateState.OPEN, GateState.PARTIAL})
 
 
 def settled(fleet: Fleet, state: PoolState, now: float) -> bool:
@@ -45,7 +45,7 @@ def restoring(fleet: Fleet, pool: Pool, assessment: Assessment, situation: Situa
     closing = [
         member
         for member in pool.places
-        if member.cluster not in (*state.open, *state.shed) and assessment.gates.get(member.name) in _AJAR
+        if member.cluster not in (*state.open, *state.shed) and assessment.gates.get(member.name) in _OPEN_OR_PARTIAL
         if not any(_desired_open(other, situation) for other in fleet.sharing(member.gate))
     ]
     move = _move(fleet, pool, opening, closing, situation)
@@ -129,7 +129,7 @@ def _was_reverted(pool: Pool, move: Move, assessment: Assessment, situation: Sit
 
     Otherwise an administrator has closed the pool on purpose, and nothing shows which access it should have.
     """
-    if any(assessment.gates.get(member.name) in _AJAR for member in pool.places):
+    if any(assessment.gates.get(member.name) in _OPEN_OR_PARTIAL for member in pool.places):
         return True
     fencing = {fence.intent for fence in situation.pools[pool.name].fences}
     return any(switch.id in fencing and {*switch.target} & {*move.target} for switch in situation.of_pool(pool.name))

@@ -23,7 +23,7 @@ from monitor.model.switch import Fence, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.verdict import Assessment, Block, BlockCode, GateState, Health, Reaction
 
 
-def way_back(pool: Pool, state: PoolState) -> tuple[Member, Fence] | None:
+def failback_target(pool: Pool, state: PoolState) -> tuple[Member, Fence] | None:
     """Return the member that the newest failover left, if it may be used again, with its fence.
 
     None if there is none. A member to which a return has failed is left to an operator.
@@ -54,7 +54,7 @@ def stable(member: Member, fence: Fence, pool: Pool, assessment: Assessment, now
     )
 
 
-def way_home(pool: Pool, state: PoolState, assessment: Assessment, now: float) -> Member | None:
+def replacement_for_hosted(pool: Pool, state: PoolState, assessment: Assessment, now: float) -> Member | None:
     """Return the member that can take the jobs from GitHub-hosted runners; None if there is none.
 
     The fence of a failover does not count, as every other member was failing. After a failed return, or if an operator
@@ -67,13 +67,13 @@ def way_home(pool: Pool, state: PoolState, assessment: Assessment, now: float) -
         and (readiness := assessment.readiness.get(member.name)) is not None
         and fit(readiness)
         and {(verdict := assessment.member(member.name)).health, verdict.seen} <= ABLE
-        and _free_again(member, state.fence(member.cluster), pool, assessment, now)
+        and _usable_again(member, state.fence(member.cluster), pool, assessment, now)
     ]
     healthy = (member for member in able if assessment.member(member.name).seen is Health.HEALTHY)
     return next(healthy, able[0] if able else None)
 
 
-def _free_again(member: Member, fence: Fence | None, pool: Pool, assessment: Assessment, now: float) -> bool:
+def _usable_again(member: Member, fence: Fence | None, pool: Pool, assessment: Assessment, now: float) -> bool:
     """Return whether a fence no longer keeps a member from replacing GitHub-hosted runners."""
     if fence is None:
         return True
@@ -90,14 +90,14 @@ def recovered(pool: Pool, state: PoolState, assessment: Assessment, now: float) 
 
     It was left earlier than a cool-down ago, so that two bad members do not take turns.
     """
-    found = way_home(pool, state, assessment, now)
+    found = replacement_for_hosted(pool, state, assessment, now)
     fence = state.fence(found.cluster) if found else None
     return found if fence is None or now - fence.since >= pool.policy.cooldown else None
 
 
-def refuse_short_stay(pool: Pool, assessment: Assessment, situation: Situation, now: float) -> None:
+def refuse_instant_failback(pool: Pool, assessment: Assessment, situation: Situation, now: float) -> None:
     """Refuse to move a pool to GitHub-hosted runners by a switchover that the automation would reverse at once."""
-    home = way_home(pool, state_of(situation, pool.name), assessment, now)
+    home = replacement_for_hosted(pool, state_of(situation, pool.name), assessment, now)
     if home is None or pool.policy.mode is not Mode.AUTO or situation.pause(pool.name, now) is not None:
         return
     raise Refused(
@@ -119,9 +119,9 @@ def case(
         return None
     source = pool.member(state.active[0])
     if source == pool.last_resort:
-        target = way_home(pool, state, assessment, now)
+        target = replacement_for_hosted(pool, state, assessment, now)
     else:
-        back = way_back(pool, state)
+        back = failback_target(pool, state)
         target = back[0] if back is not None and stable(*back, pool, assessment, now) else None
     if target is None:
         return None
@@ -255,7 +255,7 @@ def _of_pool(
             yield Rejoin(pool.name, member.cluster, fence, f"The drain ({fence.reason}) has expired.", automatic=False)
         elif fence.code == SCALE_SET_ROLLOUT.code and _free_to_return(pool, state, member):
             yield Rejoin(pool.name, member.cluster, fence, "The rollout has finished.", automatic=True)
-    back = way_back(pool, state)
+    back = failback_target(pool, state)
     if pool.policy.serve is not Serve.ALL or back is None or not stable(*back, pool, assessment, now):
         return
     if _refused_recently(pool, back[0].cluster, situation, now):
@@ -275,7 +275,7 @@ def _free_to_return(pool: Pool, state: PoolState, member: Member) -> bool:
     If another member of an active/standby pool is open, only the fence is lifted. Otherwise the gate opens, which the
     mode must allow. A pool with automatic failback needs the fence for that.
     """
-    back = way_back(pool, state)
+    back = failback_target(pool, state)
     if pool.policy.serve is Serve.ONE and state.active:
         return back is None or back[0] != member
     return pool.policy.mode is Mode.AUTO

@@ -99,7 +99,7 @@ def search_due(intent: Intent, evidence: StrandingEvidence, searched_at: float |
     return evidence.now >= max(searched_at or 0.0, last.at if last else 0.0) + interval
 
 
-def looked_after(
+def after_search(
     intent: Intent, found: Sequence[StrandedJob], unread: Collection[Run], unknown: Sequence[str], now: float
 ) -> LeftBehind:
     """Return the stranded jobs of a switch after another search.

@@ -273,13 +273,13 @@ def horizon_of(fleet: Fleet) -> float:
 
 def _later(last: Frame, fleet: Fleet, faults: Sequence[Imagined], step: int, stuck: _Stuck) -> Frame:
     began = last.at + fleet.timing.poll
-    snapshot = _onward(last.snapshot, last.at + step * fleet.timing.poll, stuck)
+    snapshot = _advanced(last.snapshot, last.at + step * fleet.timing.poll, stuck)
     for fault in faults:
         snapshot = FAULTS[fault.kind, fault.fault].lay(snapshot, fleet, fault.name, began)
     return replace(last, snapshot=snapshot, decided={})
 
 
-def _onward(snapshot: Snapshot, at: float, stuck: _Stuck) -> Snapshot:
+def _advanced(snapshot: Snapshot, at: float, stuck: _Stuck) -> Snapshot:
     """Return the same observations at a later time; waiting jobs keep their age."""
     passed = at - snapshot.at
     status = snapshot.status
@@ -327,7 +327,7 @@ def _jobs_later(jobs: QueuedJobs, passed: float) -> QueuedJobs:
 
 def _down(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:
     """Simulate a cluster that is unreachable, with its runners offline and its jobs queued."""
-    return _starving(_unreachable(snapshot, fleet, name, began), fleet, fleet.members_of(name), began)
+    return _with_queued_jobs(_unreachable(snapshot, fleet, name, began), fleet, fleet.members_of(name), began)
 
 
 def _unreachable(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snapshot:  # noqa: ARG001 - one shape
@@ -378,7 +378,7 @@ def _pending(snapshot: Snapshot, fleet: Fleet, name: str, began: float) -> Snaps
     named = {each.name for each in seen.scale_sets if each.scale_set_name == member.scale_set}
     sets = tuple(_stuck(each) if each.scale_set in named else each for each in seen.runner_sets)
     clusters = {**snapshot.clusters, member.cluster: replace(seen, runner_sets=sets)}
-    return _starving(replace(snapshot, clusters=clusters), fleet, (member,), began)
+    return _with_queued_jobs(replace(snapshot, clusters=clusters), fleet, (member,), began)
 
 
 def _stuck(runner_set: RunnerSet) -> RunnerSet:
@@ -395,10 +395,10 @@ def _listener_gone(snapshot: Snapshot, fleet: Fleet, name: str, began: float) ->
     named = {each.name for each in seen.scale_sets if each.scale_set_name == member.scale_set}
     pods = tuple(pod for pod in seen.listener_pods if pod.scale_set_name not in named)
     clusters = {**snapshot.clusters, member.cluster: replace(seen, listener_pods=pods)}
-    return _starving(replace(snapshot, clusters=clusters), fleet, (member,), began)
+    return _with_queued_jobs(replace(snapshot, clusters=clusters), fleet, (member,), began)
 
 
-def _starving(snapshot: Snapshot, fleet: Fleet, members: Sequence[Member], began: float) -> Snapshot:  # noqa: ARG001
+def _with_queued_jobs(snapshot: Snapshot, fleet: Fleet, members: Sequence[Member], began: float) -> Snapshot:  # noqa: ARG001
     """Change GitHub's data: the members' runners are offline, and their jobs have waited since the fault began."""
     github = dict(snapshot.github)
     for member in members:

@@ -14,7 +14,7 @@ from monitor.assess.checks import fit, hindrance
 from monitor.assess.rules.pools import STANDBY_NOT_READY
 from monitor.decide import Situation
 from monitor.decide.forecast import change, connected
-from monitor.decide.manual import way_out
+from monitor.decide.manual import manual_switch
 from monitor.decide.moves import ABLE, doubts
 from monitor.decide.wording import UNRELIABLE_DATA, agreeing, health_of
 from monitor.model.board import Frame, Snapshot
@@ -42,7 +42,7 @@ READINGS = 500
 RENEWED_AFTER = 1800.0
 """Seconds after which an answer is simulated again although nothing that is compared has changed."""
 
-DOUBTED_AFTER = 60.0
+RECHECK_AFTER = 60.0
 """The same for the answer that no cluster takes over, which may have come from a moment between two states."""
 
 _UNKNOWN = "the outcome is unknown"
@@ -165,7 +165,7 @@ class _Answered:
     def due(self, now: float) -> bool:
         """Return whether to simulate again although nothing that is compared has changed."""
         doubted = any(one.outcome is TakeoverOutcome.NONE for one in self.found.values())
-        return now - self.at > (DOUBTED_AFTER if doubted else RENEWED_AFTER)
+        return now - self.at > (RECHECK_AFTER if doubted else RENEWED_AFTER)
 
 
 @dataclass(slots=True)
@@ -310,7 +310,7 @@ def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeo
     """Return the answer if no switch can or needs to happen, or if its conditions are not known; else None."""
     fleet, assessment = present.fleet, present.assessment
     if pool.policy.serve is Serve.ALL:
-        return _of_all(present, pool, state)
+        return _active_active_takeover(present, pool, state)
     serving = next(member.cluster for member in pool.members if member.cluster in state.active)
     failure = _failure(fleet, pool, serving)
     if serving in state.open and assessment.gates.get(f"{pool.name}@{serving}") is GateState.SHUT:
@@ -330,7 +330,7 @@ def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeo
     return None
 
 
-def _of_all(present: Present, pool: Pool, state: PoolState) -> Takeover:
+def _active_active_takeover(present: Present, pool: Pool, state: PoolState) -> Takeover:
     """Return the answer for an active/active pool: that for the cluster whose failure is worst.
 
     GitHub gives new jobs to the other clusters by itself, because a failed one has no listener.
@@ -459,7 +459,7 @@ def _without_failover(present: Present, part: Fleet, pool: Pool, failure: Imagin
     if not lasting:
         return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"{_UNKNOWN}. {_reason(decision.blocks[0])}")
     main = _main(lasting)
-    if found := way_out(part, decision, cycle.assessment, present.situation):
+    if found := manual_switch(part, decision, cycle.assessment, present.situation):
         observes = pool.policy.mode is Mode.OBSERVE and main.code is BlockCode.MODE_OBSERVE
         why = " (observe mode)" if observes and not found.drained else f". {found.drained or _reason(main)}"
         chosen = bool(found.drained) or observes or main.code is BlockCode.PAUSED

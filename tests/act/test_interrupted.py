@@ -10,7 +10,7 @@ from act.test_others import seen, serving, shut
 from decide.scene import EU, US, pool, verdict
 
 from monitor.act.plan import Cause
-from monitor.act.transitions import HANDS_OFF, LAPSES_AFTER
+from monitor.act.transitions import INTERRUPTED_AFTER, LAPSES_AFTER
 from monitor.model.switch import Intent, Outcome, Pause, Phase, PoolState
 from monitor.model.verdict import Health, SubjectKind
 
@@ -40,7 +40,7 @@ async def started_again(stage: Stage) -> tuple[Intent, PoolState, int]:
     return after, state, len(stage.groups.landed) - before
 
 
-@pytest.mark.parametrize("away", [1.0, HANDS_OFF + 1, LAPSES_AFTER - 1])
+@pytest.mark.parametrize("away", [1.0, INTERRUPTED_AFTER + 1, LAPSES_AFTER - 1])
 @pytest.mark.parametrize("cause", [AUTOMATIC, PLANNED], ids=["automatic", "planned"])
 async def test_after_minutes_it_is_finished(tmp_path: Path, cause: Cause, away: float) -> None:
     stage, _ = await half_done(tmp_path, cause)
@@ -96,7 +96,7 @@ async def test_a_failover_goes_on_only_while_its_source_is_failed(
     assert (intent.outcome, sent > 0) == (outcome, outcome is Outcome.DONE)
 
 
-@pytest.mark.parametrize("away", [HANDS_OFF + 1, A_DAY])
+@pytest.mark.parametrize("away", [INTERRUPTED_AFTER + 1, A_DAY])
 @pytest.mark.parametrize("cause", [AUTOMATIC, PLANNED], ids=["automatic", "planned"])
 async def test_a_pool_that_was_put_back_by_hand_stays(tmp_path: Path, cause: Cause, away: float) -> None:
     stage, _ = await half_done(tmp_path, cause)
@@ -128,7 +128,7 @@ async def test_a_move_back_by_hand_while_a_job_is_waited_for_stays(tmp_path: Pat
     intent = await stopped_in(CASES["failover"], stage, Phase.VERIFYING)
     stage.groups.images[SOURCE] = image(SOURCE, WEB, CANARY)
     shut(stage, TARGET)
-    stage.clock.advance(HANDS_OFF + 1)
+    stage.clock.advance(INTERRUPTED_AFTER + 1)
     process = stage.process()
     intent = await stage.carry_on(process, intent, seen(stage))
     state = (await process.store.pools())["linux"]
@@ -139,7 +139,7 @@ async def test_a_move_back_by_hand_while_a_job_is_waited_for_stays(tmp_path: Pat
 
 async def test_a_later_pause_ends_an_operators_interrupted_switch(tmp_path: Path) -> None:
     stage, _ = await half_done(tmp_path, PLANNED)
-    stage.clock.advance(HANDS_OFF + 1)
+    stage.clock.advance(INTERRUPTED_AFTER + 1)
     process, now = stage.process(), stage.clock.now()
     await process.store.save_pause(Pause("", "ann", "moved by hand", now, now + 3600))
     await process.store.close()
@@ -161,6 +161,6 @@ async def test_a_pool_without_an_open_gate_is_rolled_back(tmp_path: Path) -> Non
 async def test_what_others_finished_is_done(tmp_path: Path) -> None:
     stage, intent = await half_done(tmp_path, PLANNED)
     shut(stage, SOURCE)
-    stage.clock.advance(HANDS_OFF + 1)
+    stage.clock.advance(INTERRUPTED_AFTER + 1)
     assert (await carry(stage, intent)).outcome is Outcome.DONE
     assert serving(stage) == {TARGET}

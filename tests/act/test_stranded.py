@@ -41,7 +41,7 @@ def ask(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     request = Request("r-1", Verb.STRANDED, "ann", NOW, "", {})
 
     def asking(search: Search, moment: float) -> Any:
-        monkeypatch.setattr(stranded_jobs, "A_MOMENT", moment)
+        monkeypatch.setattr(stranded_jobs, "INITIAL_WAIT", moment)
         answers = Stranded(stage.fleet, search, none, stage.clock, RescueSettings())  # type: ignore[arg-type]
         return lambda: answers.answer(request, none, none)  # type: ignore[arg-type]
 

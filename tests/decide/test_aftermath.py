@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from decide.scene import EU, NOW, Scene, intent
 
-from monitor.decide.stranded_jobs import MOST_JOBS, MOST_LINES, looked_after, search_due, unsettled
+from monitor.decide.stranded_jobs import MOST_JOBS, MOST_LINES, after_search, search_due, unsettled
 from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, Step, StepAction, StepRecord, StrandedJob
 
@@ -61,18 +61,18 @@ def test_switch_is_searched_from_its_closed_gate_until_no_job_is_stranded(change
 def test_a_job_is_kept_until_it_is_seen_to_be_free() -> None:
     hidden, gone = replace(JOB, id=2, run_id=20), replace(JOB, id=3, run_id=30)
     switch = ended(stranded=LeftBehind(NOW - AGE, (JOB, hidden, gone)))
-    behind = looked_after(switch, [JOB], {("acme/web", 20)}, ["a run that could not be read"], NOW)
+    behind = after_search(switch, [JOB], {("acme/web", 20)}, ["a run that could not be read"], NOW)
     assert behind == LeftBehind(NOW, (JOB, hidden, replace(gone, freed_at=NOW)), 0, ("a run that could not be read",))
     assert behind.standing == (JOB, hidden)
-    later = looked_after(replace(switch, stranded=behind), [], (), [], NOW + AGE)
+    later = after_search(replace(switch, stranded=behind), [], (), [], NOW + AGE)
     assert [job.freed_at for job in later.jobs] == [NOW + AGE, NOW + AGE, NOW]
 
 
 def test_so_many_are_kept_and_the_others_are_counted() -> None:
     jobs = [replace(JOB, id=number, since=NOW - 900 + number) for number in range(MOST_JOBS + 7)]
-    behind = looked_after(ended(), jobs, (), [], NOW)
+    behind = after_search(ended(), jobs, (), [], NOW)
     assert (behind.jobs, behind.more, behind.unlisted) == (tuple(jobs[:MOST_JOBS]), 7, 7)
-    silent = looked_after(ended(), [], (), [f"repository {number}" for number in range(MOST_LINES + 3)], NOW)
+    silent = after_search(ended(), [], (), [f"repository {number}" for number in range(MOST_LINES + 3)], NOW)
     assert (len(silent.unknown), silent.unknown[-1]) == (MOST_LINES + 1, "3 more of this kind")
-    later = looked_after(ended(stranded=behind), jobs[MOST_JOBS:], (), [], NOW + AGE)
+    later = after_search(ended(stranded=behind), jobs[MOST_JOBS:], (), [], NOW + AGE)
     assert (later.standing, later.more, later.unlisted) == (tuple(jobs[MOST_JOBS:]), 7, 0)

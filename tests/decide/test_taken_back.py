@@ -6,7 +6,7 @@ import pytest
 from decide.scene import AP, EU, NOW, US, Scene, intent, pool
 
 from monitor.decide import decide
-from monitor.decide.returns import way_back
+from monitor.decide.returns import failback_target
 from monitor.model.fleet import Failback, Mode, Policy, Serve
 from monitor.model.switch import Fence, Outcome, PoolState, SwitchKind
 from monitor.model.verdict import DecisionKind, GateState
@@ -86,4 +86,4 @@ def test_an_active_active_member_that_fails_after_its_return_is_shut_at_once():
 def test_only_an_operator_tries_a_failed_return_again(failed):
     own = pool(policy=Policy(mode=Mode.AUTO, failback=Failback.AUTO))
     fence = Fence(EU, "s-1", NOW - 30 * HOUR, "no runner starts", failed_return=failed)
-    assert (way_back(own, PoolState("linux", 1, (US,), (fence,))) is None) is failed
+    assert (failback_target(own, PoolState("linux", 1, (US,), (fence,))) is None) is failed

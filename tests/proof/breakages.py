@@ -31,7 +31,7 @@ HYSTERESIS = import_module("monitor.assess.verdicts")
 Patch = Callable[[pytest.MonkeyPatch], None]
 _open_calls, _drive, _count = strategy.open_calls, driving.write_gate, HYSTERESIS._count
 _finish, _rehearse, _epochs = SqliteStore.finish, SwitchStarter.rehearse, Guard.epochs
-_begin, _recall, _as_before, _ended = SwitchStarter.begin, read_situation, plan._as_before, plan.ended
+_begin, _read_situation, _as_before, _ended = SwitchStarter.begin, read_situation, plan._as_before, plan.ended
 _pools, _adopt = SqliteStore.pools, Cycle._adopt
 
 
@@ -103,7 +103,7 @@ async def acts_first(self: SwitchStarter, wanted: Any, cause: Any) -> Any:
 
 
 async def forgets_what_ended(*args: Any, **more: Any) -> Any:
-    held = await _recall(*args, **more)
+    held = await _read_situation(*args, **more)
     return replace(held, intents=tuple(intent for intent in held.intents if intent.running))
 
 
@@ -225,7 +225,7 @@ def _always_back(pool: Any, state: Any) -> Any:
     return left[0] if left else None
 
 
-GOES_BACK = put("monitor.decide.returns.way_back", _always_back)
+GOES_BACK = put("monitor.decide.returns.failback_target", _always_back)
 
 
 async def _adopts_anew(self: Cycle, assessment: Any) -> None:

@@ -253,7 +253,7 @@ MUTANTS = (
     Mutant("a fence put back before the last open gate", "S4", put("monitor.act.enforce._other_open", lambda *_: True),
            _plain(fences.test_the_last_open_gate_is_never_shut, GateState.SHUT), _F),
     Mutant("a source shut without another look at its target", "S4",
-           put("monitor.act.gate_writer.GateReader.look_beside", broken.looks_at_nothing),
+           put("monitor.act.gate_writer.GateReader.require_other_open_gate", broken.looks_at_nothing),
            _told({}, _a_target_that_somebody_shuts_again), _M),
     Mutant("a fence put back by the last reading alone", "S4",
            put("monitor.act.enforce.Enforcer._another_open", broken.sees_another),
