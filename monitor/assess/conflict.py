@@ -88,9 +88,9 @@ def losing_session(view: View, holder: Holder) -> tuple[Evidence, ...]:
     listener = _losing_listener(view, holder)
     if listener is None:
         return ()
-    times = f"{count(len(listener.starts), 'time')} within {span(view.thresholds.churn_window)}"
+    times = f"{count(len(listener.starts), 'time')} in {span(view.thresholds.churn_window)}"
     at = view.clusters[holder.cluster].at
-    facts = [Evidence(at, Path.KUBERNETES, f"the listener in cluster {holder.cluster} started {times}")]
+    facts = [Evidence(at, Path.KUBERNETES, f"the listener in {holder.cluster} started {times}")]
     exit_info = listener.newest_exit(ExitCause.CONFLICT)
     if exit_info is not None:
         line = f": {exit_info.line}" if exit_info.line else ""
@@ -153,7 +153,7 @@ def unwatched_double(view: View, member: MemberView) -> Evidence | None:
         return before
     group, sets = member.member.gate.group, listed(sorted(found)[:SHOWN])
     return member.github_fact(
-        f"runners of EphemeralRunnerSet {sets} are online in runner group {group}, and no watched cluster has them"
+        f"runner group {group} has online runners from EphemeralRunnerSet {sets}, which isn't in any monitored cluster"
     )
 
 
@@ -169,7 +169,7 @@ def served_without_session(member: MemberView) -> Evidence | None:
     if own is not None and own >= since:
         return None
     group = member.member.gate.group
-    return member.github_fact(f"a job started in runner group {group} although this listener has no session", started)
+    return member.github_fact(f"a job started in runner group {group} while this listener had no session", started)
 
 
 def doubled(view: View, member: MemberView) -> bool:

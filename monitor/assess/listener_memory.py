@@ -206,9 +206,9 @@ def restarts(member: MemberView, listener: ListenerView) -> Evidence:
     pod = listener.pod
     window = span(member.thresholds.churn_window)
     in_place = pod is not None and pod.restart_count > 0
-    way = f"in place, restart count {pod.restart_count}" if pod is not None and in_place else "each time as a new pod"
+    way = f"same pod, restart count {pod.restart_count}" if pod is not None and in_place else "new pod each time"
     times = count(listener.starts, "time")
-    return member.cluster_fact(f"listener {listener.listener.name} started {times} within {window}, {way}")
+    return member.cluster_fact(f"listener {listener.listener.name} started {times} in {window} ({way})")
 
 
 def exit_evidence(member: MemberView, exit_info: ListenerExit) -> Evidence:

@@ -21,24 +21,25 @@ PARTS = frozenset({"gh_api", "gh_holder", "uninstall"})
 
 RESTART_LISTENER = (
     (
-        "Let ARC recreate the listener. Running jobs continue, new ones wait until it is back; with updateStrategy: "
-        "eventual that is when the last runner has ended:"
+        "Delete the listener so that ARC recreates it. Running jobs continue, but new jobs stay queued until it is "
+        "back. With updateStrategy: eventual, it only comes back after the last runner has finished:"
     ),
     "kubectl --context {context} -n {listener_namespace} delete autoscalinglistener {listener}",
 )
 COMPARE_CLUSTERS = "arc-monitor check $(kubectl config get-contexts -o name | sed 's/^/--context=/')"
 """Checks the clusters of all contexts in the operator's kubeconfig. It changes nothing."""
 KEEP_SCALE_SET = (
-    "Do not delete the AutoscalingRunnerSet: ARC deletes the scale set at GitHub too, and the other cluster loses it."
+    "Do not delete the AutoscalingRunnerSet. ARC would also delete the scale set on GitHub, and the other cluster "
+    "would lose it."
 )
 REINSTALL = (
     (
-        "In a quiet hour, remove the scale set. This can't be undone: ARC deletes it at GitHub too, for every cluster "
-        "that uses it, and jobs that were assigned to it and have not started have to be re-run. The command waits "
-        "until running jobs have ended:"
+        "Outside peak hours, delete the scale set. This can't be undone. ARC also deletes it on GitHub, for every "
+        "cluster that uses it. Assigned jobs that haven't started must be re-run. The command waits for running jobs "
+        "to finish:"
     ),
     "kubectl --context {context} -n {namespace} delete autoscalingrunnerset {scale_set}",
-    "Wait 45s, then install it again with helm.",
+    "Wait 45s, then reinstall it with Helm.",
 )
 CONTROLLER_LOG = "kubectl --context {context} -n {controller_namespace} logs deployment/{controller} --tail=100"
 RESTART_CONTROLLER = (
@@ -87,15 +88,18 @@ EXPLAIN_JOB = "arc-monitor explain {job}"
 """Explains why the job that has waited longest does not run; left out if its address is unknown."""
 
 QUOTA = (
-    "ARC can't create their pods: a quota is used up, or an admission webhook or GitHub refuses them. See the log:",
+    (
+        "ARC can't create the runner pods. Either a quota is exhausted, or an admission webhook or GitHub is rejecting "
+        "the requests. Check the controller log:"
+    ),
     CONTROLLER_LOG,
     "kubectl --context {context} -n {namespace} get resourcequota",
 )
 CRASHED = (
     (
-        "Their pods start and fail, and ARC deletes each one with its output. Usual causes are an image that is too "
-        "old for GitHub or lacks the runner, a container hook or sidecar that fails, and too little memory. When each "
-        "pod failed, and its events:"
+        "Runner pods are crashing, and ARC deletes each one along with its logs. The image may be too old for GitHub, "
+        "or may not contain the runner. Other common causes are a failing container hook or sidecar, and too little "
+        "memory. Check the failure times and events:"
     ),
     (
         "kubectl --context {context} -n {namespace} get ephemeralrunners "
@@ -109,7 +113,10 @@ NOT_STARTED = (
     "kubectl --context {context} -n {namespace} get events --sort-by=.lastTimestamp | tail -20",
 )
 DELETE_FAILED = (
-    "Failed runners keep their slots. Remove the cause, then delete them; they have no job, and ARC creates new ones:",
+    (
+        "Failed runners still occupy their slots. Fix the cause, then delete them. They have no jobs, and ARC will "
+        "replace them:"
+    ),
     delete_runners('$2 == "Failed"'),
 )
 
@@ -132,6 +139,11 @@ def filled(hints: Iterable[str], names: Mapping[str, str]) -> tuple[str, ...]:
     known = [text for hint in hints if (text := _filled(hint, names)) is not None]
     after = [*known[1:], ""]
     return tuple(text for text, then in zip(known, after, strict=True) if not text.endswith(":") or is_command(then))
+
+
+def capitalized(clause: str) -> str:
+    """Return a clause of evidence with a capital first letter, for use as a sentence. It must not start with a name."""
+    return clause[:1].upper() + clause[1:]
 
 
 def names_in(hints: Iterable[str]) -> frozenset[str]:
@@ -172,9 +184,9 @@ class Rule:
     Attributes:
         code: stable name, also used by alerts and metrics.
         catalogue: ids of the failure scenarios it covers.
-        title: the fault in a few words.
-        looks_for: what evidence it needs.
-        evidence_against: what would disprove it.
+        title: the problem in a few words, without colon or full stop.
+        looks_for: the evidence it needs, as a phrase that follows "arc-monitor looks for".
+        evidence_against: what would disprove it, as a clause that follows "Clears when".
         reaction: whether a switch helps: by itself (``SWITCH_*``), with approval (``PROPOSE``), only if jobs stop
             (``ALERT``), or not while it lasts (``HOLD``). Whether one is due follows from the response table.
         severity: the highest severity it may have. Without user impact, a fault of ours is a ticket at most.

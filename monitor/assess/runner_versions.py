@@ -43,7 +43,7 @@ class RunnerVersion:
     def text(self) -> str:
         """Return version and end as text."""
         if self.needed:
-            return f"version {self.version}, and this GitHub Enterprise Server needs {self.needed} or later"
+            return f"version {self.version}, but this GitHub Enterprise Server requires {self.needed} or later"
         return f"version {self.version}, {until(self.end)}"
 
     def ended(self, now: float) -> bool:
@@ -62,8 +62,8 @@ class RunnerVersion:
 def until(end: VersionEnd | None) -> str:
     """Return until when GitHub accepts a version, as text."""
     if end is None:
-        return "whose end is not known"
-    return f"which GitHub accepts until {end.day}" if end.day else "for which GitHub has set no end"
+        return "end-of-support date unknown"
+    return f"supported until {end.day}" if end.day else "no end-of-support date yet"
 
 
 def runner_version(view: View, member: MemberView) -> str:
@@ -130,15 +130,15 @@ def refusal(view: View, member: MemberView, own: RunnerVersion | None, elsewhere
         elsewhere: result of ``refusals``.
     """
     if own is not None and own.ended(view.now):
-        when = f" since {own.end.day}" if own.end else ""
-        why = own.text if own.needed else f"version {own.version}"
-        return f"GitHub refuses its runners{when}: {own.image} has {why}"
+        if own.end is None:
+            return f"runner image {own.image} has {own.text}"
+        return f"GitHub stopped accepting runner version {own.version} on {own.end.day} (image {own.image})"
     if not elsewhere or member.scale_set is None:
         return ""
     for key in _keys(view, member):
         cluster, since = elsewhere.get((member.member.gate.connection, key), ("", 0.0))
         if cluster and not (own is not None and own.accepted(view.now, since)):
-            return f"GitHub has refused runners of its image {member.scale_set.runner_image} in cluster {cluster}"
+            return f"GitHub has rejected runners with the same image ({member.scale_set.runner_image}) in {cluster}"
     return ""
 
 

@@ -16,7 +16,7 @@ _CONFIG = (
     "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} "
     "-o jsonpath='{{.spec.githubConfigSecret}}'"
 )
-_ITS_SECRET = ("The name of the secret that the scale set uses:", _CONFIG)
+_ITS_SECRET = ("Look up the secret that the scale set uses:", _CONFIG)
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,33 +38,32 @@ class Refusal:
 
 _RIGHTS = {
     Scope.ORGANIZATION: (
-        "To manage runners of an organisation, a GitHub App or fine-grained token needs the organisation permission "
-        "Self-hosted runners: Read and write. An owner of {organization} has to accept it, for an App under Settings, "
-        "GitHub Apps. A classic token needs the scope admin:org, and its owner has to be an owner of {organization}."
+        "To manage organization runners, a GitHub App or fine-grained token needs the organization permission "
+        "'Self-hosted runners: Read and write'. An owner of {organization} must approve it (for an App, under Settings "
+        "> GitHub Apps). A classic token needs the admin:org scope and must belong to an owner of {organization}."
     ),
     Scope.REPOSITORY: (
-        "To manage runners of a repository, a GitHub App or fine-grained token needs access to the repository and the "
-        "repository permission Administration: Read and write. A classic token needs the scope repo, and its owner has "
-        "to be an admin of the repository. {organization} must not have disabled runners of repositories, under "
-        "Settings, Actions, General."
+        "To manage repository runners, a GitHub App or fine-grained token needs the permission 'Administration: Read "
+        "and write' on that repository. A classic token needs the repo scope and must belong to a repository admin. "
+        "Repository-level runners must also be allowed in {organization}, under Settings > Actions > General."
     ),
     Scope.ENTERPRISE: (
-        "To manage runners of an enterprise, a classic token needs the scope manage_runners:enterprise, and its owner "
-        "has to be an owner of the enterprise. GitHub Apps and fine-grained tokens can't manage them."
+        "To manage enterprise runners, use a classic token with the manage_runners:enterprise scope that belongs to an "
+        "enterprise owner. GitHub Apps and fine-grained tokens can't manage them."
     ),
 }
 """What credentials need to manage runners (GitHub's documentation, "Authenticating to the GitHub API")."""
 
 OUTDATED = Refusal(
-    "the secret in cluster {cluster} is outdated",
-    "the key or token they share has expired or was revoked, and every cluster needs the new one",
-    (_CONFIG, "Put the valid key or token in that secret, as in the other clusters."),
+    "The key or token in cluster {cluster} is no longer valid.",
+    "Their shared key or token has expired or been revoked, and must be replaced in every cluster.",
+    (_CONFIG, "Update the scale set's GitHub secret with the valid key or token that the other clusters use."),
     renewed=True,
 )
-_NO_PERMISSION = "the credentials are valid, but may not manage the runners of {organization}"
-_FORBIDDEN = "the token is valid, but a policy of {organization} forbids tokens of this kind or lifetime"
-_SUSPENDED = "the credentials are valid, but their App or account is suspended"
-_REMOVED = "its App was deleted, or is no longer installed for {organization}"
+_NO_PERMISSION = "The credentials are valid, but don't have permission to manage runners in {organization}."
+_FORBIDDEN = "The token is valid, but a policy in {organization} doesn't allow its type or lifetime."
+_SUSPENDED = "The credentials are valid, but the GitHub App or account is suspended."
+_REMOVED = "The GitHub App was deleted, or is no longer installed in {organization}."
 
 REFUSALS: Mapping[ExitCause, Refusal] = {
     ExitCause.CREDENTIALS: OUTDATED,
@@ -72,7 +71,10 @@ REFUSALS: Mapping[ExitCause, Refusal] = {
         _NO_PERMISSION,
         _NO_PERMISSION,
         (
-            "If a permission is missing, keep the key or token and add it. The listener's next attempt then works.",
+            (
+                "If a permission is missing, grant it to the existing App or token. The listener recovers on its next "
+                "attempt."
+            ),
             *_RIGHTS.values(),
         ),
     ),
@@ -81,8 +83,9 @@ REFUSALS: Mapping[ExitCause, Refusal] = {
         _FORBIDDEN,
         (
             (
-                "If a policy refuses the token, the listener's last log lines name it. Use a GitHub App or a token "
-                "that it allows, or let an owner of {organization} change it under Settings, Personal access tokens."
+                "If a policy blocks the token, the listener's last log lines name the policy. Use a GitHub App or a "
+                "compliant token. Alternatively, ask an owner of {organization} to change the policy under Settings > "
+                "Personal access tokens."
             ),
             *_ITS_SECRET,
         ),
@@ -93,8 +96,8 @@ REFUSALS: Mapping[ExitCause, Refusal] = {
         _SUSPENDED,
         (
             (
-                "If the App is suspended, an owner of {organization} can end the suspension under Settings, GitHub "
-                "Apps, Configure. Find out first why it was suspended: its key may have leaked."
+                "If the App is suspended, first find out why, because its key may have leaked. An owner of "
+                "{organization} can unsuspend it under Settings > GitHub Apps > Configure."
             ),
         ),
     ),
@@ -103,27 +106,40 @@ REFUSALS: Mapping[ExitCause, Refusal] = {
         _REMOVED,
         (
             (
-                "If the App was removed, install it for {organization} again, and put the new installation's "
-                "id, the last part of its page's address, in the secret as github_app_installation_id."
+                "If the App was removed, reinstall it in {organization}. Then set github_app_installation_id in the "
+                "secret to the new installation ID, which is at the end of the installation page's URL."
             ),
             *_ITS_SECRET,
         ),
         renewed=True,
     ),
     ExitCause.ADDRESS_REFUSED: Refusal(
-        "the address of cluster {cluster} is missing in the IP allow list of {organization}; the credentials are valid",
-        "the IP allow list of {organization} lacks their addresses; the credentials are valid",
-        ("Add the address in the listener's last log lines to the IP allow list of {organization}.",),
+        (
+            "The credentials are valid, but the IP address of cluster {cluster} isn't on the IP allow list of "
+            "{organization}."
+        ),
+        "The credentials are valid, but the clusters' IP addresses aren't on the IP allow list of {organization}.",
+        (
+            (
+                "If the IP address is blocked, add it to the IP allow list of {organization}. The listener's last log "
+                "lines show the address."
+            ),
+        ),
     ),
     ExitCause.SSO_REQUIRED: Refusal(
-        "its token is not authorised for the single sign-on of {organization}",
-        "the token that they share is not authorised for the single sign-on of {organization}",
-        ("The token's owner has to authorise it: https://github.com/settings/tokens, Configure SSO.",),
+        "Its token isn't authorized for single sign-on (SSO) in {organization}.",
+        "Their shared token isn't authorized for single sign-on (SSO) in {organization}.",
+        (
+            (
+                "If SSO is required, the token's owner must authorize it with Configure SSO at "
+                "https://github.com/settings/tokens."
+            ),
+        ),
     ),
     ExitCause.CLOCK_OFF: Refusal(
-        "the clock of its node in cluster {cluster} is wrong, so GitHub treats the App's login as expired",
-        "the clocks of their nodes are wrong, so GitHub treats the App's login as expired",
-        ("Correct the clocks of the nodes in cluster {cluster}: their time service has stopped.",),
+        "The clock on its node in cluster {cluster} is wrong, so GitHub treats the App's token as expired.",
+        "The clocks on their nodes are wrong, so GitHub treats the App's token as expired.",
+        ("If the node clocks have drifted, fix time synchronization (NTP) in cluster {cluster}.",),
     ),
 }
 
@@ -149,7 +165,7 @@ def _credentials_rejected(view: View) -> Iterator[Finding]:
         reason = refusal.why.format_map(member.names)
         yield CREDENTIALS_REJECTED.finding(
             member.name,
-            f"GitHub refuses the login of {member.name}'s listener: {reason}.",
+            f"The listener for {member.name} can't authenticate with GitHub. {reason}",
             (exit_evidence(member, exit_info), restarts(member, listener)),
             health=Health.FAILED,
             names=member.names,
@@ -160,16 +176,18 @@ def _credentials_rejected(view: View) -> Iterator[Finding]:
 CREDENTIALS_REJECTED = Rule(
     code="CredentialsRejected",
     catalogue=("C6", "C4"),
-    title="Listener login refused in one cluster",
-    looks_for="a listener whose login GitHub refuses; its last log lines distinguish an outdated key or token from a "
-    "missing permission, a policy, a suspension, an IP allow list, single sign-on and a wrong clock",
-    evidence_against="a listener that runs; or, if the cause is shared, the same in the other clusters",
+    title="Listener can't authenticate with GitHub",
+    looks_for=(
+        "a listener that can't authenticate with GitHub. Its last log lines show the reason: invalid credentials, a "
+        "missing permission, a token policy, a suspension, an IP allow list, SSO or clock skew"
+    ),
+    evidence_against="the listener stays up. Another finding replaces this one if other clusters have the same problem",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_credentials_rejected,
     hints=(
-        "The sentence of the finding has the reason. If the key or token is outdated:",
+        "The finding states the reason. If the key or token is no longer valid, look up its secret:",
         *OUTDATED.hints,
         *RESTART_LISTENER,
         *dict.fromkeys(hint for refusal in REFUSALS.values() if refusal is not OUTDATED for hint in refusal.hints),
@@ -188,8 +206,11 @@ CREDENTIALS_REJECTED = Rule(
 
 _RESTART = RESTART_LISTENER[1:]
 _RENEW = (
-    "In each cluster, put the new key in the secret that githubConfigSecret names, in namespace {namespace}.",
-    "ARC 0.14.2 and later then restart the listeners by themselves, older ones do not.",
+    (
+        "In each cluster, put the new key or token in the scale set's GitHub secret (githubConfigSecret, in namespace "
+        "{namespace})."
+    ),
+    "ARC 0.14.2 and later then restart the listeners automatically. On older versions, restart them yourself.",
     *RESTART_LISTENER,
 )
 
@@ -204,7 +225,7 @@ def _credentials_rejected_everywhere(view: View) -> Iterator[Finding]:
             first = common.members[0]
             why, hints = refusal.shared.format_map(first.names), _hints_for(first, refusal)
             if len(causes) > 1:
-                why, hints = "for different reasons", CREDENTIALS_REJECTED_EVERYWHERE.hints
+                why, hints = "The reason differs between clusters.", CREDENTIALS_REJECTED_EVERYWHERE.hints
             elif refusal is OUTDATED:
                 hints = _RENEW
             elif refusal.renewed:
@@ -213,7 +234,7 @@ def _credentials_rejected_everywhere(view: View) -> Iterator[Finding]:
                 hints += tuple(hint for one in common.members[1:] for hint in filled(_RESTART, one.names))
             yield CREDENTIALS_REJECTED_EVERYWHERE.finding(
                 pool,
-                f"GitHub refuses the login of {pool}'s listeners in {listed(common.clusters)}: {why}.",
+                f"The {pool} listeners in {listed(common.clusters)} can't authenticate with GitHub. {why}",
                 common.evidence,
                 health=Health.DEGRADED,
                 names=first.names,
@@ -226,16 +247,16 @@ def _credentials_rejected_everywhere(view: View) -> Iterator[Finding]:
 CREDENTIALS_REJECTED_EVERYWHERE = Rule(
     code="CredentialsRejectedEverywhere",
     catalogue=("C5", "C4"),
-    title="Listener login refused in every cluster",
-    looks_for="listeners whose login GitHub refuses in all of two, or half of three or more, members",
-    evidence_against="a member whose listener keeps its session",
+    title="Listeners in multiple clusters can't authenticate",
+    looks_for="listeners that can't authenticate with GitHub in multiple clusters (at least half of the pool)",
+    evidence_against="a listener in one of the clusters gets a session",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.POOL,
     find=_credentials_rejected_everywhere,
     hints=(
-        "Check that the App is still installed for {organization} and that its key is valid.",
-        "Check that the IP allow list of {organization}, if it has one, has the addresses of the clusters.",
+        "Check that the GitHub App is still installed in {organization} and that its key is valid.",
+        "If {organization} has an IP allow list, check that it includes the clusters' addresses.",
         *_RENEW,
     ),
     sources=("ARC#3269", "ARC#1376", "ARC PR#4492"),

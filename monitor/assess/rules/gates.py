@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from monitor.assess.checks import hindrance
-from monitor.assess.rule import Rule
+from monitor.assess.rule import Rule, capitalized
 from monitor.assess.verdicts import worst
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import GateStrategy, Serve
@@ -11,6 +11,8 @@ from monitor.model.signal import Path
 from monitor.model.switch import Fence
 from monitor.model.text import listed, span
 from monitor.model.verdict import Evidence, Finding, GateState, Health, Reaction, Severity, SubjectKind, Trait
+
+_STATES = {GateState.OPEN: "open", GateState.SHUT: "closed", GateState.PARTIAL: "partly open"}
 
 
 def _runner_group_missing(view: View) -> Iterator[Finding]:
@@ -20,26 +22,26 @@ def _runner_group_missing(view: View) -> Iterator[Finding]:
             continue
         gate = member.member.gate
         sentence = (
-            f"There is no runner group {gate.group} in {gate.organization}: {member.name} has no gate, "
-            "and ARC can't register its scale set there."
+            f"Runner group {gate.group} doesn't exist in {gate.organization}. ARC can't register the scale set for "
+            f"{member.name} there, and arc-monitor can't open or close the group."
         )
-        evidence = (member.github_fact(f"runner group {gate.group} is not in GitHub's complete list"),)
+        evidence = (member.github_fact(f"GitHub doesn't list a runner group named {gate.group}"),)
         yield RUNNER_GROUP_MISSING.finding(member.name, sentence, evidence, health=Health.DEGRADED, names=member.names)
 
 
 RUNNER_GROUP_MISSING = Rule(
     code="RunnerGroupMissing",
     catalogue=("C8",),
-    title="A member's runner group does not exist",
-    looks_for="a complete list of runner groups without the member's",
-    evidence_against="the group is on the list",
+    title="Runner group doesn't exist",
+    looks_for="a configured runner group that is missing from GitHub's list of runner groups",
+    evidence_against="GitHub lists the runner group",
     reaction=Reaction.HOLD,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
     find=_runner_group_missing,
     hints=(
         "{gh_api}/actions/runner-groups --jq '.runner_groups[].name'",
-        "Correct the group's name in arc-monitor's configuration, or create the group again.",
+        "Fix the group name in the arc-monitor configuration, or recreate the group.",
     ),
     sources=("CloudSnorkel/cdk-github-runners#971",),
     runbook="runner-group-missing",
@@ -50,7 +52,7 @@ RUNNER_GROUP_MISSING = Rule(
 _EXPLAIN = "arc-monitor explain {pool}"
 _GROUPS = "{gh_api}/actions/runner-groups --jq '.runner_groups[] | [.name, .visibility]'"
 _VARIABLES = "{gh_holder}/actions/variables --jq '.variables[] | [.name, .value]'"
-_NEEDS = "docs/gates.md describes what each gate needs. Correct it by hand; that starts no switch."
+_NEEDS = "Fix the gate manually, following the requirements in docs/gates.md. This doesn't trigger a switch."
 
 
 def _gate_out_of_place(view: View) -> Iterator[Finding]:
@@ -61,7 +63,7 @@ def _gate_out_of_place(view: View) -> Iterator[Finding]:
         # Faults of runner groups have their own rules.
         if gate.carries_access or passed is not False or _has_own_rule(member):
             continue
-        sentence = f"The gate of {member.name} can't be changed: {text}."
+        sentence = f"The gate for {member.name} can't be opened or closed: {text}."
         path = Path.SERVICE if gate.strategy is GateStrategy.SCALE_SET_GROUP else Path.GITHUB
         yield GATE_OUT_OF_PLACE.finding(
             member.name,
@@ -84,10 +86,12 @@ def _has_own_rule(member: MemberView) -> bool:
 GATE_OUT_OF_PLACE = Rule(
     code="GateOutOfPlace",
     catalogue=("C8", "F10"),
-    title="A gate can't be changed",
-    looks_for="a parking group that is missing or gives repositories access, a home group that gives none access, or "
-    "a variable that names no member or is hidden by a repository's own",
-    evidence_against="the gate is as configured, open or shut",
+    title="Gate is misconfigured",
+    looks_for=(
+        "a parking group that is missing or grants repository access, or a home group that grants none. Also reported "
+        "if the runs-on variable names no scale set in the pool, or a repository variable overrides it"
+    ),
+    evidence_against="the gate is set up as configured, whether open or closed",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
@@ -126,30 +130,33 @@ def _differs(view: View, member: MemberView, *, wanted: GateState) -> Finding:
     control = member.member.gate.control
     others = [one for one in view.pools[member.pool.name] if one.name != member.name]
     lost = wanted is GateState.OPEN and member.gate is GateState.SHUT
-    ajar = [one for one in others if one.gate in {GateState.OPEN, GateState.PARTIAL}]
-    alone = lost and all(hindrance(view.readiness.get(one.name), certain=True) for one in ajar)
-    end = "; no other member of the pool is open, so jobs have nowhere to go" if alone else ""
-    if alone and ajar:
-        end = f"; jobs go to {listed([one.member.cluster for one in ajar])}, which can't run them"
+    opened = [one for one in others if one.gate in {GateState.OPEN, GateState.PARTIAL}]
+    alone = lost and all(hindrance(view.readiness.get(one.name), certain=True) for one in opened)
+    pool = member.pool.name
+    impact = f"New {pool} jobs can't start, because no cluster is open. " if alone else ""
+    if alone and opened:
+        impact = (
+            f"New {pool} jobs are going to {listed([one.member.cluster for one in opened])}, which can't run them. "
+        )
     elif alone and member.pool.last_resort is not None:  # a variable that names no member is unknown, not shut
-        alone, end = False, f"; new jobs go to {member.pool.hosted}"
+        alone, impact = False, f"New {pool} jobs are going to {member.pool.hosted}. "
     partly = member.gate is GateState.PARTIAL and wanted is GateState.OPEN
     why = (
-        f"{control} gives only some of the pool's repositories access"
+        f"Only some of the pool's repositories have access to {control}."
         if partly
-        else f"{control} was changed, or the configuration"
+        else f"Either {control} or the arc-monitor configuration was changed."
     )
     serving = [] if alone else [one.member.cluster for one in others if one.gate is GateState.OPEN]
     names = {"target": serving[0]} if serving and wanted is GateState.OPEN else {}
     # A switch copies the access from an open gate or an earlier switch; without either, it has nothing to restore.
     switched = member.state is not None and member.state.switched_at is not None
-    if wanted is GateState.OPEN and (ajar or partly or switched or not member.member.gate.carries_access):
+    if wanted is GateState.OPEN and (opened or partly or switched or not member.member.gate.carries_access):
         names["active"] = member.member.cluster
-    sentence = f"The gate of {member.name} is {member.gate.value} and should be {wanted.value}: {why}{end}."
+    sentence = f"{impact}The gate for {member.name} is {_STATES[member.gate]}, but should be {_STATES[wanted]}. {why}"
     return GATE_NOT_AS_DESIRED.finding(
         member.name,
         sentence,
-        (member.github_fact(f"{control} is {member.gate.value}"),),
+        (member.github_fact(f"{control} is {_STATES[member.gate]}"),),
         health=Health.FAILED if alone else Health.DEGRADED,
         names=member.names | names,
         impact=alone,
@@ -159,19 +166,19 @@ def _differs(view: View, member: MemberView, *, wanted: GateState) -> Finding:
 GATE_NOT_AS_DESIRED = Rule(
     code="GateNotAsDesired",
     catalogue=("F10", "E8", "C9"),
-    title="A gate is not as desired",
-    looks_for="a gate that is shut or partly open and should be open, or open and should be shut; no switch runs",
-    evidence_against="the gate is as desired",
+    title="Gate isn't in the expected state",
+    looks_for="a gate that should be open but is closed or partly open, or the reverse, while no switch is in progress",
+    evidence_against="the gate is in the expected state",
     reaction=Reaction.ALERT,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_gate_not_as_desired,
     hints=(
-        "To restore the gates, which reopens {active}:",
+        "To restore the gates and reopen {active}:",
         "arc-monitor switchover {pool} --to {active}",
         "arc-monitor explain {pool}",
         "{gh_api}/actions/runner-groups --jq '.runner_groups[] | select(.name==\"{group}\")'",
-        "If {pool} should be served by {target} alone, make that the desired state:",
+        "If {pool} should run only in {target}, preview a switchover to it:",
         "arc-monitor switchover {pool} --to {target} --force --dry-run",
     ),
     sources=(
@@ -190,21 +197,23 @@ def _both_open(view: View) -> Iterator[Finding]:
         members = view.pools[pool]
         if members[0].pool.policy.serve is not Serve.ONE or members[0].moving:
             continue
-        ajar = [member for member in members if member.gate in {GateState.OPEN, GateState.PARTIAL}]
+        opened = [member for member in members if member.gate in {GateState.OPEN, GateState.PARTIAL}]
         state = members[0].state
         wanted, overflow = (state.active, state.overflow) if state else ((), ())
-        if sum(member.member.cluster not in overflow for member in ajar) < 2:
+        if sum(member.member.cluster not in overflow for member in opened) < 2:
             continue
-        names = listed([member.member.cluster for member in ajar])
-        meant = f" ({wanted[0]})" if len(wanted) == 1 else ""
-        surplus = [member.member.cluster for member in ajar if member.member.cluster not in (*wanted, *overflow)] or [
+        names = listed([member.member.cluster for member in opened])
+        meant = wanted[0] if len(wanted) == 1 else "one cluster"
+        surplus = [member.member.cluster for member in opened if member.member.cluster not in (*wanted, *overflow)] or [
             names
         ]
         sentence = (
-            f"{pool} should be served by one cluster{meant} and is open in {names}: that is safe, but GitHub decides "
-            "where jobs go."
+            f"Pool {pool} is open in {names}, but only {meant} should be active. This is safe, but GitHub decides "
+            "which cluster gets each job."
         )
-        evidence = tuple(member.github_fact(f"the gate of {member.name} is {member.gate.value}") for member in ajar)
+        evidence = tuple(
+            member.github_fact(f"the gate for {member.name} is {_STATES[member.gate]}") for member in opened
+        )
         yield BOTH_OPEN.finding(
             pool, sentence, evidence, health=Health.DEGRADED, names={"pool": pool, "target": surplus[0]}
         )
@@ -213,18 +222,21 @@ def _both_open(view: View) -> Iterator[Finding]:
 BOTH_OPEN = Rule(
     code="BothOpen",
     catalogue=("A9",),
-    title="More than one gate of an active/standby pool is open",
-    looks_for="two or more open gates in a pool with serve: one, with no switch or overflow under way",
-    evidence_against="one open gate, or serve: all",
+    title="Active/standby pool is open in multiple clusters",
+    looks_for="two or more open gates in a pool with serve: one, while no switch or overflow is in progress",
+    evidence_against="only one gate is open, or the pool's policy is serve: all",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.POOL,
     find=_both_open,
     hints=(
-        "Shut the gate that should not serve at GitHub, as docs/by-hand.md shows. If {target} should serve instead:",
+        (
+            "Close the standby's gate on GitHub, as described in docs/by-hand.md. To make {target} active instead, "
+            "preview a switchover:"
+        ),
         "arc-monitor switchover {pool} --to {target} --dry-run",
-        "If both should serve, set serve: all in the pool's policy.",
-        "If a standby's group lists only repositories that test it, name them in the pool's canary_repositories.",
+        "If both clusters should be active, set serve: all in the pool's policy.",
+        "If the standby's runner group only lists test repositories, add them to the pool's canary_repositories.",
     ),
     sources=("ARC#4004",),
     runbook="both-open",
@@ -232,11 +244,11 @@ BOTH_OPEN = Rule(
 )
 
 
-_LOOK_AT_FENCE = (
+_INSPECT_FENCE = (
     "arc-monitor explain {pool}",
-    "The audit log shows who reopened it (Terraform, an administrator):",
+    "Check the audit log to see who reopened it, such as Terraform or an administrator:",
     "{gh_api}/'audit-log?phrase=runner_group'",
-    "To use it again:",
+    "To put it back in service:",
 )
 
 SHUT_WITHIN = 120.0
@@ -255,11 +267,11 @@ def _fenced_member_serving(view: View) -> Iterator[Finding]:
         facts = _signs_of_serving(member, fence)
         if not facts:
             continue
-        opened = any(one.gate is not GateState.SHUT for one in view.pools[member.pool.name] if one is not member)
-        others = "The other members keep serving" if opened else "No other member is open"
+        others_open = any(one.gate is not GateState.SHUT for one in view.pools[member.pool.name] if one is not member)
+        others = "Other clusters are still open." if others_open else "No other cluster is open."
         sentence = (
-            f"{member.name} was fenced {span(view.now - fence.since)} ago ({fence.reason}) and serves again: "
-            f"{facts[0].text}. {others}, and this one should be shut."
+            f"{member.name} was disabled {span(view.now - fence.since)} ago and should be closed, but is accepting "
+            f"jobs again. {capitalized(facts[0].text)}. {others} Reason for disabling it: {fence.reason.rstrip('.')}."
         )
         yield FENCED_MEMBER_SERVING.finding(
             member.name,
@@ -268,19 +280,19 @@ def _fenced_member_serving(view: View) -> Iterator[Finding]:
             health=Health.DEGRADED,
             impact=worst(view.of(member)) is Health.FAILED,
             names=member.names | {"intent": fence.intent},
-            hints=(*_LOOK_AT_FENCE, "arc-monitor resume {member}") if member.resumable else None,
+            hints=(*_INSPECT_FENCE, "arc-monitor resume {member}") if member.resumable else None,
         )
 
 
 def _signs_of_serving(member: MemberView, fence: Fence) -> tuple[Evidence, ...]:
     facts: list[Evidence] = []
     if member.gate in {GateState.OPEN, GateState.PARTIAL}:
-        facts.append(member.github_fact(f"its {member.member.gate.control} is {member.gate.value}"))
+        facts.append(member.github_fact(f"{member.member.gate.control} is {_STATES[member.gate]}"))
     # Earlier jobs stay assigned for up to 24 h and start once the member is repaired, so a start alone
     # proves nothing. Only webhooks show when a job was created.
     created = _newest_created(member)
     if created - fence.since > SHUT_WITHIN and member.at - created <= NEW_FOR:
-        text = f"a job that was created {span(created - fence.since)} after the fence started there"
+        text = f"it started a job that was created {span(created - fence.since)} after it was disabled"
         facts.append(member.github_fact(text, created))
     return tuple(facts)
 
@@ -297,15 +309,17 @@ def _newest_created(member: MemberView) -> float:
 FENCED_MEMBER_SERVING = Rule(
     code="FencedMemberServing",
     catalogue=("A9", "F10"),
-    title="A fenced member serves again",
-    looks_for="a fenced member whose gate is not shut, or in which a job starts that was created after the fence "
-    "(known from webhooks)",
-    evidence_against="a shut gate and no new job that starts there, or a fence that was cleared",
+    title="Disabled scale set is accepting jobs",
+    looks_for=(
+        "a disabled (fenced) scale set whose gate is open or partly open. With webhooks, also reported if it starts a "
+        "job that was created after it was disabled"
+    ),
+    evidence_against="the gate is closed and no new jobs start there, or the scale set is re-enabled",
     reaction=Reaction.ALERT,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_fenced_member_serving,
-    hints=(*_LOOK_AT_FENCE, "arc-monitor switchover --back {intent}"),
+    hints=(*_INSPECT_FENCE, "arc-monitor switchover --back {intent}"),
     sources=("ARC#3351",),
     runbook="fenced-member-serving",
     alert="ArcMonitorGateNotAsWanted",

@@ -17,12 +17,15 @@ _NAMED = frozenset({ExitCause.CONFLICT, ExitCause.NOT_FOUND}) | LOGIN_REFUSED
 
 _PATCHED = re.compile(r'Patch "https://(\[[\w:.]+\]|[\w.-]+)')
 
-_LOOK = (
+_INSPECT = (
     "kubectl --context {context} -n {listener_namespace} logs {listener} --tail=50",
     ("kubectl --context {context} -n {listener_namespace} get events --field-selector involvedObject.name={listener}"),
 )
 _GITOPS = (
-    "If this number keeps growing, a GitOps tool rewrites the scale set, and ARC recreates its listener each time:",
+    (
+        "Check the scale set's generation. If it keeps increasing, a GitOps tool is rewriting the scale set, and ARC "
+        "recreates the listener each time:"
+    ),
     (
         "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} "
         "-o jsonpath='{{.metadata.generation}}'"
@@ -31,41 +34,44 @@ _GITOPS = (
 _PROXY = "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} -o jsonpath='{{.spec.proxy}}'"
 _API_PROXY = (
     (
-        "If a proxy refuses the listener's requests to its own cluster's API: add {api_address} to proxy.noProxy in "
-        "the scale set's Helm values, and run helm upgrade. The present values:"
+        "If a proxy is blocking the listener's Kubernetes API requests, add {api_address} to proxy.noProxy in the "
+        "scale set's Helm values. Then run helm upgrade. Check the current proxy settings:"
     ),
     _PROXY,
 )
 _GITHUB_PROXY = (
     (
-        "If a proxy refuses the listener's requests to GitHub: allow the hosts that ARC needs, or renew the "
-        "credentials in the secret that credentialSecretRef names. The proxy that it uses:"
+        "If a proxy is blocking requests to GitHub, allow the hosts that ARC needs, or update the proxy credentials in "
+        "credentialSecretRef. Check the current proxy settings:"
     ),
     _PROXY,
 )
 _PATCH = (
     (
-        "If the listener can't patch its EphemeralRunnerSet: its last log lines say whether it lacks the right "
-        "(forbidden), the object is gone (not found), or the API does not answer, as behind a network policy. ARC "
-        "makes the listener's role anew with it."
+        "If the listener can't patch its EphemeralRunnerSet, check its last log lines. 'Forbidden' means a missing "
+        "permission, and 'not found' means the object was deleted. If the API is unreachable, check the network "
+        "policies. Recreating the listener also recreates its Role."
     ),
     *RESTART_LISTENER,
 )
 _NETWORK = (
     (
-        "If the listener can't reach GitHub: its last log lines name the host and the error. Check name servers, "
-        "firewall, NAT and certificates between cluster {cluster} and that host:"
+        "If the listener can't reach GitHub, check DNS, firewalls, NAT and certificates in cluster {cluster}. Its last "
+        "log lines show the host and the error:"
     ),
-    _LOOK[0],
+    _INSPECT[0],
 )
 _GITHUB = (
-    "If GitHub is at fault: wait, ARC starts the listener again each time. Its status page:",
+    (
+        "If the problem is on GitHub's side, wait for it to recover. ARC restarts the listener automatically. Check "
+        "GitHub's status:"
+    ),
     "curl -s https://www.githubstatus.com/api/v2/summary.json",
 )
 _LIMIT = (
     (
-        "If the rate limit is used up: GitHub resets it every hour. Give the listeners an App of their own if other "
-        "programs use theirs. The secret with its credentials:"
+        "If the rate limit is exhausted, wait for GitHub's hourly reset. If other tools share the credentials, give "
+        "the listeners their own GitHub App. Look up the secret that holds the credentials:"
     ),
     (
         "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} "
@@ -74,8 +80,8 @@ _LIMIT = (
 )
 _MEMORY = (
     (
-        "If it runs out of memory: raise the limit of container listener in listenerTemplate in the scale set's Helm "
-        "values, and run helm upgrade. The present template:"
+        "If the listener is running out of memory, raise its limit under listenerTemplate in the scale set's Helm "
+        "values. Then run helm upgrade. Check the current template:"
     ),
     (
         "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} "
@@ -83,30 +89,30 @@ _MEMORY = (
     ),
 )
 _KILLED = (
-    "If something kills it, such as a probe, the node or another controller, the events of its pod often say what:",
-    _LOOK[1],
+    "If the listener is being killed, for example by a probe, the node or another controller, check the pod's events:",
+    _INSPECT[1],
 )
 
 _CAUSES: Mapping[ExitCause, tuple[str, tuple[str, ...]]] = {
-    ExitCause.NETWORK: ("it can't reach GitHub from cluster {cluster}", _NETWORK),
-    ExitCause.GITHUB_PROXY: ("the proxy between cluster {cluster} and GitHub refuses its requests", _GITHUB_PROXY),
-    ExitCause.SESSION_LOST: ("GitHub drops its session", _GITHUB),
-    ExitCause.NO_QUEUE: ("GitHub gives it a session without a queue address", _GITHUB),
-    ExitCause.RATE_LIMIT: ("GitHub's rate limit for its credentials is used up", _LIMIT),
-    ExitCause.GITHUB_ERROR: ("GitHub answers it with errors, or its rate limit is used up", _GITHUB),
+    ExitCause.NETWORK: ("It can't reach GitHub from cluster {cluster}.", _NETWORK),
+    ExitCause.GITHUB_PROXY: ("The proxy between cluster {cluster} and GitHub is blocking its requests.", _GITHUB_PROXY),
+    ExitCause.SESSION_LOST: ("GitHub keeps dropping its session.", _GITHUB),
+    ExitCause.NO_QUEUE: ("GitHub is returning sessions without a message queue URL.", _GITHUB),
+    ExitCause.RATE_LIMIT: ("Its credentials have hit GitHub's rate limit.", _LIMIT),
+    ExitCause.GITHUB_ERROR: ("GitHub is returning errors or rate limiting it.", _GITHUB),
     ExitCause.API_PROXY: (
         (
-            "its requests to the API of its own cluster {cluster} go to a proxy, which refuses them; noProxy lacks the "
-            "API's address"
+            "A proxy is blocking its requests to the Kubernetes API in {cluster}, because the API address is missing "
+            "from noProxy."
         ),
         _API_PROXY,
     ),
-    ExitCause.RUNNER_SET_PATCH: ("it can't patch its EphemeralRunnerSet in cluster {cluster}", _PATCH),
-    ExitCause.OUT_OF_MEMORY: ("it runs out of memory", _MEMORY),
-    ExitCause.KILLED: ("another process in cluster {cluster} kills it", _KILLED),
-    ExitCause.SHUTDOWN: ("another process recreates it, such as a GitOps tool or the controller", _GITOPS),
+    ExitCause.RUNNER_SET_PATCH: ("It can't patch its EphemeralRunnerSet in cluster {cluster}.", _PATCH),
+    ExitCause.OUT_OF_MEMORY: ("It keeps running out of memory.", _MEMORY),
+    ExitCause.KILLED: ("Another process in cluster {cluster} keeps killing it.", _KILLED),
+    ExitCause.SHUTDOWN: ("Another process, such as a GitOps tool or the controller, keeps recreating it.", _GITOPS),
 }
-"""What is wrong for each cause, and what to do about it."""
+"""The sentence and the hints for each exit cause."""
 
 
 def _listener_crash_loop(view: View) -> Iterator[Finding]:
@@ -127,8 +133,8 @@ def _listener_crash_loop(view: View) -> Iterator[Finding]:
 def _loop_finding(member: MemberView, listener: ListenerView, cause: ExitCause) -> Finding:
     exit_info = listener.best_exit
     window = span(member.thresholds.churn_window)
-    times = count(listener.starts, "time")
-    sentence = f"The listener of {member.name} started {times} within {window}: {_why(member, cause, exit_info)}."
+    starts, why = count(listener.starts, "start"), _why(member, cause, exit_info)
+    sentence = f"The listener for {member.name} is crash-looping ({starts} in {window}). {why}"
     return LISTENER_CRASH_LOOP.finding(
         member.name,
         sentence,
@@ -137,7 +143,7 @@ def _loop_finding(member: MemberView, listener: ListenerView, cause: ExitCause) 
         names=member.names | {"api_address": _api_address(exit_info)},
         # Listeners of other clusters often use the same credentials, and so share the rate limit.
         reaction=Reaction.HOLD if cause is ExitCause.RATE_LIMIT else None,
-        hints=_CAUSES[cause][1] if cause in _CAUSES else (*_LOOK, *_GITOPS),
+        hints=_CAUSES[cause][1] if cause in _CAUSES else (*_INSPECT, *_GITOPS),
     )
 
 
@@ -146,32 +152,34 @@ def _why(member: MemberView, cause: ExitCause, exit_info: ListenerExit | None) -
     if cause in _CAUSES:
         return _CAUSES[cause][0].format(cluster=member.member.cluster)
     if exit_info is not None and exit_info.line:
-        return f'its last log line was "{exit_info.line}"'
+        return f'Last log line: "{exit_info.line}".'
     pod = member.listener.pod if member.listener else None
     if pod is None or pod.last_log_at is None:
-        return "the cause is unknown, its log could not be read yet"
-    return "the cause is unknown, the log of the present one does not show it"
+        return "The cause is unknown, because its log hasn't been read yet."
+    return "The current pod's log doesn't show the cause."
 
 
 def _api_address(exit_info: ListenerExit | None) -> str:
     """Return the address of the cluster's API that a listener could not patch its EphemeralRunnerSet at."""
     found = _PATCHED.search(exit_info.line) if exit_info else None
-    return found[1] if found else "the address of the cluster's API"
+    return found[1] if found else "the API server address"
 
 
 LISTENER_CRASH_LOOP = Rule(
     code="ListenerCrashLoop",
     catalogue=("B4", "B10", "E4"),
-    title="A listener restarts again and again",
-    looks_for="churn_restarts starts within churn_window, as new pods or in place, without a cause that has its own "
-    "rule; with users waiting it asks for a switch",
-    evidence_against="a listener that runs for longer than a loop can, or a cause with a rule of its own",
+    title="Listener is crash-looping",
+    looks_for=(
+        "a listener that starts at least churn_restarts times within churn_window, for a reason that no other finding "
+        "covers. It triggers a failover only if jobs are queuing"
+    ),
+    evidence_against="the listener stays up, or a more specific cause is found",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_listener_crash_loop,
     hints=(
-        *_LOOK,
+        *_INSPECT,
         *_API_PROXY,
         *_GITHUB_PROXY,
         *_NETWORK,
@@ -208,7 +216,7 @@ RENEWAL = (2400.0, 4200.0)
 
 
 @dataclass(frozen=True, slots=True)
-class Rhythm:
+class RestartPattern:
     """Repeated restarts of a listener.
 
     Attributes:
@@ -220,7 +228,7 @@ class Rhythm:
     since: float
 
     @property
-    def middle(self) -> float:
+    def median_gap(self) -> float:
         """Return the median gap."""
         return median(self.gaps)
 
@@ -229,15 +237,15 @@ class Rhythm:
         """Return whether all gaps are about equal."""
         # The oldest gap may have begun before the cause of the restarts did.
         judged = self.gaps[1:] if len(self.gaps) > FEWEST_RESTARTS else self.gaps
-        return all(abs(gap - self.middle) <= REGULAR * self.middle for gap in judged)
+        return all(abs(gap - self.median_gap) <= REGULAR * self.median_gap for gap in judged)
 
     @property
     def renewal(self) -> bool:
         """Return whether the gaps match the renewals of a session's token."""
-        return self.regular and RENEWAL[0] <= self.middle <= RENEWAL[1]
+        return self.regular and RENEWAL[0] <= self.median_gap <= RENEWAL[1]
 
 
-def rhythm(listener: ListenerView) -> Rhythm | None:
+def restart_pattern(listener: ListenerView) -> RestartPattern | None:
     """Return the restarts of a listener; None if they have stopped, are too few, or are a crash loop."""
     least = steady_after(listener.thresholds)
     made = listener.listener.created_at
@@ -250,7 +258,7 @@ def rhythm(listener: ListenerView) -> Rhythm | None:
         gaps.insert(0, later - earlier)
     if len(gaps) < FEWEST_RESTARTS or listener.at - starts[-1] > 2 * max(gaps):
         return None
-    return Rhythm(tuple(gaps), starts[-1] - sum(gaps))
+    return RestartPattern(tuple(gaps), starts[-1] - sum(gaps))
 
 
 def _listener_restarts(view: View) -> Iterator[Finding]:
@@ -259,27 +267,27 @@ def _listener_restarts(view: View) -> Iterator[Finding]:
         listener = member.listener
         if listener is None or listener.looping or listener.conflicted:
             continue
-        found = rhythm(listener)
+        found = restart_pattern(listener)
         if found is not None:
-            yield _rhythm_finding(member, listener, found)
+            yield _pattern_finding(member, listener, found)
 
 
-def _rhythm_finding(member: MemberView, listener: ListenerView, found: Rhythm) -> Finding:
-    every = span(found.middle)
+def _pattern_finding(member: MemberView, listener: ListenerView, found: RestartPattern) -> Finding:
+    every, uptimes = span(found.median_gap), _uptimes(found.gaps)
     if found.renewal:
-        why = f"about every {every}, as often as its session's token is renewed: GitHub drops the session each time"
+        why = f"It restarts about every {every}, which suggests that GitHub drops the session at each token renewal."
     elif found.regular:
-        why = f"about every {every}, at regular intervals: something with that period ends it"
+        why = f"It restarts about every {every}, so look for something that runs on that schedule."
     else:
-        why = f"{every} apart on average"
+        why = f"The restarts are irregular, typically {every} apart."
     known = [exit_info for exit_info in listener.memory.exits if exit_info.line]
     times = count(len(found.gaps), "time")
     return LISTENER_RESTARTS.finding(
         member.name,
-        f"The listener of {member.name} restarted {times} within {span(sum(found.gaps))}, {why}; jobs wait while it "
-        "is away.",
+        f"The listener for {member.name} restarted {times} in {span(sum(found.gaps))}, delaying new jobs each time. "
+        f"{why}",
         (
-            member.cluster_fact(f"listener {listener.listener.name} ran for {_lives(found.gaps)} before it restarted"),
+            member.cluster_fact(f"uptime of listener {listener.listener.name} before each restart: {uptimes}"),
             *(exit_evidence(member, exit_info) for exit_info in known),
         ),
         health=Health.DEGRADED,
@@ -288,7 +296,7 @@ def _rhythm_finding(member: MemberView, listener: ListenerView, found: Rhythm) -
     )
 
 
-def _lives(gaps: Sequence[float]) -> str:
+def _uptimes(gaps: Sequence[float]) -> str:
     shown = [span(gap) for gap in gaps[-5:]]
     return ("..., " if len(gaps) > len(shown) else "") + ", ".join(shown)
 
@@ -296,11 +304,14 @@ def _lives(gaps: Sequence[float]) -> str:
 LISTENER_RESTARTS = Rule(
     code="ListenerRestarts",
     catalogue=("B4",),
-    title="A listener restarts now and then, too seldom for a crash loop",
-    looks_for="three restarts or more of one AutoscalingListener's pod, each after a longer life than in a crash "
-    "loop, and the last not long ago; about 50m apart points to sessions that GitHub drops at the token's "
-    "renewal",
-    evidence_against="a life twice as long as the longest so far, or an AutoscalingListener that was recreated",
+    title="Listener is restarting intermittently",
+    looks_for=(
+        "three or more recent restarts of a listener pod, too far apart to be a crash loop. Restarts about 50m apart "
+        "suggest that GitHub is dropping the session when its token is renewed"
+    ),
+    evidence_against=(
+        "the listener stays up for twice its longest recent uptime, or the AutoscalingListener is recreated"
+    ),
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
@@ -312,8 +323,8 @@ LISTENER_RESTARTS = Rule(
         ),
         "kubectl --context {context} -n {listener_namespace} logs {listener} --follow --timestamps",
         (
-            "To keep the last log lines of the next exit, set terminationMessagePolicy: FallbackToLogsOnError on "
-            "container 'listener' of listenerTemplate in the scale set's values."
+            "To capture the log of the next exit, set terminationMessagePolicy: FallbackToLogsOnError on the listener "
+            "container. It is under listenerTemplate in the scale set's Helm values."
         ),
     ),
     sources=("ARC#4488", "ARC#4470", "ARC#4356", "actions/scaleset#123"),

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from monitor.assess.evidence import stalled
 from monitor.assess.matching import Matched, stray
-from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_CONTROLLER, RESTART_LISTENER, Rule
+from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_CONTROLLER, RESTART_LISTENER, Rule, capitalized
 from monitor.assess.view import ListenerView, MemberView, View
 from monitor.model.kubernetes import ContainerState, ListenerPod
 from monitor.model.text import span
@@ -17,24 +17,27 @@ _POD = (
 )
 _NODE_LOST = (
     (
-        "Let ARC create the listener on another node; running jobs continue. Kubernetes keeps the pod of a lost node, "
-        "and without --force its deletion never ends:"
+        "Force-delete the pod so that ARC recreates the listener on another node. Running jobs continue. Without "
+        "--force, a pod on a lost node stays in Terminating:"
     ),
     "kubectl --context {context} -n {listener_namespace} delete pod {listener} --force --grace-period=0",
-    "Until the session of the lost listener has expired, GitHub refuses the new one. To see which nodes answer:",
+    "The new listener will get 409 Conflict until the old session expires. Check which nodes are Ready:",
     "kubectl --context {context} get nodes",
 )
 _NONE = (
-    "If there is no AutoscalingListener, the controller's log shows why:",
+    "If there is no AutoscalingListener, check the controller log for the reason:",
     CONTROLLER_LOG,
-    "It may wait for runners of a former spec that have no job. Let ARC remove those; running jobs continue:",
+    (
+        "The controller may be waiting for idle runners from the previous spec. Have ARC remove them. Running jobs "
+        "continue:"
+    ),
     REMOVE_IDLE,
     *RESTART_CONTROLLER,
 )
 _UNWATCHED = (
     (
-        "If no controller watches the namespace, install the scale set in one that a controller watches, or install a "
-        "controller for it. The chart's flags.watchSingleNamespace limits a controller to one namespace:"
+        "If no controller watches the namespace, install one for it, or install the scale set in a watched namespace. "
+        "The chart value flags.watchSingleNamespace limits a controller to one namespace. List the controllers:"
     ),
     (
         "kubectl --context {context} get deployments -A -l app.kubernetes.io/part-of=gha-rs-controller "
@@ -42,9 +45,12 @@ _UNWATCHED = (
     ),
 )
 _UNREGISTERED = (
-    "If a scale set never got an id, GitHub has probably refused its registration. The controller's log shows why:",
+    "If the scale set has no ID, GitHub probably rejected its registration. Check the controller log for the reason:",
     CONTROLLER_LOG,
-    "The App must be installed for {organization} and may manage self-hosted runners; runner group {group} must exist:",
+    (
+        "Make sure that the GitHub App is installed in {organization} and can manage self-hosted runners. Check that "
+        "runner group {group} exists:"
+    ),
     "{gh_api}/actions/runner-groups --jq '.runner_groups[].name'",
 )
 
@@ -62,20 +68,26 @@ def _listener_pod_missing(view: View) -> Iterator[Finding]:
         lasted = member.at - since
         if lasted < view.thresholds.listener_absent and stalled(view, member) is None:
             continue
-        blame = "the controller does not create it again" if listener else "the controller has not created one"
-        if _node_lost(listener):
-            blame = "ARC creates no other one until that pod is deleted"
         unwatched = f"no controller watches namespace {member.scale_set.namespace}" if _unwatched(member) else ""
+        why = f"{capitalized(unwatched)}." if unwatched else f"{capitalized(text)}. {_why_not_replaced(listener)}"
         yield LISTENER_POD_MISSING.finding(
             member.name,
-            f"{member.name} has had no working listener for {span(lasted)}: {unwatched or f'{text}; {blame}'}.",
-            (member.cluster_fact(f"{text}, for {span(lasted)}"),),
+            f"{member.name} has had no working listener for {span(lasted)}. {why}",
+            (member.cluster_fact(f"{text} (for {span(lasted)})"),),
             health=Health.FAILED,
             names=member.names,
             since=since,
             hints=_missing_hints(member),
             cause=unwatched,
         )
+
+
+def _why_not_replaced(listener: ListenerView | None) -> str:
+    if listener is None:
+        return "The ARC controller hasn't created one."
+    if _node_lost(listener):
+        return "ARC won't replace the pod until it is deleted."
+    return "The ARC controller isn't recreating the pod."
 
 
 def _unwatched(member: MemberView) -> bool:
@@ -104,7 +116,7 @@ def _no_listener(member: MemberView) -> tuple[float, str] | None:
     if scale_set is None or period is None or scale_set.phase == "Outdated":
         return None
     if scale_set.scale_set_id is None:
-        return period.since, f"scale set {scale_set.name} is not registered at GitHub, so it has no AutoscalingListener"
+        return period.since, f"scale set {scale_set.name} isn't registered with GitHub and has no AutoscalingListener"
     return period.since, f"scale set {scale_set.name} has no AutoscalingListener"
 
 
@@ -120,20 +132,23 @@ def _no_pod(member: MemberView, listener: ListenerView) -> tuple[float, str] | N
     if _stuck_starting(pod):
         return None
     if pod.deleting:
-        state = "stuck in deletion, its node is lost"
+        state = "stuck in Terminating on a lost node"
+    elif pod.node_lost:
+        state = f"on unreachable node {pod.node}" if pod.node else "on an unreachable node"
     else:
-        node = f"node {pod.node}, which" if pod.node else "a node that"
-        state = f"on {node} does not answer" if pod.node_lost else f"{pod.phase} {pod.reason}".strip()
+        state = f"in phase {pod.phase}" + (f" ({pod.reason})" if pod.reason else "")
     return period.since, f"pod {pod.name} in cluster {member.member.cluster} is {state}"
 
 
 LISTENER_POD_MISSING = Rule(
     code="ListenerPodMissing",
     catalogue=("B1", "B2"),
-    title="A scale set has no working listener",
-    looks_for="no AutoscalingListener, or one without a running pod, for longer than listener_absent; a pod on a "
-    "node that does not answer counts as not running",
-    evidence_against="a listener's pod that runs",
+    title="Scale set has no working listener",
+    looks_for=(
+        "a scale set that has had no AutoscalingListener, or no running listener pod, for longer than listener_absent. "
+        "A pod on an unreachable node doesn't count as running"
+    ),
+    evidence_against="a listener pod is running",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -156,10 +171,10 @@ def _listener_not_starting(view: View) -> Iterator[Finding]:
         waited = member.at - pod.created_at
         if not _stuck_starting(pod) or waited < view.thresholds.listener_absent:
             continue
-        why = pod.unschedulable or pod.waiting_reason or "its container has no state yet"
+        why = pod.unschedulable or pod.waiting_reason or "no container status yet"
         yield LISTENER_NOT_STARTING.finding(
             member.name,
-            f"The listener of {member.name} has not started for {span(waited)} ({why}); the cause is in the cluster.",
+            f"The listener for {member.name} has been unable to start for {span(waited)} ({why.rstrip('.')}).",
             (member.cluster_fact(f"pod {pod.name} has been {pod.phase} for {span(waited)}: {why}"),),
             health=Health.FAILED,
             names=member.names,
@@ -177,9 +192,14 @@ def _stuck_starting(pod: ListenerPod) -> bool:
 LISTENER_NOT_STARTING = Rule(
     code="ListenerNotStarting",
     catalogue=("B8",),
-    title="A listener can't start",
-    looks_for="a listener's pod that has been waiting for longer than listener_absent (image, node, quota, config)",
-    evidence_against="a container that runs; or the same in the other clusters",
+    title="Listener can't start",
+    looks_for=(
+        "a listener pod that hasn't started within listener_absent, for example because of its image, node, quota or "
+        "configuration"
+    ),
+    evidence_against=(
+        "the listener container is running. Another finding replaces this one if other clusters have the same problem"
+    ),
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -206,9 +226,11 @@ def _listener_silent(view: View) -> Iterator[Finding]:
         pod, silent = listener.pod, listener.silent_for or 0.0
         yield LISTENER_SILENT.finding(
             member.name,
-            f"The listener of {member.name} runs and has logged nothing for {span(silent)}: it hangs, or cluster "
-            f"{member.member.cluster} can't reach GitHub.",
-            (member.cluster_fact(f"newest log line of pod {pod.name} is {span(silent)} old", pod.last_log_at),),
+            (
+                f"The listener for {member.name} is running but hasn't logged anything for {span(silent)}. Either it "
+                f"is hung, or cluster {member.member.cluster} can't reach GitHub."
+            ),
+            (member.cluster_fact(f"pod {pod.name} last logged {span(silent)} ago", pod.last_log_at),),
             health=Health.FAILED,
             names=member.names,
             since=member.at - silent,
@@ -218,10 +240,12 @@ def _listener_silent(view: View) -> Iterator[Finding]:
 LISTENER_SILENT = Rule(
     code="ListenerSilent",
     catalogue=("B3",),
-    title="A listener hangs",
-    looks_for="a running listener whose newest log line is older than listener_silent; logs are read at about every "
-    "third poll, and at every one while the listener shows signs of a fault",
-    evidence_against="a new log line, or a job that starts",
+    title="Listener is unresponsive",
+    looks_for=(
+        "a running listener that hasn't logged anything for longer than listener_silent. Logs are checked on about "
+        "every third poll, or on every poll while the listener looks unhealthy"
+    ),
+    evidence_against="the listener logs a new line, or a job starts",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -249,8 +273,10 @@ def _listener_outdated(view: View) -> Iterator[Finding]:
             continue
         yield LISTENER_ASTRAY.finding(
             member.name,
-            f"The listener of {member.name} has been out of date for {span(period.lasted)}: {text}. ARC has not "
-            "recreated it.",
+            (
+                f"The listener for {member.name} has been out of date for {span(period.lasted)}, and ARC hasn't "
+                f"recreated it. {capitalized(text)}."
+            ),
             (member.cluster_fact(f"AutoscalingListener {listener.listener.name}: {text}"),),
             health=Health.DEGRADED,
             names=member.names,
@@ -261,10 +287,12 @@ def _listener_outdated(view: View) -> Iterator[Finding]:
 LISTENER_ASTRAY = Rule(
     code="ListenerAstray",
     catalogue=("A8", "B10"),
-    title="A listener does not match its scale set",
-    looks_for="an AutoscalingListener whose scale set id, GitHub URL or EphemeralRunnerSet is not that of its "
-    "AutoscalingRunnerSet, for longer than listener_absent; with users waiting it asks for a switch",
-    evidence_against="a listener that matches its scale set; ARC normally recreates it within seconds",
+    title="Listener doesn't match its scale set",
+    looks_for=(
+        "an AutoscalingListener whose scale set ID, GitHub URL or EphemeralRunnerSet has differed from its "
+        "AutoscalingRunnerSet for longer than listener_absent. It triggers a failover only if jobs are queuing"
+    ),
+    evidence_against="the listener matches its scale set. ARC normally recreates it within seconds",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,

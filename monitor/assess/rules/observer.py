@@ -3,39 +3,40 @@
 from collections.abc import Iterator
 
 from monitor.assess.memory_update import timing_unreliable
-from monitor.assess.rule import Rule
+from monitor.assess.rule import Rule, capitalized
 from monitor.assess.view import View
 from monitor.model.signal import Answer, Path
-from monitor.model.text import count, span
+from monitor.model.text import span
 from monitor.model.verdict import OBSERVER, Evidence, Finding, Health, Reaction, Severity, SubjectKind
 
 
 def _observer_blind(view: View) -> Iterator[Finding]:
     """Report that the daemon read too little, or its cycle or clock is too unreliable, to judge clusters."""
-    evidence = _time(view) or _sight(view)
+    evidence = _timing_evidence(view) or _connectivity_evidence(view)
     if evidence:
         sentence = (
-            f"The daemon can't rely on its own readings: {evidence[0].text}. This does not show a fault of any cluster."
+            f"Cluster health can't be assessed right now. {capitalized(evidence[0].text)}. The clusters themselves may "
+            "be fine."
         )
         yield OBSERVER_BLIND.finding(OBSERVER.name, sentence, evidence, health=Health.BLIND, names={})
 
 
-def _time(view: View) -> tuple[Evidence, ...]:
+def _timing_evidence(view: View) -> tuple[Evidence, ...]:
     observer = view.snapshot.observer
     if timing_unreliable(observer, view.fleet.timing):
         text = (
-            f"the wall clock jumped by {span(abs(observer.clock_jump))}"
+            f"the system clock jumped by {span(abs(observer.clock_jump))}"
             if observer.clock_jump
-            else f"the cycle came {span(observer.cycle_late)} late"
+            else f"the monitoring cycle ran {span(observer.cycle_late)} late"
         )
         return (Evidence(view.now, Path.OBSERVER, text),)
     if view.now < view.memory.blind_until:
         left = span(view.memory.blind_until - view.now)
-        return (Evidence(view.now, Path.OBSERVER, f"a cycle was late or the clock jumped; judging again in {left}"),)
+        return (Evidence(view.now, Path.OBSERVER, f"checks resume in {left}, after a late cycle or a clock jump"),)
     return ()
 
 
-def _sight(view: View) -> tuple[Evidence, ...]:
+def _connectivity_evidence(view: View) -> tuple[Evidence, ...]:
     """Return evidence that the daemon is cut off: no cluster responds, or GitHub and a cluster are unreachable."""
     polled = [view.clusters[name] for name in view.clusters if name in view.snapshot.clusters]
     unseen = [cluster for cluster in polled if cluster.signal.answer is not Answer.OK]
@@ -46,14 +47,14 @@ def _sight(view: View) -> tuple[Evidence, ...]:
         for one in unseen
     )
     github = tuple(
-        Evidence(one.signal.at, Path.GITHUB, f"github {one.name}: {one.signal.detail or one.signal.answer.value}")
+        Evidence(one.signal.at, Path.GITHUB, f"GitHub {one.name}: {one.signal.detail or one.signal.answer.value}")
         for one in connections
     )
     if len(polled) > 1 and len(unseen) == len(polled):
-        whole = Evidence(view.now, Path.OBSERVER, f"none of {count(len(polled), 'cluster')} gives a valid answer")
+        whole = Evidence(view.now, Path.OBSERVER, f"requests to all {len(polled)} clusters are failing")
         return (whole, *clusters)
     if cut_off and any(one.signal.answer is Answer.UNREACHABLE for one in unseen):
-        whole = Evidence(view.now, Path.OBSERVER, "GitHub and a cluster can't be reached at the same time")
+        whole = Evidence(view.now, Path.OBSERVER, "GitHub and at least one cluster are unreachable")
         return (whole, *github, *clusters)
     return ()
 
@@ -61,20 +62,22 @@ def _sight(view: View) -> tuple[Evidence, ...]:
 OBSERVER_BLIND = Rule(
     code="ObserverBlind",
     catalogue=("F2",),
-    title="The daemon can't read enough",
-    looks_for="no cluster that gives a valid answer; GitHub and a cluster out of reach at once; a late cycle or a "
-    "clock that jumped",
-    evidence_against="one cluster and GitHub answer again, and the cycle has kept time for the blind hold",
+    title="Can't assess cluster health",
+    looks_for=(
+        "failing requests to every cluster, GitHub and a cluster being unreachable together, a late monitoring cycle, "
+        "or a clock jump"
+    ),
+    evidence_against="GitHub and at least one cluster are reachable, and cycles have been on time for blind_hold",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.OBSERVER,
     find=_observer_blind,
     hints=(
         "arc-monitor explain arc-monitor",
-        "Check the network, proxy and load of the machine that runs arc-monitor before any cluster.",
+        "Before you investigate the clusters, check the network, proxy and load on the host that runs arc-monitor.",
     ),
     sources=(
-        "Kubernetes node controller: all zones unhealthy means trouble of our own",
+        "Kubernetes node controller: stops evicting when all zones look unhealthy",
         "Redis Sentinel: TILT",
     ),
     runbook="observer-blind",
@@ -87,8 +90,8 @@ def _store_unwritable(view: View) -> Iterator[Finding]:
     observer = view.snapshot.observer
     if observer.store_writable:
         return
-    reason = observer.store_reason or "no reason was given"
-    sentence = f"The daemon can't write to its store ({reason}), so no switch can begin."
+    reason = observer.store_reason or "unknown error"
+    sentence = f"No failover or switchover can start, because arc-monitor can't write to its state store ({reason})."
     evidence = (Evidence(view.now, Path.OBSERVER, f"the last write failed: {reason}"),)
     yield STORE_UNWRITABLE.finding(OBSERVER.name, sentence, evidence, health=Health.DEGRADED, names={})
 
@@ -96,15 +99,15 @@ def _store_unwritable(view: View) -> Iterator[Finding]:
 STORE_UNWRITABLE = Rule(
     code="StoreUnwritable",
     catalogue=("F13",),
-    title="The daemon can't write to its store",
-    looks_for="the last write to the daemon's own store failed",
+    title="Can't write to the state store",
+    looks_for="a failure of the most recent write to its state store",
     evidence_against="a write succeeds",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.OBSERVER,
     find=_store_unwritable,
-    hints=("Free space on the disk of the store, or correct its permissions.", "arc-monitor explain arc-monitor"),
-    sources=("docs/concepts.md: an intent is stored before any request is sent",),
+    hints=("Free up disk space for the state store, or fix its permissions.", "arc-monitor explain arc-monitor"),
+    sources=("docs/concepts.md: a switch is stored before any request is sent",),
     runbook="store-unwritable",
     alert="ArcMonitorStoreUnwritable",
 )
@@ -119,26 +122,26 @@ def _store_slow(view: View) -> Iterator[Finding]:
     seconds = view.snapshot.observer.store_seconds
     if seconds < SLOW_WRITE:
         return
-    sentence = f"The daemon's store needs {seconds:.1f}s for a write, which delays every switch."
-    evidence = (Evidence(view.now, Path.OBSERVER, f"several of the last writes took {seconds:.1f}s or more"),)
+    sentence = f"Writes to the state store are taking {seconds:.1f}s each, which slows down failovers and switchovers."
+    evidence = (Evidence(view.now, Path.OBSERVER, f"several recent writes took {seconds:.1f}s or more"),)
     yield STORE_SLOW.finding(OBSERVER.name, sentence, evidence, health=Health.DEGRADED, names={})
 
 
 STORE_SLOW = Rule(
     code="StoreSlow",
     catalogue=("F13",),
-    title="The daemon's store is slow",
-    looks_for="several recent writes to the daemon's own store that took a second or more",
-    evidence_against="writes take less than a second again",
+    title="State store is slow",
+    looks_for="several recent writes to its state store that took 1s or more",
+    evidence_against="writes take less than 1s",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.OBSERVER,
     find=_store_slow,
     hints=(
-        "Check the API server of the management cluster, or the disk of the SQLite file.",
+        "Check the management cluster's API server, or the disk that holds the SQLite file.",
         "arc-monitor explain arc-monitor",
     ),
-    sources=("docs/concepts.md: an intent is stored before any request is sent",),
+    sources=("docs/concepts.md: a switch is stored before any request is sent",),
     runbook="store-slow",
     alert="ArcMonitorFinding",
     chore=True,

@@ -20,11 +20,11 @@ def _jobs_unroutable(view: View) -> Iterator[Finding]:
                 continue
             asked = " or ".join(f"[{', '.join(labels)}]" for labels in jobs.contested)
             age = span(view.now - jobs.oldest_at)
-            queued = f"{count(jobs.count, 'job')} for {pool} can't start, the oldest queued for {age}"
+            queued = f"{count(jobs.count, 'job')} for {pool} can't start (longest queue time {age})"
             yield JOBS_UNROUTABLE.finding(
                 pool,
-                f"{queued}. No monitored scale set has all labels of runs-on: {asked}.",
-                (member.github_fact(f"queued jobs ask for {asked}"),),
+                f"{queued}. No monitored scale set has all the labels in runs-on: {asked}.",
+                (member.github_fact(f"queued jobs have runs-on: {asked}"),),
                 health=Health.DEGRADED,
                 names={"label": member.member.scale_set} | ({"job": jobs.urls[0]} if jobs.urls else {}),
                 since=jobs.oldest_at,
@@ -36,17 +36,20 @@ def _jobs_unroutable(view: View) -> Iterator[Finding]:
 JOBS_UNROUTABLE = Rule(
     code="JobsUnroutable",
     catalogue=("E5",),
-    title="Jobs ask for labels that no scale set has",
-    looks_for="jobs of a sentinel repository, queued for queue_age, that name a scale set and a label that it lacks",
-    evidence_against="the jobs start, on a runner that is not monitored, or are cancelled",
+    title="No scale set matches the requested labels",
+    looks_for=(
+        "jobs in a sentinel repository that request a scale set plus a label it doesn't have, and stay queued for "
+        "queue_age"
+    ),
+    evidence_against="the jobs start on an unmonitored runner, or are cancelled",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.POOL,
     find=_jobs_unroutable,
     hints=(
         (
-            "Write 'runs-on: {label}' in the workflow. A scale set has only its name as a label, and from ARC 0.14 on "
-            "the scaleSetLabels that it was created with. It does not have self-hosted by default."
+            "Use 'runs-on: {label}' in the workflow. A scale set's only labels are its name and, in ARC 0.14 and "
+            "later, the scaleSetLabels it was created with. It doesn't have the self-hosted label by default."
         ),
         EXPLAIN_JOB,
     ),

@@ -4,9 +4,9 @@ from collections.abc import Iterator
 
 from monitor.assess.checks import registered
 from monitor.assess.listener_memory import exit_caused_by, exit_evidence, restarts
-from monitor.assess.matching import in_group, place, same_name
+from monitor.assess.matching import group_of, in_group, place, same_name
 from monitor.assess.memory import Period
-from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_LISTENER, Rule
+from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_LISTENER, Rule, capitalized
 from monitor.assess.rules.sessions import DELETE_ORPHAN, left_behind
 from monitor.assess.runner_facts import busy_runners, unknown_to_github
 from monitor.assess.view import MemberView, View
@@ -26,13 +26,10 @@ def _scale_set_missing(view: View) -> Iterator[Finding]:
             continue
         text = registered(member).text
         gone = member.memory.registered and not member.elsewhere
-        blame = "an operator or the controller deleted it" if gone else "installation and configuration differ"
         orphans = left_behind(member)[1:]
-        if orphans:
-            blame = "its runner group was changed while it was live"
         yield SCALE_SET_MISSING.finding(
             member.name,
-            f"In cluster {member.member.cluster} {text}; {blame}.",
+            _why_missing(member),
             (member.cluster_fact(text),),
             health=Health.FAILED,
             names=member.names,
@@ -43,12 +40,24 @@ def _scale_set_missing(view: View) -> Iterator[Finding]:
         )
 
 
+def _why_missing(member: MemberView) -> str:
+    name, cluster, group = member.member.scale_set, member.member.cluster, member.member.gate.group
+    mismatch = "The installation doesn't match the arc-monitor configuration."
+    if member.elsewhere:
+        why = "Its runner group was changed while it was live." if left_behind(member) else mismatch
+        actual = group_of(member.elsewhere[0])
+        return f"Scale set {name} in {cluster} is in runner group {actual} instead of {group}. {why}"
+    if member.memory.registered:
+        return f"Scale set {name} has disappeared from {cluster}. An operator or the ARC controller deleted it."
+    return f"Cluster {cluster} has no scale set {name} in runner group {group}. {mismatch}"
+
+
 SCALE_SET_MISSING = Rule(
     code="ScaleSetMissing",
     catalogue=("A8", "C12"),
-    title="No scale set for a member",
-    looks_for="a complete list of AutoscalingRunnerSets without one of the member's name and runner group",
-    evidence_against="the AutoscalingRunnerSet is there",
+    title="Scale set is missing from the cluster",
+    looks_for="a cluster that has no AutoscalingRunnerSet with the configured name and runner group",
+    evidence_against="the AutoscalingRunnerSet exists",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -56,7 +65,10 @@ SCALE_SET_MISSING = Rule(
     hints=(
         "kubectl --context {context} get autoscalingrunnersets.actions.github.com -A",
         "helm --kube-context {context} list -A",
-        "A controller deletes runner sets of another minor version: install both in the same version.",
+        (
+            "Install the same ARC version for the controller and the scale set. The controller deletes scale sets from "
+            "a different minor version."
+        ),
     ),
     sources=(
         "ARC#3233",
@@ -74,7 +86,7 @@ def _name_taken(view: View) -> Iterator[Finding]:
         if text:
             yield NAME_TAKEN.finding(
                 member.name,
-                f"{member.name} has no scale set of its own in cluster {member.member.cluster}: {text}.",
+                f"Another scale set in {member.member.cluster} is using the name that {member.name} needs. {text}.",
                 (member.cluster_fact(text),),
                 health=Health.FAILED,
                 names=member.names,
@@ -101,8 +113,8 @@ def _taken_listener(member: MemberView) -> str:
     for one in observation.listeners or ():
         if one.name in wanted and not one.deleting and _foreign(one, own):
             return (
-                f"AutoscalingListener {one.name} serves {one.scale_set_namespace}/{one.scale_set_name} of "
-                f"{one.config_url}"
+                f"AutoscalingListener {one.name} belongs to {one.scale_set_namespace}/{one.scale_set_name} "
+                f"({one.config_url})"
             )
     return ""
 
@@ -115,10 +127,12 @@ def _foreign(listener: Listener, own: ScaleSet) -> bool:
 NAME_TAKEN = Rule(
     code="NameTaken",
     catalogue=("A11",),
-    title="Another organisation's scale set uses the name",
-    looks_for="an AutoscalingRunnerSet of the member's name and namespace that belongs to another GitHub URL, or an "
-    "AutoscalingListener of the name that ARC computes which serves another scale set",
-    evidence_against="a scale set and a listener of the member's own",
+    title="Scale set name is taken by another organization",
+    looks_for=(
+        "an AutoscalingRunnerSet that has the configured name and namespace, but a different GitHub URL. Also reported "
+        "if another scale set's AutoscalingListener has the name that ARC generates for this one"
+    ),
+    evidence_against="the pool has its own scale set and listener in the cluster",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
@@ -127,8 +141,8 @@ NAME_TAKEN = Rule(
         "kubectl --context {context} get autoscalingrunnersets.actions.github.com -A",
         "kubectl --context {context} get autoscalinglisteners.actions.github.com -A",
         (
-            "Install each organisation's scale sets in a namespace of their own: up to ARC 0.13.0 a listener's name "
-            "contains only the scale set's name and namespace."
+            "Install each organization's scale sets in a separate namespace. In ARC 0.13.0 and earlier, a listener's "
+            "name is based only on the scale set's name and namespace."
         ),
     ),
     sources=("ARC#3587", "ARC#3207", "ARC#4035", "ARC PR#4299"),
@@ -140,22 +154,26 @@ NAME_TAKEN = Rule(
 
 _FINALIZERS = "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} -o yaml"
 _SECRET_DELETED = (
-    "If the GitHub secret is gone, create it again under its old name; the controller then completes the deletion.",
+    (
+        "If the GitHub secret was deleted, recreate it with the same name. The controller then finishes deleting the "
+        "scale set."
+    ),
     _FINALIZERS,
     CONTROLLER_LOG,
 )
 _NAMESPACE_DELETED = (
     (
-        "If the namespace is being deleted, nothing can be created in it, and the controller may have lost its rights "
-        "there. Remove the finalizers of ARC's objects in it, wait until it is gone, and install the scale set again."
+        "If the namespace is terminating, nothing can be created in it, and the controller may have lost its "
+        "permissions there. Remove the finalizers from the ARC resources in that namespace. Wait until it is gone, "
+        "then reinstall the scale set."
     ),
     _FINALIZERS,
 )
 DELETION_CAUSES = {
-    True: ("Its whole namespace is being deleted.", _NAMESPACE_DELETED),
-    False: ("Probably its GitHub secret was deleted first, which its finalizer needs.", _SECRET_DELETED),
+    True: ("Its entire namespace is being deleted.", _NAMESPACE_DELETED),
+    False: ("Its finalizer needs the GitHub secret, which was probably deleted first.", _SECRET_DELETED),
     None: (
-        "The cause was not read. Probably its GitHub secret was deleted first, or its namespace is being deleted.",
+        "The cause is unknown. Most likely its GitHub secret was deleted first, or its namespace is being deleted.",
         tuple(dict.fromkeys((*_SECRET_DELETED, *_NAMESPACE_DELETED))),
     ),
 }
@@ -169,14 +187,11 @@ def _deletion_stuck(view: View) -> Iterator[Finding]:
         if own is None:
             continue
         since = view.memory.sightings.get((member.subject, DELETION_STUCK.code), view.now)
-        text = (
-            f"the deletion of AutoscalingRunnerSet {own.namespace}/{own.name} has not finished for "
-            f"{span(view.now - since)}"
-        )
+        text = f"AutoscalingRunnerSet {own.namespace}/{own.name} has been terminating for {span(view.now - since)}"
         why, hints = DELETION_CAUSES[own.namespace_deleting]
         yield DELETION_STUCK.finding(
             member.name,
-            f"In cluster {member.member.cluster} {text}. {why} Its scale set stays at GitHub.",
+            f"{text} in {member.member.cluster}. {why} The scale set still exists on GitHub.",
             (member.cluster_fact(text),),
             health=Health.FAILED,
             names=member.names | {"scale_set": own.name, "namespace": own.namespace},
@@ -199,10 +214,12 @@ def _being_deleted(member: MemberView) -> ScaleSet | None:
 DELETION_STUCK = Rule(
     code="DeletionStuck",
     catalogue=("C7",),
-    title="The deletion of a scale set is stuck",
-    looks_for="an AutoscalingRunnerSet of the member with a deletion timestamp, and none in its place; a switch needs "
-    "jobs that wait too long",
-    evidence_against="the AutoscalingRunnerSet is gone, or another one has taken its place",
+    title="Scale set deletion is stuck",
+    looks_for=(
+        "an AutoscalingRunnerSet that has a deletion timestamp and no replacement. It triggers a failover only if jobs "
+        "stay queued for too long"
+    ),
+    evidence_against="the AutoscalingRunnerSet is deleted or replaced",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -214,15 +231,15 @@ DELETION_STUCK = Rule(
 )
 
 
-_IDLE = ("Runners without a job do not end by themselves. Let ARC remove them; running jobs continue:", REMOVE_IDLE)
+_IDLE = ("Idle runners don't exit on their own. Have ARC remove them. Running jobs continue:", REMOVE_IDLE)
 _JOBS = (
-    "The jobs that it waits for:",
+    "List the jobs that the rollout is waiting for:",
     (
         "kubectl --context {context} -n {namespace} get ephemeralrunners "
         "-l actions.github.com/scale-set-name={scale_set} "
         "-o custom-columns=NAME:.metadata.name,JOB:.status.jobDisplayName,SINCE:.metadata.creationTimestamp"
     ),
-    "To serve new jobs elsewhere meanwhile:",
+    "To run new jobs in {target} in the meantime, preview a switchover:",
     "arc-monitor switchover {pool} --to {target} --dry-run",
 )
 
@@ -241,15 +258,14 @@ def _scale_set_rollout(view: View) -> Iterator[Finding]:
         number = sum(one.running + one.pending for one in member.runner_sets)
         left = count(number, "runner")
         sentence = (
-            f"A rollout of {member.name} has lasted for {span(member.at - period.since)}: ARC creates no listener "
-            f"until {left} of the former spec {('has' if number == 1 else 'have')} ended. "
-            f"{_outlook(member, period, idle)}"
+            f"{member.name} has had no listener for {span(member.at - period.since)} because of a rollout. ARC is "
+            f"waiting for {left} from the previous spec to finish. {_outlook(member, period, idle)}"
         )
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
         yield SCALE_SET_ROLLOUT.finding(
             member.name,
-            f"{sentence}.",
-            (member.cluster_fact(f"{own.name} has no AutoscalingListener, and {left} left"),),
+            sentence,
+            (member.cluster_fact(f"{own.name} has no AutoscalingListener, with {left} remaining"),),
             health=Health.DEGRADED,
             names=member.names | ({"target": others[0]} if others else {}),
             since=period.since,
@@ -273,20 +289,25 @@ def _idle_runners(member: MemberView, own: ScaleSet, lasted: float) -> int:
 def _outlook(member: MemberView, period: Period, idle: int) -> str:
     """Return how long new jobs may have to wait for the rollout."""
     if idle:
-        return f"{count(idle, 'runner')} without a job will not end, so it lasts until they are removed"
+        return f"It is blocked by {count(idle, 'idle runner')}, which must be removed manually."
     more = period.since + JOB_LIMIT - member.at
     if more <= 0:
-        return "It lasts until the last job there has ended"
-    return f"It lasts for at most {span(more)} more, unless a workflow sets a longer timeout-minutes"
+        return "It will finish when the last running job does."
+    return f"This can take up to {span(more)}, or longer if a workflow raises timeout-minutes."
 
 
 SCALE_SET_ROLLOUT = Rule(
     code="ScaleSetRollout",
     catalogue=("B2",),
-    title="A rollout delays the listener",
-    looks_for="no AutoscalingListener while runners are left, phase Pending (before ARC 0.14.0 no phase), and a "
-    "controller whose update strategy is not immediate; a switch needs jobs that wait",
-    evidence_against="an AutoscalingListener; without runners and without a listener it is ListenerPodMissing",
+    title="Listener is down during a rollout",
+    looks_for=(
+        "a scale set that has runners but no AutoscalingListener, under a controller whose update strategy isn't "
+        "immediate. Its phase is Pending, or empty before ARC 0.14.0. It triggers a failover only if jobs are queuing"
+    ),
+    evidence_against=(
+        "ARC creates the AutoscalingListener. ListenerPodMissing replaces this finding if the runners finish and there "
+        "is still no listener"
+    ),
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -302,24 +323,25 @@ def _scale_set_gone(view: View) -> Iterator[Finding]:
     """Report that GitHub has deleted the scale set, and the AutoscalingRunnerSet still has its old id."""
     for member in view.members:
         reported = unknown_to_github(member)
-        dying = _dying(member)
-        if not dying and (reported is None or not _no_steady_listener(member)):
+        exits = _not_found_exits(member)
+        if not exits and (reported is None or not _no_steady_listener(member)):
             continue
-        known = str(member.scale_set.scale_set_id) if member.scale_set else member.member.scale_set
+        old_id = member.scale_set.scale_set_id if member.scale_set else None
+        known = "" if old_id is None else f" ({old_id})"
         sentence = (
-            f"GitHub has no scale set {known} any more: {member.name} was removed there for inactivity or in an "
-            "incident, and ARC still uses the old id."
+            f"The scale set for {member.name} no longer exists on GitHub, but ARC is still using its old ID{known}. "
+            "GitHub removed it, either for inactivity or during an incident."
         )
         yield SCALE_SET_GONE.finding(
             member.name,
             sentence,
-            (*dying, *((reported,) if reported else ())),
+            (*exits, *((reported,) if reported else ())),
             health=Health.FAILED,
             names=member.names,
         )
 
 
-def _dying(member: MemberView) -> tuple[Evidence, ...]:
+def _not_found_exits(member: MemberView) -> tuple[Evidence, ...]:
     """Return evidence that the listener exits because GitHub does not know its scale set; () if it does not."""
     exit_info, listener = exit_caused_by(member, ExitCause.NOT_FOUND), member.listener
     if exit_info is None or listener is None or member.scale_set is None:
@@ -338,23 +360,28 @@ def _no_steady_listener(member: MemberView) -> bool:
 SCALE_SET_GONE = Rule(
     code="ScaleSetGone",
     catalogue=("C1", "C2"),
-    title="The scale set is gone at GitHub",
-    looks_for="a listener that exits with 404 RunnerScaleSetNotFound, or no such scale set in its runner group "
-    "according to the Actions service while no listener keeps its session",
-    evidence_against="a listener that keeps its session; or the same in every cluster, which is access, not inactivity",
+    title="Scale set no longer exists on GitHub",
+    looks_for=(
+        "a listener that exits with 404 RunnerScaleSetNotFound. Also reported if the Actions service can't find the "
+        "scale set in its runner group and no listener has a stable session"
+    ),
+    evidence_against=(
+        "the listener has a stable session. If every cluster is affected, the cause is lost access rather than "
+        "inactivity"
+    ),
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_scale_set_gone,
     hints=(
-        "First check that the App still has access:",
+        "First, check that the GitHub App still has access:",
         "{gh_holder}/actions/runners",
-        "Idle runners of the removed scale set delay the new listener. Let ARC remove them; running jobs continue:",
+        "Idle runners from the deleted scale set delay the new listener. Have ARC remove them. Running jobs continue:",
         REMOVE_IDLE,
-        "Let ARC register a new scale set in place of the removed one:",
+        "Remove the old ID so that ARC registers a new scale set:",
         "kubectl --context {context} -n {namespace} annotate autoscalingrunnerset {scale_set} runner-scale-set-id-",
         *RESTART_LISTENER,
-        "Versions with ARC PR#4571 register again by themselves.",
+        "ARC versions that include PR #4571 re-register automatically.",
     ),
     sources=("ARC#3205", "ARC#3935", "ARC#4370", "cloudbase/garm#493"),
     runbook="scale-set-gone",
@@ -372,8 +399,10 @@ def _scale_set_moved(view: View) -> Iterator[Finding]:
         names = member.names
         yield SCALE_SET_MOVED.finding(
             member.name,
-            f"Scale set {member.member.scale_set} of {member.name} is not in runner group {member.member.gate.group} "
-            f"({reported.text}), so repositories with access to that group do not reach it.",
+            (
+                f"The scale set for {member.name} isn't in runner group {member.member.gate.group}, so that group's "
+                f"repositories can't use it. {capitalized(reported.text)}."
+            ),
             (reported,),
             health=Health.DEGRADED,
             names=names,
@@ -386,7 +415,7 @@ def _in_other_group(member: MemberView) -> Evidence | None:
         return None
     group = reading.elsewhere
     if group and group.casefold() != gate.parking_group.casefold():
-        return member.github_fact(f"the Actions service has it in runner group {group}", path=Path.SERVICE)
+        return member.github_fact(f"the Actions service lists it in runner group {group}", path=Path.SERVICE)
     # A listener that keeps its session has a scale set. If that is not in the configured group, it was moved.
     if member.listener is not None and member.listener.steady and not member.listener.conflicted:
         return unknown_to_github(member)
@@ -396,10 +425,12 @@ def _in_other_group(member: MemberView) -> Evidence | None:
 SCALE_SET_MOVED = Rule(
     code="ScaleSetMoved",
     catalogue=("F10",),
-    title="A scale set is in another runner group",
-    looks_for="the Actions service has the scale set in another group than configured, or has none there while its "
-    "listener keeps its session; no switch runs",
-    evidence_against="the service has it in the configured group",
+    title="Scale set is in the wrong runner group",
+    looks_for=(
+        "a scale set that the Actions service lists in the wrong runner group, while no switch is in progress. Also "
+        "reported if it is missing from the configured group although its listener has a session"
+    ),
+    evidence_against="the Actions service lists the scale set in the configured group",
     reaction=Reaction.ALERT,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -407,7 +438,10 @@ SCALE_SET_MOVED = Rule(
     hints=(
         "arc-monitor explain {pool}",
         "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} -o yaml | grep runner-group",
-        "ARC moves it back only when spec.runnerGroup changes, which from 0.13.1 on leaves a second listener behind.",
+        (
+            "ARC only moves the scale set back when spec.runnerGroup changes. In ARC 0.13.1 and later, that change "
+            "leaves an orphaned listener behind."
+        ),
     ),
     sources=("actions/actions-runner-controller: autoscalingrunnerset_controller.go", "ARC#4285"),
     runbook="scale-set-moved",

@@ -26,7 +26,7 @@ from monitor.assess.rule import COMPARE_CLUSTERS, KEEP_SCALE_SET, RESTART_LISTEN
 from monitor.assess.view import ListenerView, MemberView, View
 from monitor.model.kubernetes import ExitCause, Listener
 from monitor.model.session import listening_since
-from monitor.model.text import listed, span
+from monitor.model.text import count, listed, span
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind, Trait
 
 
@@ -47,47 +47,55 @@ def _duplicate_scale_set(view: View) -> Iterator[Finding]:
         if loses(member):
             yield _loser(view, member, mine, others)
         elif not losing:
-            yield _waiting(view, member, mine, others)
+            yield _no_loser_yet(view, member, mine, others)
         elif not any(watched(view, other) for other in losing):
             yield _keeper(view, member, mine, others, losing)
 
 
 def _inventory(member: MemberView, others: tuple[Holder, ...]) -> Evidence:
-    return member.cluster_fact(f"the same scale set to GitHub: {several(member, others)}")
+    return member.cluster_fact(f"installations of the same scale set: {several(member, others)}")
 
 
-def _twice(member: MemberView, others: tuple[Holder, ...]) -> str:
-    where = listed([other.cluster for other in others[:SHOWN]])
-    return f"{member.name} is installed a second time in {where} with the same name and runner group {_group(member)}"
+def _installed_twice(member: MemberView, others: tuple[Holder, ...]) -> str:
+    """Return the sentence that says where the scale set is installed."""
+    clusters = list(dict.fromkeys((member.member.cluster, *(other.cluster for other in others[:SHOWN]))))
+    where = f"in {listed(clusters)}" if len(clusters) > 1 else f"more than once in {clusters[0]}"
+    own = member.member
+    return f"Scale set {own.scale_set} is installed {where} with the same runner group ({own.gate.group})."
 
 
-def _group(member: MemberView) -> str:
-    return member.member.gate.group
+def _no_session(member: MemberView) -> str:
+    return f"The listener for {member.name} can't get a session (409 Conflict)."
+
+
+_ONE_SESSION = "GitHub allows only one session per scale set. This is a misconfiguration, not an outage."
 
 
 def _loser(view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...]) -> Finding:
+    """Return the finding for a member whose listener can't get the session."""
     listener = member.listener
     facts: tuple[Evidence, ...] = (_inventory(member, others),)
     if listener is not None:
         facts += (restarts(member, listener),)
         facts += (exit_evidence(member, listener.best_exit),) if listener.best_exit else ()
-    sentence = (
-        f"{_twice(member, others)}: its listener loses the one session to the other. The configuration is wrong, not "
-        "a cluster."
+    return DUPLICATE_SCALE_SET.finding(
+        member.name,
+        f"{_no_session(member)} {_installed_twice(member, others)} {_ONE_SESSION}",
+        facts,
+        health=Health.DEGRADED,
+        names=member.names | _names_of_both(view, mine, others[0]),
+        hints=_duplicate_hints(mine, others[0]),
     )
-    names = member.names | _names_of_both(view, mine, others[0])
-    return DUPLICATE_SCALE_SET.finding(member.name, sentence, facts, health=Health.DEGRADED, names=names)
 
 
 def _unwatched(view: View, member: MemberView) -> Iterator[Finding]:
-    """Yield the finding about a second installation in a cluster that is not watched, if GitHub shows one."""
+    """Yield the finding about a second installation in an unmonitored cluster, if GitHub shows one."""
     listener, double = member.listener, unwatched_double(view, member)
     if listener is None or double is None or member.orphans or same_id(view, member):
         return
     sentence = (
-        f"{member.name} is installed a second time in a cluster that is not watched, with the same name and runner "
-        f"group {_group(member)}: its listener loses the one session to the other. The configuration is wrong, not a "
-        "cluster."
+        f"{_no_session(member)} Scale set {member.member.scale_set} is also installed in an unmonitored cluster with "
+        f"the same runner group ({member.member.gate.group}). {_ONE_SESSION}"
     )
     facts = (
         double,
@@ -99,8 +107,12 @@ def _unwatched(view: View, member: MemberView) -> Iterator[Finding]:
     )
 
 
-def _waiting(view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...]) -> Finding:
-    sentence = f"{_twice(member, others)}: only one listener can hold the session, and the other one keeps crashing."
+def _no_loser_yet(view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...]) -> Finding:
+    """Return the finding for a duplicate while no listener has been seen to fail."""
+    sentence = (
+        f"{_installed_twice(member, others)} GitHub allows only one session per scale set, so only one listener can "
+        "connect. Any other will keep crashing with 409 Conflict."
+    )
     stays, goes = _holder_first(view, (mine, others[0]))
     return DUPLICATE_SCALE_SET.finding(
         member.name,
@@ -108,15 +120,17 @@ def _waiting(view: View, member: MemberView, mine: Holder, others: tuple[Holder,
         (_inventory(member, others),),
         health=Health.HEALTHY,
         names=member.names | _names_of_both(view, goes, stays),
+        hints=_duplicate_hints(goes, stays),
     )
 
 
 def _keeper(
     view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...], losing: tuple[Holder, ...]
 ) -> Finding:
+    """Return the finding for a member that holds the session, while a duplicate outside any pool can't get it."""
     sentence = (
-        f"{_twice(member, losing)}: the listener there loses the one session to this one. The configuration is wrong, "
-        "not a cluster."
+        f"The duplicate listener in {losing[0].cluster} can't get a session (409 Conflict), because {member.name} "
+        f"holds it. {_installed_twice(member, losing)} {_ONE_SESSION}"
     )
     return DUPLICATE_SCALE_SET.finding(
         member.name,
@@ -124,7 +138,13 @@ def _keeper(
         (_inventory(member, others), *losing_session(view, losing[0])),
         health=Health.HEALTHY,
         names=member.names | _names_of_both(view, losing[0], mine),
+        hints=_duplicate_hints(losing[0], mine),
     )
+
+
+def _duplicate_hints(goes: Holder, stays: Holder) -> tuple[str, ...]:
+    """Return the fix, without the pointer to ``setup`` if both are in one cluster: ``setup`` refuses that layout."""
+    return tuple(hint for hint in DUPLICATE_SCALE_SET.hints if goes.cluster != stays.cluster or hint not in _SETUP)
 
 
 def _holder_first(view: View, holders: Sequence[Holder]) -> list[Holder]:
@@ -142,7 +162,7 @@ def _holder_first(view: View, holders: Sequence[Holder]) -> list[Holder]:
 def duplicate_repair(view: View, holders: Sequence[Holder]) -> tuple[str, ...]:
     """Return the steps of ``DuplicateScaleSet`` for these installations, whether or not one is a member."""
     stays, *_, goes = _holder_first(view, holders)
-    return filled(DUPLICATE_SCALE_SET.hints, _names_of_both(view, goes, stays))
+    return filled(_duplicate_hints(goes, stays), _names_of_both(view, goes, stays))
 
 
 def shared_id_repair(view: View, holders: Sequence[Holder]) -> tuple[str, ...]:
@@ -172,49 +192,64 @@ def _names_of_both(view: View, goes: Holder, stays: Holder) -> dict[str, str]:
 
 
 _FIND_THE_OTHER = (
-    (
-        "Find the other cluster. If your kubeconfig has a context for it, this names it and prints the commands that "
-        "separate the two:"
-    ),
+    "Find the other cluster. If your kubeconfig has a context for it, this command identifies it and prints the fix:",
     COMPARE_CLUSTERS,
     KEEP_SCALE_SET,
+    (
+        "With both clusters in your kubeconfig, you can also generate a complete two-region plan, from this fix to a "
+        "tested failover. The command only writes local files:"
+    ),
+    "arc-monitor setup --all-contexts",
+)
+_SETUP = (
+    (
+        "Instead of following the steps above, you can generate a complete two-region plan that fixes the conflict and "
+        "ends with a tested failover. The command only writes local files:"
+    ),
+    "arc-monitor setup --context {other_context} --context {context}",
 )
 
 DUPLICATE_SCALE_SET = Rule(
     code="DuplicateScaleSet",
     catalogue=("A1",),
     title="The same scale set is installed twice",
-    looks_for="two AutoscalingRunnerSets with the same GitHub URL, runner group and scale set name; or session "
-    "conflicts while GitHub lists runners of the scale set that no watched cluster has",
-    evidence_against="different runner groups or names",
+    looks_for=(
+        "two AutoscalingRunnerSets with the same GitHub URL, runner group and scale set name. Also reported if a "
+        "listener gets 409 Conflict while GitHub lists runners for the scale set that aren't in any monitored cluster"
+    ),
+    evidence_against="each installation has its own runner group or name",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
     find=_duplicate_scale_set,
     hints=(
         (
-            "Create a runner group for each cluster. Do not edit spec.runnerGroup of a live set: both records have "
-            "the same id, so that would move the set that serves."
+            "Create a separate runner group for each cluster. Do not edit spec.runnerGroup on a live scale set. Both "
+            "installations share one ID, so the edit would also move the one that is running jobs."
         ),
         (
-            "In a quiet hour, remove {scale_set} from cluster {cluster}. The end of the line makes ARC leave the "
-            "shared scale set at GitHub in place. This can't be undone; if ARC is faster, it deletes the shared scale "
-            "set too, and jobs that were assigned to it and have not started have to be re-run:"
+            "Outside peak hours, uninstall {scale_set} from cluster {cluster}. This can't be undone. The annotate step "
+            "stops ARC from deleting the shared scale set on GitHub. If ARC deletes it before that step runs, assigned "
+            "jobs that haven't started must be re-run:"
         ),
         (
             "{uninstall} && kubectl --context {context} -n {namespace} annotate autoscalingrunnerset {scale_set} "
             "runner-scale-set-id-"
         ),
-        "ARC cleans up for minutes, until the running jobs there have ended. Repeat this command if it times out:",
+        (
+            "Wait for ARC to clean up. This can take several minutes, because running jobs must finish first. If the "
+            "command times out, run it again:"
+        ),
         "kubectl --context {context} -n {namespace} wait --for=delete autoscalingrunnerset/{scale_set} --timeout=15m",
-        "Then let cluster {other_cluster} register its scale set again, in case GitHub has lost it:",
+        "Re-register the scale set in cluster {other_cluster}, in case it was deleted on GitHub:",
         (
             "kubectl --context {other_context} -n {other_namespace} annotate autoscalingrunnerset {other_scale_set} "
             "runner-scale-set-id-"
         ),
-        "Its listener may still use the old id. Let ARC recreate it:",
+        "Its listener may still be using the old ID. Delete the listener so that ARC recreates it:",
         "kubectl --context {other_context} -n {other_listener_namespace} delete autoscalinglistener {other_listener}",
-        "Then install {scale_set} in cluster {cluster} again, with runnerGroup set to the group of that cluster.",
+        "Reinstall {scale_set} in cluster {cluster}, with runnerGroup set to that cluster's own group.",
+        *_SETUP,
     ),
     sources=(
         "ARC#3351",
@@ -235,12 +270,14 @@ def _shared_scale_set_id(view: View) -> Iterator[Finding]:
             continue
         where = listed(sorted({other.cluster for other in others})[:SHOWN])
         losing = loses(member)
-        end = "its listener loses the session" if losing else "only one of the listeners can hold the session"
+        impact = _no_session(member) if losing else "Only one listener can connect per scale set ID."
         sentence = (
-            f"{member.name} has scale set id {own.scale_set_id}, and so has {others[0].scale_set.name} in {where}, "
-            f"under another group or name: {end}; one of the two records is wrong."
+            f"{impact} {member.name} has the same scale set ID ({own.scale_set_id}) as {others[0].scale_set.name} in "
+            f"{where}, but a different name or runner group. One of the two has the wrong ID."
         )
-        facts: tuple[Evidence, ...] = (member.cluster_fact(f"the same id: {several(member, others)}"),)
+        facts: tuple[Evidence, ...] = (
+            member.cluster_fact(f"installations with the same ID: {several(member, others)}"),
+        )
         if losing and listener is not None:
             facts += (restarts(member, listener),)
         health = Health.DEGRADED if losing else Health.HEALTHY
@@ -252,9 +289,12 @@ def _shared_scale_set_id(view: View) -> Iterator[Finding]:
 SHARED_SCALE_SET_ID = Rule(
     code="SharedScaleSetId",
     catalogue=("A2",),
-    title="Two records have the same scale set id",
-    looks_for="the same runner-scale-set-id and GitHub URL on two AutoscalingRunnerSets of different group or name",
-    evidence_against="different ids",
+    title="Two installations share a scale set ID",
+    looks_for=(
+        "two AutoscalingRunnerSets with the same runner-scale-set-id and GitHub URL, but a different runner group or "
+        "name"
+    ),
+    evidence_against="each installation has its own ID",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
@@ -262,8 +302,9 @@ SHARED_SCALE_SET_ID = Rule(
     hints=(
         "kubectl --context {context} -n {namespace} get autoscalingrunnerset {scale_set} -o yaml | grep -i scale-set",
         (
-            "This record does not serve, so its id is probably the wrong one. Remove it, and ARC registers the "
-            "scale set again; if that gives it the same id, do this to the other record instead:"
+            "The installation of {scale_set} in {context} probably has the wrong ID. Remove the ID so that ARC "
+            "re-registers the scale set. If it gets the same ID again, remove the ID from the other installation "
+            "instead:"
         ),
         "kubectl --context {context} -n {namespace} annotate autoscalingrunnerset {scale_set} runner-scale-set-id-",
         *RESTART_LISTENER,
@@ -275,9 +316,7 @@ SHARED_SCALE_SET_ID = Rule(
 )
 
 
-DELETE_ORPHAN = (
-    "Delete the listener that ARC no longer manages. Running jobs continue, and the other one can get the session:"
-)
+DELETE_ORPHAN = "Delete the orphaned listener so that the current one can get the session. Running jobs continue:"
 
 
 def _orphan_listener(view: View) -> Iterator[Finding]:
@@ -291,14 +330,13 @@ def _orphan_listener(view: View) -> Iterator[Finding]:
             continue
         names = [one.listener.name for one in orphans]
         sentence = (
-            f"{member.name} has {len(orphans) + 1} listeners in cluster {member.member.cluster}: {listed(names)} "
-            f"{('is an orphan' if len(names) == 1 else 'are orphans')} that ARC no longer manages, and "
-            f"{('competes' if len(names) == 1 else 'compete')} with {listener.listener.name} for the one session."
+            f"The listener for {member.name} is competing for its session with "
+            f"{count(len(names), 'orphaned listener')} that ARC no longer manages: {listed(names)}."
         )
         facts = [
             member.cluster_fact(
-                f"AutoscalingListeners of {scale_set.namespace}/{scale_set.name}: {listener.listener.name} (managed), "
-                f"{listed(names)} (not managed)"
+                f"AutoscalingListeners for {scale_set.namespace}/{scale_set.name}: {listener.listener.name} "
+                f"(current), {listed(names)} (orphaned)"
             )
         ]
         for one in (listener, *orphans):
@@ -338,12 +376,14 @@ def left_behind(member: MemberView) -> tuple[Listener, ...]:
 
 def _orphaned_by_move(member: MemberView, new: Listener, *orphans: Listener) -> Finding:
     names, group, there = listed([one.name for one in orphans]), member.member.gate.group, group_of(member.elsewhere[0])
-    text = f"AutoscalingListeners of {new.scale_set_namespace}/{new.scale_set_name}: {new.name} (managed), {names}"
+    text = f"AutoscalingListeners for {new.scale_set_namespace}/{new.scale_set_name}: {new.name} (current), {names}"
     return ORPHAN_LISTENER.finding(
         member.name,
-        f"The runner group of {member.name} was changed from {group} to {there} while it was live. ARC left "
-        f"{names} behind, and until that is deleted {new.name} can't get the one session.",
-        (member.cluster_fact(f"{text} (not managed)"),),
+        (
+            f"The runner group for {member.name} was changed from {group} to {there} while the scale set was live. The "
+            f"new listener, {new.name}, can't get a session until you delete {names}, which ARC left behind."
+        ),
+        (member.cluster_fact(f"{text} (orphaned)"),),
         health=Health.DEGRADED,
         names=member.names
         | {"orphan": orphans[0].name, "orphan_namespace": orphans[0].namespace, "listener_namespace": new.namespace},
@@ -353,9 +393,12 @@ def _orphaned_by_move(member: MemberView, new: Listener, *orphans: Listener) -> 
 ORPHAN_LISTENER = Rule(
     code="OrphanListener",
     catalogue=("A6", "A8"),
-    title="Two listeners for one scale set in one cluster",
-    looks_for="two AutoscalingListeners for one AutoscalingRunnerSet; the orphan's name is not the one ARC computes",
-    evidence_against="one AutoscalingListener",
+    title="Orphaned listener is competing for the session",
+    looks_for=(
+        "two AutoscalingListeners for one AutoscalingRunnerSet. The orphan is the one whose name doesn't match the "
+        "name that ARC generates"
+    ),
+    evidence_against="only one AutoscalingListener remains",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
@@ -364,7 +407,10 @@ ORPHAN_LISTENER = Rule(
         DELETE_ORPHAN,
         "kubectl --context {context} -n {orphan_namespace} delete autoscalinglistener {orphan}",
         "kubectl --context {context} -n {listener_namespace} get autoscalinglisteners",
-        "Do not change spec.runnerGroup of a live AutoscalingRunnerSet: from 0.13.1 on that is what makes orphans.",
+        (
+            "Do not change spec.runnerGroup on a live AutoscalingRunnerSet. In ARC 0.13.1 and later, this leaves an "
+            "orphaned listener behind."
+        ),
     ),
     sources=(
         "ARC#4629",
@@ -386,16 +432,20 @@ def _stale_session(view: View) -> Iterator[Finding]:
             continue
         ended, lasted = left_open(member), member.at - since
         left = span(max(0.0, view.thresholds.session_grace - lasted))
-        earlier = f"the session of a listener that ended ({ended.cause.value})" if ended else "an earlier session"
+        earlier = (
+            f"A previous listener exited ({ended.cause.value}) and may have left its session open."
+            if ended
+            else "An earlier session may still be open."
+        )
         sentence = (
-            f"GitHub has refused {member.name}'s listener a session for {span(lasted)}. Either {earlier} has not "
-            f"expired yet, which should take at most {left} more, or a cluster that is not watched has the same scale "
-            "set and holds its session."
+            f"The listener for {member.name} has been unable to get a session for {span(lasted)} (409 Conflict). "
+            f"{earlier} If so, it should expire within {left}. Otherwise, an unmonitored cluster is running the same "
+            "scale set."
         )
         yield STALE_SESSION.finding(
             member.name,
             sentence,
-            tuple(_refusals(member, listener)),
+            tuple(_conflict_evidence(member, listener)),
             health=Health.DEGRADED,
             # Another exit begins the wait anew, and users have waited through all of it.
             reaction=Reaction.ALERT if view.flows[member.name].overdue else None,
@@ -404,7 +454,7 @@ def _stale_session(view: View) -> Iterator[Finding]:
         )
 
 
-def _refusals(member: MemberView, listener: ListenerView) -> Iterator[Evidence]:
+def _conflict_evidence(member: MemberView, listener: ListenerView) -> Iterator[Evidence]:
     """Yield evidence that a listener is refused its session, and of who may hold it."""
     if conflict := listener.memory.newest_exit(ExitCause.CONFLICT):
         yield exit_evidence(member, conflict)
@@ -418,24 +468,29 @@ def _refusals(member: MemberView, listener: ListenerView) -> Iterator[Evidence]:
 STALE_SESSION = Rule(
     code="StaleSession",
     catalogue=("A3", "A7"),
-    title="GitHub refuses the listener a session",
-    looks_for="session conflicts for less than the grace, one listener, no second installation of the scale set in "
-    "a watched cluster; an earlier session may not have expired yet, or a cluster that is not watched holds it",
-    evidence_against="a listener that keeps its session, a second installation or an orphan, or conflicts past the "
-    "grace",
+    title="Listener has a session conflict",
+    looks_for=(
+        "a listener that has been getting 409 Conflict for less than session_grace, with no orphaned listener or "
+        "duplicate in a monitored cluster. Either an earlier session hasn't expired yet, or an unmonitored cluster "
+        "holds the session"
+    ),
+    evidence_against=(
+        "the listener gets a session. Another finding replaces this one if a duplicate or orphan is found, or if the "
+        "conflict outlasts session_grace"
+    ),
     reaction=Reaction.HOLD,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
     find=_stale_session,
     hints=(
         (
-            "If an earlier listener could not close its session, wait: it expires by itself, usually within minutes. "
-            "To watch the present one's pod:"
+            "If a previous listener left its session open, wait for the session to expire. This usually takes a few "
+            "minutes. Watch the current listener pod:"
         ),
         "kubectl --context {context} -n {listener_namespace} get pod {listener} -w",
         (
-            "If jobs for {label} start in runner group {group} meanwhile, another listener holds the session. To find "
-            "it, inspect the clusters of all contexts of your kubeconfig:"
+            "If {label} jobs are still starting in runner group {group}, another listener holds the session. To find "
+            "it, check every cluster in your kubeconfig:"
         ),
         COMPARE_CLUSTERS,
     ),
@@ -459,14 +514,14 @@ def _session_stuck(view: View) -> Iterator[Finding]:
         # With a single watched cluster nothing rules out that an unwatched one runs the jobs.
         certain = served_without_session(member) is None and len(view.clusters) > 1
         sentence = (
-            f"GitHub has refused {member.name}'s listener a session for {span(member.at - since)}. A session that was "
-            f"left behind should have expired within {span(view.thresholds.session_grace)}. Either a cluster that is "
-            "not watched has the same scale set and holds its session, or GitHub does not release the old one."
+            f"The listener for {member.name} has been unable to get a session for {span(member.at - since)} (409 "
+            f"Conflict). A stale session should have expired within {span(view.thresholds.session_grace)}. Either an "
+            "unmonitored cluster is running the same scale set, or GitHub hasn't released the old session."
         )
         yield SESSION_STUCK.finding(
             member.name,
             sentence,
-            tuple(_refusals(member, listener)),
+            tuple(_conflict_evidence(member, listener)),
             health=Health.FAILED if certain else Health.DEGRADED,
             names=member.names,
             since=since,
@@ -476,28 +531,33 @@ def _session_stuck(view: View) -> Iterator[Finding]:
 SESSION_STUCK = Rule(
     code="SessionStuck",
     catalogue=("A4",),
-    title="GitHub keeps refusing the listener a session",
-    looks_for="session conflicts for longer than the grace, one listener, no second installation of the scale set in "
-    "a watched cluster; it asks for no switch while jobs start that only another installation can run",
-    evidence_against="a listener that keeps its session, a second installation or an orphan, or the same in the "
-    "other clusters",
+    title="Session conflict isn't clearing",
+    looks_for=(
+        "a listener that has been getting 409 Conflict for longer than session_grace, with no orphaned listener or "
+        "duplicate in a monitored cluster. It doesn't trigger a failover while another installation appears to be "
+        "running the jobs"
+    ),
+    evidence_against=(
+        "the listener gets a session. Another finding replaces this one if a duplicate or orphan is found, or if other "
+        "clusters have the same conflict"
+    ),
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_session_stuck,
     hints=(
         (
-            "Find out whether another cluster has the same scale set. If jobs for {label} start in runner group "
-            "{group} meanwhile, one has. To inspect the clusters of all contexts of your kubeconfig:"
+            "Check whether another cluster has the same scale set. If {label} jobs are still starting in runner group "
+            "{group}, one does. To find it, check every cluster in your kubeconfig:"
         ),
         COMPARE_CLUSTERS,
         KEEP_SCALE_SET,
         *RESTART_LISTENER,
         (
-            "To run its jobs here again, whatever the cause: install the scale set under the same name in another "
-            "namespace of this cluster, with runnerGroup set to a group that no other cluster uses."
+            "As a workaround for either cause, install the scale set under the same name in another namespace of this "
+            "cluster. Set its runnerGroup to a group that no other cluster uses."
         ),
-        "If the old session stays, ask GitHub's support to end it; the scale set has id {scale_set_id}.",
+        "If the old session still doesn't expire, ask GitHub Support to end it. The scale set ID is {scale_set_id}.",
     ),
     sources=("ARC#4285", "ARC#3210"),
     runbook="session-stuck",
@@ -513,8 +573,8 @@ def _conflict_everywhere(view: View) -> Iterator[Finding]:
     for pool in sorted(view.pools):
         for common in common_faults(view, pool, SESSION_STUCK.family):
             sentence = (
-                f"The listeners of {pool} are refused a session in {listed(common.clusters)} at about the same time. "
-                "Probably GitHub keeps old sessions, so moving jobs between these clusters would not help."
+                f"The {pool} listeners in {listed(common.clusters)} started getting 409 Conflict at about the same "
+                "time. GitHub is probably holding on to old sessions. Failing over between these clusters won't help."
             )
             yield CONFLICT_EVERYWHERE.finding(
                 pool,
@@ -530,21 +590,23 @@ def _conflict_everywhere(view: View) -> Iterator[Finding]:
 CONFLICT_EVERYWHERE = Rule(
     code="ConflictEverywhere",
     catalogue=("A5",),
-    title="Session conflicts in every cluster at once",
-    looks_for="session conflicts that began within the correlation window in all of two, or half of three or more, "
-    "members, each with one listener and no second installation",
-    evidence_against="a member whose listener keeps its session",
+    title="Session conflicts in multiple clusters",
+    looks_for=(
+        "session conflicts that started within correlation_window in multiple clusters (at least half of the pool). "
+        "None of them has an orphaned listener or a duplicate"
+    ),
+    evidence_against="a listener in one of the clusters gets a session",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.POOL,
     find=_conflict_everywhere,
     hints=(
-        "Wait, and do not restart every listener: GitHub has to release the sessions.",
+        "Wait for GitHub to release the sessions. Do not restart all the listeners.",
         "curl -s https://www.githubstatus.com/api/v2/summary.json",
         "arc-monitor explain {pool}",
         (
-            "If it lasts although GitHub is well, copies of these clusters, such as those of a migration, may hold the "
-            "sessions. To find them, inspect the clusters of all contexts of your kubeconfig:"
+            "If the conflicts continue while GitHub is healthy, copies of these clusters may hold the sessions, for "
+            "example after a migration. To find them, check every cluster in your kubeconfig:"
         ),
         COMPARE_CLUSTERS,
     ),

@@ -9,7 +9,7 @@ from monitor.assess.view import ClusterView, MemberView, View
 from monitor.model.kubernetes import NEWEST_ARC
 from monitor.model.runner_versions import NEWEST
 from monitor.model.signal import Path
-from monitor.model.text import DAY, listed, span
+from monitor.model.text import DAY, count, listed, span
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind
 
 
@@ -24,14 +24,14 @@ def _scale_set_outdated(view: View) -> Iterator[Finding]:
         if scale_set is None or scale_set.phase != OUTDATED or _has_pod(member):
             continue
         sentence = (
-            f"{scale_set.name} in cluster {member.member.cluster} is Outdated and has no working listener: "
-            f"{_why_refused(view, member)}."
+            f"Scale set {scale_set.name} in {member.member.cluster} is in phase Outdated and has no working listener. "
+            f"{_why_refused(view, member)}"
         )
         yield SCALE_SET_OUTDATED.finding(
             member.name,
             sentence,
             (
-                member.cluster_fact(f"{scale_set.namespace}/{scale_set.name} has phase Outdated"),
+                member.cluster_fact(f"{scale_set.namespace}/{scale_set.name} is in phase Outdated"),
                 *_image_evidence(view, member),
                 *_deprecated(member),
             ),
@@ -49,42 +49,47 @@ def _why_refused(view: View, member: MemberView) -> str:
     """Return why GitHub refused a runner, as far as the end of its version is known."""
     own = judged(view, member)
     if own is not None and own.ended(view.now):
-        return f"GitHub no longer accepts version {own.version} of its runner image"
+        return f"GitHub no longer accepts its runner version, {own.version}."
     if own is not None and own.accepted(view.now, refused_since(view, member)):
-        return f"GitHub refused a runner by mistake, as in an incident, for it still accepts version {own.version}"
-    return "its runner image is too old for GitHub, or it was changed during a GitHub incident"
+        return (
+            f"GitHub still accepts version {own.version}, so it rejected a runner by mistake, possibly during an "
+            "incident."
+        )
+    return "Either its runner image is too old for GitHub, or it was marked Outdated during a GitHub incident."
 
 
 def _image_evidence(view: View, member: MemberView) -> tuple[Evidence, ...]:
     """Return evidence of image and version of the member's runners."""
     own = judged(view, member)
-    return () if own is None else (member.cluster_fact(f"its runners have image {own.image}, {own.text}"),)
+    return () if own is None else (member.cluster_fact(f"runner image {own.image} has {own.text}"),)
 
 
 def _deprecated(member: MemberView) -> tuple[Evidence, ...]:
     """Return evidence of the refused runners. ARC deletes them within seconds, so there are rarely any."""
     reported = [one for one in member.troubles if OUTDATED in {one.phase, one.reason}]
-    return tuple(member.cluster_fact(f"{one.count} Outdated runners: {one.message or one.reason}") for one in reported)
+    return tuple(
+        member.cluster_fact(f"{count(one.count, 'Outdated runner')}: {one.message or one.reason}") for one in reported
+    )
 
 
 SCALE_SET_OUTDATED = Rule(
     code=CODE,
     catalogue=("C11", "D6"),
-    title="A scale set is stuck in phase Outdated",
-    looks_for="phase Outdated and no listener with a pod",
-    evidence_against="another phase, or a listener",
+    title="Scale set is stuck in phase Outdated",
+    looks_for="a scale set that is in phase Outdated and has no listener pod",
+    evidence_against="the scale set leaves phase Outdated, or has a listener pod",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_scale_set_outdated,
     hints=(
         (
-            "If GitHub no longer accepts the version, set a newer runner image in the scale set's Helm values in all "
-            "clusters and run helm upgrade. Moving jobs to a cluster with the same image can't help."
+            "If GitHub no longer accepts the version, set a newer runner image in the Helm values for every cluster. "
+            "Then run helm upgrade. Failing over to a cluster with the same image won't help."
         ),
         (
-            "Otherwise change the pod template in its Helm values, for example by an annotation. ARC then tries again; "
-            "since 0.15 a change of maxRunners or of the runner group is not enough."
+            "Otherwise, make ARC retry by changing the pod template in the Helm values, for example by adding an "
+            "annotation. In ARC 0.15 and later, changing maxRunners or the runner group isn't enough."
         ),
         *REINSTALL,
     ),
@@ -111,19 +116,19 @@ def _runner_version_ending(view: View) -> Iterator[Finding]:
         if own is None or own.end is None or own.end.at is None or own.end.at - view.now > WARN_BEFORE:
             continue
         end, date = own.end.at, own.end.day
-        when = f"from {date} on, in {span(end - view.now)}" if end > view.now else f"since {date}"
-        verb = "will refuse" if end > view.now else "refuses"
-        sentence = (
-            f"GitHub {verb} the runners of {member.name} {when}: their image {own.image} has version {own.version}. "
-            f"They need {NEWEST} or a later release."
+        impact = (
+            f"GitHub will reject runners from {member.name} starting {date} (in {span(end - view.now)})."
+            if end > view.now
+            else f"GitHub has been rejecting runners from {member.name} since {date}."
         )
-        source = "by the dates of the runner's releases" if own.end.estimated else "by GitHub's list of versions"
+        sentence = f"{impact} Image {own.image} has runner version {own.version}. Upgrade to {NEWEST} or later."
+        source = "estimated from runner release dates" if own.end.estimated else "according to GitHub"
         yield RUNNER_VERSION_ENDING.finding(
             member.name,
             sentence,
             (
-                member.cluster_fact(f"the pod template's runner has image {own.image}"),
-                Evidence(member.at, Path.GITHUB, f"{own.version} ends on {date}, {source}"),
+                member.cluster_fact(f"the pod template uses runner image {own.image}"),
+                Evidence(member.at, Path.GITHUB, f"end of support for {own.version}: {date} ({source})"),
             ),
             health=Health.HEALTHY,
             names=member.names | {"runner_version": own.version, "image": own.image},
@@ -134,8 +139,8 @@ def _too_old(member: MemberView, own: RunnerVersion) -> Finding:
     """Return the finding about runners that a GitHub Enterprise Server refuses, whatever the date."""
     return RUNNER_VERSION_ENDING.finding(
         member.name,
-        f"GitHub refuses the runners of {member.name}: their image {own.image} has {own.text}.",
-        (member.cluster_fact(f"the pod template's runner has image {own.image}"),),
+        f"GitHub rejects runners from {member.name}. Image {own.image} has {own.text}.",
+        (member.cluster_fact(f"the pod template uses runner image {own.image}"),),
         health=Health.HEALTHY,
         names=member.names,
     )
@@ -144,10 +149,12 @@ def _too_old(member: MemberView, own: RunnerVersion) -> Finding:
 RUNNER_VERSION_ENDING = Rule(
     code="RunnerVersionEnding",
     catalogue=("D6",),
-    title="GitHub stops accepting a runner version",
-    looks_for="a runner version, from the image's tag or from GitHub's list of runners, that ends within four weeks or "
-    "is too old for the release of GitHub Enterprise Server",
-    evidence_against="a newer runner image in the scale set's pod template",
+    title="Runner version needs an upgrade",
+    looks_for=(
+        "a runner version that GitHub will stop accepting within four weeks, or that is too old for your GitHub "
+        "Enterprise Server. The version comes from the image tag or from GitHub's runner list"
+    ),
+    evidence_against="the scale set's pod template uses a newer runner image",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
@@ -155,8 +162,8 @@ RUNNER_VERSION_ENDING = Rule(
     hints=(
         "{gh_holder}/actions/runners/deprecations/{runner_version}",
         (
-            "Set the image of container runner to the newest release of ghcr.io/actions/actions-runner in the scale "
-            "set's Helm values, or rebuild your own image on it, and run helm upgrade. Do it in every cluster."
+            "Set the runner image in the scale set's Helm values to the latest ghcr.io/actions/actions-runner release, "
+            "or rebuild your custom image from it. Then run helm upgrade in every cluster."
         ),
     ),
     sources=("actions/runner#4305", "actions/runner#4392", "ARC#4601"),
@@ -182,8 +189,10 @@ def _version_mismatch(view: View) -> Iterator[Finding]:
         more = f" and {len(sets) - 5} more" if len(sets) > 5 else ""
         yield VERSION_MISMATCH.finding(
             name,
-            f"In cluster {name} the ARC releases of controller and scale sets differ ({text}{more}): the controller "
-            "deletes such a scale set, here and at GitHub, as soon as it processes it.",
+            (
+                f"The ARC controller and scale sets in {name} have different versions ({text}{more}). The controller "
+                "will delete mismatched scale sets from the cluster and from GitHub when it next reconciles them."
+            ),
             (Evidence(cluster.at, Path.KUBERNETES, text + more),),
             health=Health.HEALTHY,
             names=cluster.names,
@@ -208,10 +217,12 @@ def odd_releases(cluster: ClusterView) -> list[tuple[str, str, str]]:
 VERSION_MISMATCH = Rule(
     code="VersionMismatch",
     catalogue=("C12",),
-    title="Controller and scale sets of different ARC releases",
-    looks_for="label app.kubernetes.io/version of an AutoscalingRunnerSet with another major or minor number than any "
-    "controller of the cluster has",
-    evidence_against="equal releases, or a development build of the controller",
+    title="ARC controller and scale set versions don't match",
+    looks_for=(
+        "an AutoscalingRunnerSet whose app.kubernetes.io/version label doesn't match the major and minor version of "
+        "any controller in the cluster"
+    ),
+    evidence_against="the versions match, or the controller is a development build",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.CLUSTER,
@@ -219,8 +230,9 @@ VERSION_MISMATCH = Rule(
     hints=(
         "helm --kube-context {context} list -A",
         (
-            "Upgrade in this order: remove the scale sets; wait until the next command lists none, since ARC deletes "
-            "them later than helm says; upgrade the controller; install the scale sets of its release."
+            "To upgrade, first uninstall the scale sets. ARC is still deleting them after Helm returns, so wait until "
+            "the command below lists none. Then upgrade the controller, and reinstall the scale sets at the same "
+            "version."
         ),
         "kubectl --context {context} get autoscalingrunnersets.actions.github.com -A -L app.kubernetes.io/version",
     ),
@@ -241,11 +253,11 @@ def _version_skew(view: View) -> Iterator[Finding]:
         }
         if len({release(version) for version in versions.values()}) < 2:
             continue
-        reported = [f"{name} {version}" for name, version in sorted(versions.items())]
+        reported = [f"{name} ({version})" for name, version in sorted(versions.items())]
         members = [member for member in view.pools[pool] if member.name in versions]
         yield VERSION_SKEW.finding(
             pool,
-            f"The members of {pool} run different ARC releases: {listed(reported)}.",
+            f"The scale sets in pool {pool} are on different ARC versions: {listed(reported)}.",
             tuple(member.cluster_fact(f"{member.name} runs ARC {versions[member.name]}") for member in members),
             health=Health.HEALTHY,
             names={"pool": pool},
@@ -255,15 +267,18 @@ def _version_skew(view: View) -> Iterator[Finding]:
 VERSION_SKEW = Rule(
     code="VersionSkew",
     catalogue=("A6", "F6"),
-    title="Different ARC releases in the clusters of a pool",
-    looks_for="AutoscalingRunnerSets of one pool whose releases differ in their major or minor number",
-    evidence_against="equal releases",
+    title="ARC versions differ between clusters",
+    looks_for="AutoscalingRunnerSets in one pool with different major or minor versions",
+    evidence_against="the versions match",
     reaction=Reaction.NONE,
     severity=Severity.INFO,
     kind=SubjectKind.POOL,
     find=_version_skew,
     hints=(
-        "That is fine during an upgrade, but not for long: a standby of another release fails in other ways.",
+        (
+            "This is expected during an upgrade. Align the versions soon, because a standby on a different version can "
+            "fail in different ways."
+        ),
         "arc-monitor explain {pool}",
     ),
     sources=("ARC#4629", "ARC#4080"),
@@ -282,10 +297,13 @@ def _untested_release(view: View) -> Iterator[Finding]:
         newer = [one.version for one in cluster.controllers or () if (release(one.version) or (0, 0)) > NEWEST_ARC]
         if not newer:
             continue
-        text = f"the controller is of ARC {newer[0]}"
+        text = f"the controller version is {newer[0]}"
         yield UNTESTED_RELEASE.finding(
             name,
-            f"Cluster {name} runs ARC {newer[0]}; this arc-monitor was tested up to {_TESTED}.",
+            (
+                f"Cluster {name} is running ARC {newer[0]}. This version of arc-monitor has only been tested up to ARC "
+                f"{_TESTED}."
+            ),
             (Evidence(cluster.at, Path.KUBERNETES, text),),
             health=Health.HEALTHY,
             names=cluster.names,
@@ -295,16 +313,16 @@ def _untested_release(view: View) -> Iterator[Finding]:
 UNTESTED_RELEASE = Rule(
     code="UntestedRelease",
     catalogue=("F6",),
-    title="ARC is newer than this arc-monitor",
-    looks_for=f"a controller of a newer ARC than {_TESTED}, the newest release that arc-monitor was tested with",
-    evidence_against="an older release, or a development build",
+    title="Untested ARC version",
+    looks_for=f"a controller newer than ARC {_TESTED}, the latest version that arc-monitor has been tested with",
+    evidence_against="the controller is a tested version or a development build",
     reaction=Reaction.NONE,
     severity=Severity.INFO,
     kind=SubjectKind.CLUSTER,
     find=_untested_release,
     hints=(
-        "Releases of ARC have changed the meaning of fields before. Look for a newer arc-monitor.",
-        "Until then, mode: propose lets an operator confirm each switch.",
+        "Check for a newer version of arc-monitor. Past ARC releases have changed the meaning of some fields.",
+        "Until you upgrade, you can set mode: propose so that an operator approves each failover.",
         "helm --kube-context {context} list -A",
     ),
     sources=("ARC#4646",),
