@@ -36,13 +36,13 @@ def controller(cluster: ClusterView, own: tuple[Controller, ...] | None = None) 
     """Return whether the ARC controllers run: each of a cluster, or one of those that watch a member's namespace."""
     controllers = cluster.controllers if own is None else tuple(one for one in own if one.ready) or own
     if cluster.controllers and not controllers:
-        return checked("controller", False, "no ARC controller watches the scale set's namespace", cluster.at)
+        return checked("controller", False, "no ARC controller is watching the scale set's namespace", cluster.at)
     if controllers is None:
-        return checked("controller", None, "controllers were not read", cluster.at)
+        return checked("controller", None, "no data on controllers", cluster.at)
     if not controllers and cluster.memory.controller_seen:
-        return checked("controller", False, "the ARC controller's Deployment is gone", cluster.at)
+        return checked("controller", False, "the ARC controller Deployment was deleted", cluster.at)
     if not controllers:
-        return checked("controller", None, "no ARC controller was found by its labels", cluster.at)
+        return checked("controller", None, "no Deployment has the ARC controller labels", cluster.at)
     down = [one for one in controllers if one.ready == 0]
     if down:
         return checked("controller", False, replicas(down[0]), cluster.at)
@@ -57,18 +57,18 @@ def replicas(one: Controller) -> str:
 def registered(member: MemberView) -> Check:
     """Return whether the member's scale set is in the cluster, in the configured runner group, and known to GitHub."""
     if member.scale_sets is None:
-        return checked("registered", None, "scale sets were not read", member.at)
+        return checked("registered", None, "no data on scale sets", member.at)
     own, name, group = member.scale_set, member.member.scale_set, member.member.gate.group
     if own is None and member.elsewhere:
-        text = f"scale set {name} is in runner group {group_of(member.elsewhere[0])}, not in {group}"
+        text = f"scale set {name} is in runner group {group_of(member.elsewhere[0])} instead of {group}"
     elif own is None and member.memory.registered:
-        text = f"scale set {name} was in the cluster and is gone"
+        text = f"scale set {name} was deleted from the cluster"
     elif own is None:
-        text = f"the cluster has no scale set {name} in runner group {group}"
+        text = f"scale set {name} was not found in runner group {group}"
     elif own.scale_set_id is None:
-        text = f"{own.name} has no id at GitHub yet: its annotation runner-scale-set-id is missing"
+        text = f"{own.name} is not registered with GitHub yet (no runner-scale-set-id annotation)"
     else:
-        return checked("registered", True, f"{own.name} has id {own.scale_set_id}", member.at)
+        return checked("registered", True, f"{own.name} is registered with ID {own.scale_set_id}", member.at)
     return checked("registered", False, text, member.at)
 
 
@@ -78,19 +78,19 @@ def regrouped(member: MemberView) -> str:
     written, found = (own.runner_group, own.registered_group) if own else ("", "")
     if not written or not found or written.casefold() == found.casefold():
         return ""
-    return f"spec.runnerGroup is {written}, registered in {found}"
+    return f"spec.runnerGroup is {written}, but the scale set is registered in {found}"
 
 
 def listening(member: MemberView) -> Check:
     """Return whether the member has exactly one listener, and its pod runs."""
     if member.listeners is None or any(one.pods is None for one in member.listeners):
-        return checked("listener", None, "listeners were not read", member.at)
+        return checked("listener", None, "no data on listeners", member.at)
     if len(member.listeners) != 1:
-        return checked("listener", False, f"{len(member.listeners)} listeners instead of one", member.at)
+        return checked("listener", False, f"expected 1 listener, found {len(member.listeners)}", member.at)
     name = member.listeners[0].listener.name
     if not member.listeners[0].running:
         return checked("listener", False, f"listener {name} has no running pod", member.at)
-    return checked("listener", True, "its listener runs", member.at)
+    return checked("listener", True, "the listener is running", member.at)
 
 
 def _peak(member: MemberView) -> int:
@@ -103,10 +103,10 @@ def capacity(member: MemberView, peak: int = 0) -> Check:
     if own is None:
         return checked("capacity", None, "there is no scale set to check", member.at)
     if own.max_runners == 0:
-        return checked("capacity", False, "maxRunners is 0, so it can run no job", member.at)
-    limit = "no limit" if own.max_runners is None else f"up to {count(own.max_runners, 'runner')}"
+        return checked("capacity", False, "maxRunners is 0, so no jobs can run", member.at)
+    limit = "no runner limit" if own.max_runners is None else f"up to {count(own.max_runners, 'runner')}"
     if own.max_runners is not None and own.max_runners < peak:
-        limit += f", but the pool has needed {peak} at once: jobs would queue"
+        limit += f", below the pool's peak of {peak}, so jobs would queue"
     return checked("capacity", True, limit, member.at)
 
 
@@ -114,10 +114,10 @@ def difference(group: RunnerGroup, other: RunnerGroup) -> str:
     """Return which kinds of jobs only one of two runner groups accepts; empty if both accept the same."""
     if group.allows_public_repositories is not other.allows_public_repositories:
         one, two = (other, group) if other.allows_public_repositories else (group, other)
-        return f"runner group {one.name} allows public repositories, {two.name} does not"
+        return f"runner group {one.name} allows public repositories but {two.name} does not"
     if group.restricted_to_workflows is not other.restricted_to_workflows:
         one, two = (other, group) if other.restricted_to_workflows else (group, other)
-        return f"runner group {one.name} is restricted to some workflows, {two.name} is not"
+        return f"runner group {one.name} is restricted to selected workflows but {two.name} is not"
     if group.restricted_to_workflows and set(group.selected_workflows) != set(other.selected_workflows):
         return f"runner groups {group.name} and {other.name} are restricted to different workflows"
     return ""
@@ -128,11 +128,11 @@ FENCE = "fence"
 
 
 _CARRYING = frozenset({"api", "controller", "registered", "listener", "runners", "version", "capacity"})
-"""Names of the checks that a member must pass to stay open while another one is shut."""
+"""Names of the checks that a member must pass to stay open while another one is closed."""
 
 
-_ELIGIBLE = Check("eligible", True, "may be a switch's target", None)
-_NOT_FENCED = Check(FENCE, True, "not fenced", None)
+_ELIGIBLE = Check("eligible", True, "eligible as a failover target", None)
+_NOT_FENCED = Check(FENCE, True, "not disabled", None)
 
 
 def prove(view: View) -> dict[str, Readiness]:
@@ -192,34 +192,34 @@ def hindrance(found: Readiness | None, *, steady: bool = False, certain: bool = 
     also have run for long enough. With ``certain`` only failed checks count, not those with an unknown result.
     """
     if found is None:
-        return None if certain else checked("known", None, "there is no data about it yet", None)
+        return None if certain else checked("known", None, "no data yet", None)
     needed = _CARRYING | {"steady"} if steady else _CARRYING
     failing = (check for check in found.failing if check.passed is False or not certain)
     return next((check for check in failing if check.name in needed), None)
 
 
 def fit(found: Readiness) -> bool:
-    """Return whether every check but the fence passed: the member works, and is shut on purpose."""
+    """Return whether every check but the fence passed: the member works, and is closed on purpose."""
     return all(check.passed for check in found.checks if check.name != FENCE)
 
 
 def _eligible(member: MemberView) -> Check:
     if member.member.eligible:
         return _ELIGIBLE
-    return checked("eligible", False, "the configuration says it must never be a switch's target", None)
+    return checked("eligible", False, "excluded as a failover target in the configuration", None)
 
 
 def _fence(member: MemberView) -> Check:
     fence = member.fence
     if fence is None:
         return _NOT_FENCED
-    return Check(FENCE, False, f"fenced by {fence.intent or 'a switch'}: {fence.reason}", fence.since)
+    return Check(FENCE, False, f"disabled by {fence.intent or 'a switch'}: {fence.reason}", fence.since)
 
 
 def _api(cluster: ClusterView) -> Check:
     signal = cluster.signal
     passed = {Answer.OK: True, Answer.UNKNOWN: None}.get(signal.answer, False)
-    return checked("api", passed, signal.detail or f"the cluster's API: {signal.answer}", signal.at)
+    return checked("api", passed, signal.detail or f"Kubernetes API: {signal.answer}", signal.at)
 
 
 def _registered(member: MemberView) -> Check:
@@ -233,7 +233,9 @@ def _listener(member: MemberView) -> Check:
     found, listener = listening(member), member.listener
     silent = listener.silent_for if found.passed and listener else None
     if listener is not None and silent is not None and silent > heard_within(member.thresholds):
-        return checked("listener", False, f"{listener.listener.name} has logged nothing for {span(silent)}", member.at)
+        return checked(
+            "listener", False, f"listener {listener.listener.name} hasn't logged anything in {span(silent)}", member.at
+        )
     return found
 
 
@@ -243,25 +245,27 @@ def _steady(member: MemberView) -> Check:
         return checked("steady", None, "there is no listener to check", member.at)
     if listener.looping or listener.conflicted:
         window = span(member.thresholds.churn_window)
-        return checked("steady", False, f"{count(listener.starts, 'start')} within {window}", member.at)
+        return checked(
+            "steady", False, f"the listener started {count(listener.starts, 'time')} in the last {window}", member.at
+        )
     if not listener.steady:
         wanted = span(steady_after(member.thresholds))
-        ran = "does not run" if listener.ran_for is None else f"has run for {span(listener.ran_for)}"
-        return checked("steady", None, f"the listener {ran}, {wanted} are required", member.at)
-    return checked("steady", True, f"the listener has run for {span(listener.ran_for or 0.0)}", member.at)
+        ran = "is not running" if listener.ran_for is None else f"has only been up for {span(listener.ran_for)}"
+        return checked("steady", None, f"the listener {ran} ({wanted} of uptime required)", member.at)
+    return checked("steady", True, f"the listener has been up for {span(listener.ran_for or 0.0)}", member.at)
 
 
 def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check:
     """Return whether runners start there, as far as its own runners and those of its neighbours show."""
     if member.runner_sets is None:
-        return checked("runners", None, "runner sets were not read", member.at)
+        return checked("runners", None, "no data on runner sets", member.at)
     flow, stuck = view.flows[member.name], member.memory.stuck
     if flow.overdue and not flow.progressing and not flow.at_limit and member.wanted > member.running:
         return checked("runners", False, describe(view, member), member.at)
     if stuck is not None and member.memory.progress_at < member.at:
         pending, failed = (sum(getattr(one, state) for one in member.runner_sets) for state in ("pending", "failed"))
         lasted = member.at - max(stuck.since, member.memory.progress_at, member.last_job_at or 0.0)
-        text = f"{pending} pending and {failed} failed runners, none started for {span(lasted)}"
+        text = f"no runner has started in {span(lasted)} ({pending} pending, {failed} failed)"
         if lasted >= member.thresholds.pending_after and not flow.progressing:
             return checked("runners", False, text, member.at)
         # Runners that were requested a moment ago do not show yet whether the cluster can start them.
@@ -272,7 +276,7 @@ def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check
     idle = idle_in_vain(member) if member.expected or member.fence is not None else None
     if (lost := idle or unregistered(member)) is not None:
         return checked("runners", False, lost.text, member.at)
-    return checked("runners", True, "no runner is stuck", member.at)
+    return checked("runners", True, "no stuck runners", member.at)
 
 
 _NO_NODE = re.compile(
@@ -291,7 +295,7 @@ def _without_nodes(view: View) -> dict[str, Check]:
         for trouble in member.troubles:
             reasons = trouble.message.partition("preemption:")[0].rpartition("nodes are available: ")[2].strip()
             if trouble.reason == NO_ROOM and _NO_NODE.match(reasons):
-                text = f"runners of {member.name} show that the cluster has no schedulable node: {reasons}"
+                text = f"the cluster has no schedulable nodes (seen in {member.name}: {reasons.rstrip('.')})"
                 found[member.member.cluster] = checked("runners", False, text, member.at)
     return found
 
@@ -302,11 +306,11 @@ def _version(view: View, member: MemberView, elsewhere: Refusals) -> Iterator[Ch
     if why := refusal(view, member, own, elsewhere):
         yield checked("version", False, why, member.at)
     elif own is not None and own.end is not None:
-        yield checked("version", True, f"its runners have {own.text}", member.at)
+        yield checked("version", True, f"the runners use {own.text}", member.at)
 
 
 def _no_connection(member: MemberView) -> Check:
-    return checked("github", None, f"no connection {member.member.gate.connection}", None)
+    return checked("github", None, f"connection {member.member.gate.connection} is not configured", None)
 
 
 def _github(github: GitHubView) -> Check:
@@ -314,7 +318,7 @@ def _github(github: GitHubView) -> Check:
     if signal.cause is UnknownCause.STALE:
         return checked("github", None, signal.detail, signal.at)
     passed = {Answer.OK: True, Answer.UNKNOWN: None}.get(signal.answer, False)
-    return checked("github", passed, signal.detail or f"GitHub's API: {signal.answer}", signal.at)
+    return checked("github", passed, signal.detail or f"GitHub API: {signal.answer}", signal.at)
 
 
 def _gate(member: MemberView) -> Check:
@@ -326,19 +330,19 @@ def _policy(view: View, member: MemberView) -> Check:
     """Return whether the member's runner group allows the same kinds of jobs as the groups that serve now."""
     at = member.github.signal.at if member.github else None
     if member.member.gate.repository:
-        return checked("policy", True, "a repository's scale sets serve only that repository", at)
+        return checked("policy", True, "not applicable to repository-level scale sets", at)
     if member.group is None:
-        return checked("policy", None, "its runner group was not read", at)
+        return checked("policy", None, "no data on the runner group", at)
     others = [one for one in view.pools[member.pool.name] if one.expected and one.name != member.name]
     for other in others:
         if other.group is None:
-            return checked("policy", None, f"runner group {other.member.gate.group} was not read", at)
+            return checked("policy", None, f"no data on runner group {other.member.gate.group}", at)
         text = difference(member.group, other.group)
         if not text and not member.member.gate.carries_access:
             text = _narrower(member.group, other.group)
         if text:
             return checked("policy", False, text, at)
-    return checked("policy", True, "same rules for repositories and workflows as the groups that serve now", at)
+    return checked("policy", True, "repository and workflow rules match the active runner groups", at)
 
 
 def _narrower(group: RunnerGroup, other: RunnerGroup) -> str:
@@ -348,20 +352,20 @@ def _narrower(group: RunnerGroup, other: RunnerGroup) -> str:
     if other.visibility is not Visibility.SELECTED:
         if group.visibility is other.visibility:
             return ""
-        return f"runner group {other.name} gives {other.visibility} repositories access, {group.name} does not"
+        return f"runner group {other.name} allows {other.visibility} repositories but {group.name} does not"
     if group.visibility is not Visibility.SELECTED or group.repositories is None or other.repositories is None:
         return ""
     missing = sorted({one.full_name for one in other.repositories} - {one.full_name for one in group.repositories})
     if not missing:
         return ""
     more = f" and {len(missing) - 1} more" if len(missing) > 1 else ""
-    return f"runner group {group.name} gives {missing[0]}{more} no access, {other.name} does"
+    return f"runner group {other.name} allows {missing[0]}{more} but {group.name} does not"
 
 
 Result = tuple[bool | None, str]
 """Whether one member is as it should be, None if unknown, and what differs."""
 
-WELL: Result = True, ""
+PASSED: Result = True, ""
 _NAMED = 2
 
 
@@ -372,24 +376,24 @@ def drift(view: View, cluster: ClusterView) -> tuple[Check, ...]:
     reported = max((member.github.signal.at for member in members if member.github), default=None)
     return (
         _controller(cluster),
-        _all("annotation", "every scale set is registered in its group", map(_annotation, members), cluster.at),
+        _all("annotation", "every scale set is registered in its runner group", map(_annotation, members), cluster.at),
         _all("listener", "every scale set has one listener", map(_has_listener, members), cluster.at),
-        _all("listener id", "every listener is for its scale set's id and URL", (one for one, _ in pairs), cluster.at),
-        _all("runner set", "every listener scales a runner set that exists", (two for _, two in pairs), cluster.at),
-        _all("failed runners", "no runner has failed", map(_failed, members), cluster.at),
-        _all("zombies", "no runner runs for nothing", map(_zombies, members), cluster.at),
+        _all("listener id", "every listener matches its scale set's ID and URL", (one for one, _ in pairs), cluster.at),
+        _all("runner set", "every listener points to an existing runner set", (two for _, two in pairs), cluster.at),
+        _all("failed runners", "no failed runners", map(_failed, members), cluster.at),
+        _all("zombies", "no runners are idle while jobs are assigned", map(_zombies, members), cluster.at),
         _all("runner group", "every runner group exists", map(_group, members), reported),
         _all("repositories", "every gate can be opened", map(_repositories, members), reported),
-        _all("credential", "no listener was refused by GitHub", map(_credential, members), cluster.at),
+        _all("credential", "no listener authentication errors", map(_credential, members), cluster.at),
         _versions(view, cluster, members),
     )
 
 
-def _all(name: str, well: str, results: Iterable[Result], at: float | None) -> Check:
+def _all(name: str, passed_text: str, results: Iterable[Result], at: float | None) -> Check:
     """Combine the results of the members into one check: differences first, then what is unknown."""
     found = [result for result in results if result[0] is not True]
     if not found:
-        return Check(name, True, well, at)
+        return Check(name, True, passed_text, at)
     wrong = [text for passed, text in found if passed is False]
     texts = list(dict.fromkeys(wrong or [text for _, text in found]))
     more = f" and {len(texts) - _NAMED} more" if len(texts) > _NAMED else ""
@@ -404,7 +408,7 @@ def _controller(cluster: ClusterView) -> Check:
 
 
 def _result(member: MemberView, check: Check) -> Result:
-    return WELL if check.passed else (check.passed, f"{member.name}: {check.text}")
+    return PASSED if check.passed else (check.passed, f"{member.name}: {check.text}")
 
 
 def _annotation(member: MemberView) -> Result:
@@ -414,8 +418,8 @@ def _annotation(member: MemberView) -> Result:
     if text := regrouped(member):
         return False, f"{member.name}: {text}"
     if member.scale_sets is not None and len(member.scale_sets) > 1:
-        return False, f"{member.name}: {len(member.scale_sets)} AutoscalingRunnerSets instead of one"
-    return WELL
+        return False, f"{member.name}: expected 1 AutoscalingRunnerSet, found {len(member.scale_sets)}"
+    return PASSED
 
 
 def _has_listener(member: MemberView) -> Result:
@@ -425,69 +429,71 @@ def _has_listener(member: MemberView) -> Result:
 def _compared(member: MemberView) -> tuple[Result, Result]:
     """Compare a listener with its scale set: first id and URL, then the EphemeralRunnerSet that it scales."""
     if member.scale_sets is None or member.listeners is None:
-        unread = None, f"{member.name}: scale sets or listeners were not read"
+        unread = None, f"{member.name}: no data on scale sets or listeners"
         return unread, unread
     own = member.listener
     if member.scale_set is None or own is None:
-        nothing = None, f"{member.name}: nothing to compare"
+        nothing = None, f"{member.name}: no scale set or listener to compare"
         return nothing, nothing
     matched = Matched(member.scale_sets, (), (own.listener,), member.runner_sets)
     text = stray(matched)
     if text:
         found = False, f"{member.name}: listener {own.listener.name}: {text}"
-        return (found, WELL) if stray(replace(matched, runner_sets=None)) else (WELL, found)
+        return (found, PASSED) if stray(replace(matched, runner_sets=None)) else (PASSED, found)
     if not member.runner_sets:
         passed = None if member.runner_sets is None else False
-        why = "runner sets were not read" if passed is None else f"no EphemeralRunnerSet of {member.scale_set.name}"
-        return WELL, (passed, f"{member.name}: {why}")
-    return WELL, WELL
+        why = "no data on runner sets" if passed is None else f"{member.scale_set.name} has no EphemeralRunnerSet"
+        return PASSED, (passed, f"{member.name}: {why}")
+    return PASSED, PASSED
 
 
 def _failed(member: MemberView) -> Result:
     if member.runner_sets is None:
-        return None, f"{member.name}: runner sets were not read"
+        return None, f"{member.name}: no data on runner sets"
     failed = sum(one.failed for one in member.runner_sets)
-    return (False, f"{member.name}: {count(failed, 'failed runner')}, each keeps its slot") if failed else WELL
+    return (False, f"{member.name}: {count(failed, 'failed runner')} counting toward maxRunners") if failed else PASSED
 
 
 def _zombies(member: MemberView) -> Result:
     if member.runner_sets is None or member.counts is None:
-        return None, f"{member.name}: runner sets, or the runners of {member.member.gate.group}, were not read"
+        return None, f"{member.name}: no data on runner sets or on the runners in {member.member.gate.group}"
     idle = idle_in_vain(member)
-    return (False, f"{member.name}: {idle.text}") if idle else WELL
+    return (False, f"{member.name}: {idle.text}") if idle else PASSED
 
 
 def _group(member: MemberView) -> Result:
     group = member.member.gate.group
     if member.group_missing:
-        return False, f"{member.name}: there is no runner group {group}"
-    return WELL if member.group is not None else (None, f"{member.name}: runner group {group} was not read")
+        return False, f"{member.name}: runner group {group} does not exist"
+    return PASSED if member.group is not None else (None, f"{member.name}: no data on runner group {group}")
 
 
 def _repositories(member: MemberView) -> Result:
     passed, text = member.proof
-    return WELL if passed else (passed, f"{member.name}: {text}")
+    return PASSED if passed else (passed, f"{member.name}: {text}")
 
 
 def _credential(member: MemberView) -> Result:
     """Return whether GitHub accepts the daemon's credentials, and the listener's according to its newest exit."""
     if member.github is not None and member.github.signal.cause is UnknownCause.UNAUTHORISED:
-        return False, f"{member.name}: GitHub refuses the daemon's credentials: {member.github.signal.detail}"
+        return False, f"{member.name}: GitHub rejected arc-monitor's credentials: {member.github.signal.detail}"
     if member.listeners is None:
-        return None, f"{member.name}: listeners were not read"
+        return None, f"{member.name}: no data on listeners"
     exit_info = exit_caused_by(member, *LOGIN_REFUSED)
-    return (False, f"{member.name}: GitHub refused its listener: {exit_info.line}") if exit_info else WELL
+    return (
+        (False, f"{member.name}: GitHub rejected the listener's credentials: {exit_info.line}") if exit_info else PASSED
+    )
 
 
 def _versions(view: View, cluster: ClusterView, members: Iterable[MemberView]) -> Check:
     """Compare the releases of controllers and scale sets, here and in the other clusters of the same pools."""
     if cluster.controllers is None or cluster.observation is None or cluster.observation.scale_sets is None:
-        return Check("versions", None, "controllers or scale sets were not read", cluster.at)
+        return Check("versions", None, "no data on controllers or scale sets", cluster.at)
     served = {one.version for one in cluster.controllers if one.version}
     made = {member.scale_set.version for member in members if member.scale_set and member.scale_set.version}
     here = {release(version) for version in served | made} - {None}
     if len(here) > 1:
-        text = f"controller {listed(sorted(served))}, scale sets {listed(sorted(made))}"
+        text = f"version mismatch: controller {listed(sorted(served))}, scale sets {listed(sorted(made))}"
         return Check("versions", False, text, cluster.at)
     elsewhere = {
         f"{other.name} uses {other.scale_set.version}"
@@ -496,6 +502,6 @@ def _versions(view: View, cluster: ClusterView, members: Iterable[MemberView]) -
         if other.scale_set is not None and (found := release(other.scale_set.version)) is not None and here - {found}
     }
     if elsewhere:
-        text = f"this cluster uses {listed(sorted(served | made))}, and {listed(sorted(elsewhere)[:_NAMED])}"
+        text = f"this cluster uses {listed(sorted(served | made))}, but {listed(sorted(elsewhere)[:_NAMED])}"
         return Check("versions", False, text, cluster.at)
-    return Check("versions", True, f"all use release {listed(sorted(served | made)) or 'unknown'}", cluster.at)
+    return Check("versions", True, f"ARC version {listed(sorted(served | made)) or 'unknown'}", cluster.at)

@@ -14,23 +14,36 @@ def queued(queue: QueuedJobs, member: MemberView, now: float) -> str:
     """Return how many jobs GitHub lists as queued and for how long, with the address of the oldest if it is known."""
     same_oldest = member.queue is not None and member.queue.oldest_at == queue.oldest_at
     address = f" ({queue.urls[0]})" if queue.urls and same_oldest else ""
-    oldest = f", the oldest for {span(now - queue.oldest_at)}{address}" if queue.oldest_at is not None else ""
-    return f"{count(queue.count, 'job')} {'is' if queue.count == 1 else 'are'} queued for {queue.label}{oldest}"
+    jobs = count(queue.count, f"{queue.label} job")
+    if queue.oldest_at is None:
+        return f"{jobs} {'is' if queue.count == 1 else 'are'} queued"
+    age = span(now - queue.oldest_at) + address
+    return f"{jobs} has been queued for {age}" if queue.count == 1 else f"{jobs} are queued, the oldest for {age}"
+
+
+def as_sentence(clause: str) -> str:
+    """Return a clause as a sentence. It must not begin with a name, which would be capitalised."""
+    return f"{clause[:1].upper()}{clause[1:].rstrip('.')}."
 
 
 def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
-    """Return evidence of the member's backlog from each source that shows it, the most telling first."""
+    """Return evidence of the member's backlog from each source that shows it, the most informative first."""
     backlog, queue = view.flows[member.name].backlog, view.queues.get(member.name)
     if backlog is None:
         return ()
     facts = []
     stalled = backlog.stalled_for >= member.starts_within
     if queue is not None and queue.count:
-        quiet = f", and none has started for {span(backlog.stalled_for)}" if stalled else ""
+        quiet = f", and no job has started in {span(backlog.stalled_for)}" if stalled else ""
         facts.append(member.github_fact(queued(queue, member, view.now) + quiet))
     if backlog.source is Path.KUBERNETES:
-        jobs = f"{count(backlog.count, 'job')} {'has' if backlog.count == 1 else 'have'} no runner"
-        facts.append(member.cluster_fact(f"{jobs}, the oldest for at least {span(backlog.waited)}"))
+        age = span(backlog.waited)
+        text = (
+            f"1 job has been waiting for a runner for at least {age}"
+            if backlog.count == 1
+            else f"{backlog.count} jobs are waiting for a runner, the oldest for at least {age}"
+        )
+        facts.append(member.cluster_fact(text))
     facts += filter(None, (idle_in_vain(member), bound_in_vain(member), _group_quiet(member) if stalled else None))
     return tuple(facts)
 
@@ -56,15 +69,22 @@ def stalled(view: View, member: MemberView) -> Evidence | None:
 
 
 def describe(view: View, member: MemberView) -> str:
-    """Return the member's service state with its reason, as a sentence without the full stop."""
-    state, facts = view.service[member.name], waiting(view, member)
-    reasons = [fact.text for fact in facts[:1]]
-    if state is Service.DOWN:
-        gone = "its controller is down" if member.controller_down else "its listener is down"
-        reasons.insert(0, "the cluster is unreachable" if member.cluster.silent else gone)
+    """Return a clause that describes why the member is not keeping up, with the size of its backlog."""
+    state, backlog = view.service[member.name], view.flows[member.name].backlog
+    pool, cluster = member.pool.name, member.member.cluster
+    if state is Service.DOWN and member.cluster.silent:
+        problem = f"{cluster} is unreachable"
+    elif state is Service.DOWN and member.controller_down:
+        problem = f"{cluster} has no working ARC controller"
+    elif state is Service.DOWN:
+        problem = f"{pool} has no working listener in {cluster}"
     elif state is Service.FULL:
-        reasons.insert(0, f"it has reached maxRunners {member.memory.max_runners}")
-    return f"{member.pool.name} is {state} in {member.member.cluster}: {'; '.join(reasons)}"
+        problem = f"{pool} is at its limit of {count(member.memory.max_runners or 0, 'runner')} in {cluster}"
+    elif state is Service.STALLED:
+        problem = f"{pool} jobs aren't starting in {cluster}"
+    else:
+        problem = f"{pool} jobs are starting slowly in {cluster}"
+    return f"{problem} ({backlog.count} queued, oldest {span(backlog.waited)})" if backlog else problem
 
 
 def reported_flow(view: View, member: MemberView) -> Flow:

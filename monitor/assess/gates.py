@@ -2,7 +2,7 @@
 
 - ``runner-group-access``: the access list of a runner group, compared with what the pool should serve. The group of an
   enterprise lists organisations instead of repositories; everything here then applies to them.
-- ``scale-set-group``: a scale set in its home runner group (open) or in the parking group (shut).
+- ``scale-set-group``: a scale set in its home runner group (open) or in the parking group (closed).
 - ``runs-on-variable``: an Actions variable that names the scale set for new jobs.
 """
 
@@ -21,6 +21,13 @@ Proof = tuple[bool | None, str]
 """Whether a gate can be opened, None if unknown, and a sentence that explains it."""
 
 _Judged = tuple[GateState, Proof]
+
+_STATE_WORDS = {
+    GateState.OPEN: "open",
+    GateState.SHUT: "closed",
+    GateState.PARTIAL: "partially open",
+    GateState.UNKNOWN: "in an unknown state",
+}
 
 
 class Gates:
@@ -129,15 +136,15 @@ def _access_proof(member: Member, observation: GitHubObservation | None, state: 
     group = find_group(groups, name)
     if group is None:
         return (
-            (None, f"runner group {name} was not read")
+            (None, f"no data on runner group {name}")
             if groups is None
-            else (False, f"there is no runner group {name}")
+            else (False, f"runner group {name} does not exist")
         )
     if group.inherited:
-        return False, f"runner group {name} belongs to the enterprise and can't be changed here"
+        return False, f"runner group {name} is inherited from the enterprise and can't be changed by the organization"
     if group.repositories is None and group.visibility is Visibility.SELECTED:
-        return None, f"the repositories of runner group {name} were not read"
-    return True, f"runner group {name} is {state}"
+        return None, f"no data on the repository list of runner group {name}"
+    return True, f"runner group {name} is {_STATE_WORDS[state]}"
 
 
 def _groups_of(gate: GateRef, snapshot: Snapshot) -> Mapping[str, RunnerGroup] | None:
@@ -152,7 +159,7 @@ def _access_state(group: RunnerGroup | None, access: Access | None, canary: froz
     Args:
         group: the runner group; None if it does not exist or was not read.
         access: what the pool should serve; None if unknown.
-        canary: full names, in lower case, of repositories that stay on a shut gate's list.
+        canary: full names, in lower case, of repositories that stay on a closed gate's list.
     """
     if group is None:
         return GateState.UNKNOWN
@@ -192,8 +199,8 @@ def lets_through(
 
 def without(repositories: Iterable[Repository], canary: frozenset[str]) -> frozenset[int]:
     """Return the ids of the repositories that are not canary repositories; case in names is ignored."""
-    shy = folded(canary)
-    return frozenset(repository.id for repository in repositories if repository.full_name.casefold() not in shy)
+    canaries = folded(canary)
+    return frozenset(repository.id for repository in repositories if repository.full_name.casefold() not in canaries)
 
 
 @lru_cache(maxsize=8192)
@@ -255,31 +262,30 @@ def _placement_proof(
     home, parking = find_group(groups, gate.group), _parking_of(member, observation)
     what = f"scale set {gate.scale_set}"
     if groups is not None and (home is None or parking is None):
-        return False, f"there is no runner group {gate.group if home is None else gate.parking_group}"
+        return False, f"runner group {gate.group if home is None else gate.parking_group} does not exist"
     if lets_in(parking, pool.canary_repositories):
-        return False, (
-            f"parking group {gate.parking_group} gives repositories access, so a parked scale set still gets jobs"
+        return (
+            False,
+            f"parking group {gate.parking_group} allows repositories, so a parked scale set would still get jobs",
         )
     if home is not None and home.visibility is Visibility.SELECTED and home.repositories == ():
-        return False, f"its home group {gate.group} gives no repository access, so opening it would serve none"
+        return False, f"home group {gate.group} allows no repositories, so the scale set would get no jobs there"
     if reading is None:
-        return None, f"the Actions service did not answer where {what} is"
+        return None, f"no data from the Actions service on {what}"
     if reading.found is None:
-        return False, f"the Actions service has no {what} in {gate.group}, nor in {gate.parking_group}"
+        return False, f"{what} was not found in runner group {gate.group} or {gate.parking_group}"
     state = _placement_state(member, pool, observation, reading)
     if state is GateState.UNKNOWN:
-        there = (
-            f"in runner group {reading.found.group}"
-            if reading.found.group
-            else "in a group that the service does not name"
+        there = f"in runner group {reading.found.group}" if reading.found.group else "in an unknown runner group"
+        return (
+            False if reading.found.group else None,
+            f"{what} is {there} instead of {gate.group} or {gate.parking_group}",
         )
-        return False if reading.found.group else None, f"{what} is {there}, not in {gate.group} or {gate.parking_group}"
     if home is None or parking is None:
-        return None, "its runner groups were not read"
-    return True, (
-        f"{what} is in {('its home group' if state is GateState.OPEN else 'the parking group, its home group is')} "
-        f"{gate.group}"
-    )
+        return None, "no data on the runner groups"
+    if state is GateState.OPEN:
+        return True, f"{what} is in its home group {gate.group}"
+    return True, f"{what} is in the parking group (home group: {gate.group})"
 
 
 # Strategy runs-on-variable
@@ -318,14 +324,14 @@ def variable_state(member: Member, observation: GitHubObservation | None, member
 def variable_proof(member: Member, pool: Pool, observation: GitHubObservation | None) -> Proof:
     """Return whether writing the variable would send jobs to the member."""
     gate, variable = member.gate, variable_of(member, observation)
-    what = f"{gate.holder}'s variable {gate.variable}"
+    what = f"variable {gate.variable} in {gate.holder}"
     if variable is None:
-        return None, f"{what} was not read"
+        return None, f"no data on {what}"
     if variable.hidden_in:
         where = ", ".join(variable.hidden_in)
-        return False, f"{what} is hidden in {where}, where a repository's own variable of that name counts instead"
+        return False, f"{what} is overridden by a repository variable of the same name in {where}"
     if variable_state(member, observation, pool.places) is GateState.UNKNOWN:
         names = ", ".join(one.scale_set for one in pool.members)
-        last = f" nor its last resort, {pool.last_resort.scale_set}" if pool.last_resort else ""
-        return False, f"{what} is {variable.value!r}, which is not one of the pool's scale sets ({names}){last}"
-    return True, f"{what} is {variable.value}"
+        last = f" or its last resort ({pool.last_resort.scale_set})" if pool.last_resort else ""
+        return False, f"{what} is set to {variable.value!r}, which is not one of the pool's scale sets ({names}){last}"
+    return True, f"{what} is set to {variable.value}"

@@ -19,9 +19,9 @@ def explain_hold(reading: JobReading, limits: Thresholds, now: float) -> JobPlac
     if run.conclusion == "action_required":
         return _held(
             Stage.APPROVAL,
-            "it comes from a fork, and a maintainer of the repository has to approve it",
-            following="GitHub queues it after that.",
-            step=(f"Ask a maintainer to read the change, then to approve it on the run's page: {run.url}",),
+            "waiting for a maintainer to approve this run from a fork",
+            following="GitHub will then queue the job.",
+            step=(f"Ask a maintainer to review the change and approve the run: {run.url}",),
             stuck=True,
         )
     match job.status if job else run.status:
@@ -32,16 +32,16 @@ def explain_hold(reading: JobReading, limits: Thresholds, now: float) -> JobPlac
     if run.conclusion:
         return JobPlace(
             Stage.ENDED,
-            f"it has ended without any job ({run.conclusion.replace('_', ' ')})",
-            step=(f"See the reason on the run's page, such as a mistake in the workflow file: {run.url}",),
+            f"ended without running any jobs ({run.conclusion.replace('_', ' ')})",
+            step=(f"Check the run page for the cause, such as an error in the workflow file: {run.url}",),
             state=JobState.FINISHED,
         )
     late = now - since >= limits.pending_after
     return _held(
         Stage.CREATED,
-        f"GitHub created it {span(now - since)} ago and has not queued it yet",
+        f"created {span(now - since)} ago but not queued yet",
         following="GitHub usually queues a job within seconds.",
-        step=("See whether GitHub has a problem: https://www.githubstatus.com",) if late else (),
+        step=("Check GitHub's status page: https://www.githubstatus.com",) if late else (),
     ).expected(since + limits.pending_after, now)
 
 
@@ -51,54 +51,54 @@ def _approval(reading: JobReading, now: float) -> JobPlace:
         _held,
         Stage.APPROVAL,
         facts=tuple(_approval_fact(wait, now) for wait in waits),
-        following="GitHub queues it after that.",
+        following="GitHub will then queue the job.",
         stuck=True,
     )
     if not waits:
         return approval(
-            "it waits for the approval of its deployment, or for another protection rule",
-            step=(f"Open the run and choose 'Review deployments': {url}",),
-            unknown=() if reading.unknown else ("who may approve it",),
+            "waiting for a deployment approval or another protection rule",
+            step=(f"Open the run and click 'Review deployments': {url}",),
+            unknown=() if reading.unknown else ("who can approve the deployment",),
         )
-    deployment = f"its deployment to {', '.join(wait.environment for wait in waits)}"
+    deployment = f"the deployment to {', '.join(wait.environment for wait in waits)}"
     if reviewers := dict.fromkeys(reviewer for wait in waits for reviewer in wait.reviewers):
-        step = f"Ask {' or '.join(reviewers)} to open the run and choose 'Review deployments': {url}"
-        return approval(f"{deployment} has to be approved", step=(step,))
+        step = f"Ask {' or '.join(reviewers)} to open the run and click 'Review deployments': {url}"
+        return approval(f"{deployment} is waiting for approval", step=(step,))
     until = max((wait.until or 0.0 for wait in waits), default=0.0)
     if until > now:
-        return approval(f"{deployment} waits for the environment's timer, for {span(until - now)} more").expected(
-            until, now
-        )
+        return approval(f"{deployment} is held by a wait timer for another {span(until - now)}").expected(until, now)
     return approval(
-        f"{deployment} waits for a protection rule, such as a check by another service",
-        step=(f"See which rule it is on the run's page: {url}",),
+        f"{deployment} is waiting for a protection rule, such as an external check",
+        step=(f"Check the run page to see which rule is pending: {url}",),
     )
 
 
 def _approval_fact(wait: Approval, now: float) -> str:
-    who = f"may be approved by {' or '.join(wait.reviewers)}" if wait.reviewers else "has no reviewers"
-    timer = f"; its timer ends in {span(wait.until - now)}" if wait.until is not None and wait.until > now else ""
+    who = f"needs approval from {' or '.join(wait.reviewers)}" if wait.reviewers else "has no required reviewers"
+    timer = f"; its wait timer ends in {span(wait.until - now)}" if wait.until is not None and wait.until > now else ""
     return f"environment {wait.environment} {who}{timer}"
 
 
 def _concurrency(reading: JobReading) -> JobPlace:
     ahead, run = reading.ahead, reading.run
-    group = f"concurrency group {reading.concurrency}".strip()
-    concurrency = partial(_held, Stage.CONCURRENCY, following="GitHub queues it when that one ends.")
+    group = f"concurrency group {reading.concurrency}" if reading.concurrency else "the same concurrency group"
+    concurrency = partial(
+        _held, Stage.CONCURRENCY, following="GitHub will queue the job when the concurrency group is free."
+    )
     if ahead is None:
         return concurrency(
-            f"another run or job of its {group} has to end first",
+            f"waiting for another run or job in {group}",
             step=(
-                "Find the one that runs; its workflow is usually the same:",
+                "Find the run in progress, which usually belongs to the same workflow:",
                 f"gh run list -R {run.gh_repository} --status in_progress",
             ),
-            unknown=("which one it waits for",),
+            unknown=("which run is blocking the job",),
         )
     if ahead.run_id == run.id:
-        return concurrency(f"job {ahead.job} of the same run has to end first, as both are in {group}")
+        return concurrency(f"waiting for job {ahead.job} in this run to finish (both are in {group})")
     return concurrency(
-        f"run {ahead.run_id} ({ahead.name}) of its {group} has to end first",
-        facts=(f"it waits for {ahead.url}",),
+        f"waiting for run {ahead.run_id} ({ahead.name}) in {group} to finish",
+        facts=(f"blocked by {ahead.url}",),
         step=(
             "Wait, or cancel the other run if it is not needed:",
             f"gh run cancel {ahead.run_id} -R {run.gh_repository}",

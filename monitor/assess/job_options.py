@@ -111,10 +111,10 @@ def _prospect(
         starts_jobs = now - (installed.started_at or 0.0) < limits.pending_after
         return result(Condition.SHORT if starts_jobs else Condition.FAILED, cause(stuck), stuck)
     if installed.running and installed.busy == 0 and now - active_at >= limits.pending_after and not installed.troubles:
-        return result(Condition.IDLE, f"it has {count(installed.running, 'idle runner')}")
+        return result(Condition.IDLE, f"{count(installed.running, 'runner')} idle but not getting jobs")
     if _at_limit(installed) and installed.running:
-        busy = "" if installed.busy is None else f", with {installed.busy} busy"
-        return result(Condition.FULL, f"it is at its limit of {count(limit or 0, 'runner')}{busy}")
+        busy = "" if installed.busy is None else f" ({installed.busy} busy)"
+        return result(Condition.FULL, f"the scale set is at its limit of {count(limit or 0, 'runner')}{busy}")
     if slow := next((trouble for trouble in installed.troubles if trouble.reason in _PROGRESS), None):
         return result(Condition.PROGRESSING, short_cause(slow), slow)
     if (installed.wanted or 0) > installed.running:
@@ -125,12 +125,12 @@ def _prospect(
 def _failure(installed: InstalledScaleSet) -> str:
     """Return why a scale set starts no runner at all; empty if only its pods can show that."""
     if installed.silent:
-        return "its cluster does not respond"
+        return "the cluster is unreachable"
     if installed.scale_set.max_runners == 0:
-        return "it may not start any runner: its maxRunners is 0"
+        return "maxRunners is 0"
     if installed.fault:
         return installed.fault.sentence.rstrip(".")
-    return "its listener, which fetches jobs from GitHub, does not run" if installed.listens is False else ""
+    return "the listener that receives jobs from GitHub is not running" if installed.listens is False else ""
 
 
 def _is_temporary(trouble: RunnerTrouble, limits: Thresholds, now: float) -> bool:
@@ -206,19 +206,25 @@ def _demand(prospect: Prospect, now: float) -> Demand | None:
 def remedy(prospect: Prospect) -> tuple[str, ...]:
     """Return what the platform team should do about a scale set that does not start the job."""
     installed, trouble = prospect.installed, prospect.trouble
-    scale_set, team = installed.scale_set, "The platform team finds the cause with:"
+    scale_set, team = installed.scale_set, "Ask the platform team to investigate with:"
     home = f"{installed.kubectl} -n {quoted(scale_set.namespace)}"
     if installed.fault and (steps := installed.fault.remedy):
         return (team, *steps) if is_command(steps[0]) else steps
     if installed.silent:
-        return (f"Tell the platform team that cluster {installed.cluster} is down.",)
+        return (f"Notify the platform team that cluster {installed.cluster} is down.",)
     if scale_set.max_runners == 0 or prospect.condition is Condition.FULL:
-        return (f"Ask the platform team to raise maxRunners of {installed.title}.",)
+        return (f"Ask the platform team to raise maxRunners for {installed.title}.",)
     if prospect.condition is Condition.IDLE:
         command = REMOVE_IDLE.replace("kubectl --context {context}", "{kubectl}").format(
             kubectl=installed.kubectl, namespace=quoted(scale_set.namespace), runner_set=quoted(installed.runner_set)
         )
-        return "Their registrations may be stale. The platform team replaces them; running jobs continue:", command
+        return (
+            (
+                "The runners may have stale registrations. Ask the platform team to replace them. Running jobs are "
+                "not affected:"
+            ),
+            command,
+        )
     if trouble is None:
         return team, f"{installed.kubectl} get pods -A -l actions.github.com/scale-set-name={quoted(scale_set.name)}"
     if trouble.reason == NO_POD:
@@ -274,7 +280,7 @@ def configured(member: Member, url: str, labels: Sequence[str], kubectl: str, *,
 def with_records(
     scale_sets: Sequence[InstalledScaleSet], records: Mapping[str, MemberRecord]
 ) -> tuple[InstalledScaleSet, ...]:
-    """Return the scale sets with the daemon's records. Its findings rest on more than one look, so they come first."""
+    """Return the scale sets with the daemon's records. Its findings rest on more than one poll, so they come first."""
     return tuple(
         replace(installed, record=record, fault=record.fault or installed.fault)
         if (record := records.get(installed.member))

@@ -26,9 +26,15 @@ from monitor.model.urls import gh
 _HOSTED = re.compile(r"(ubuntu|windows|macos)-(latest|slim|\d)")
 """Labels of GitHub's own runners."""
 
-_RESULTS = {"success": "it succeeded", "failure": "it failed", "timed_out": "it ran into its time limit"}
+_RESULTS = {
+    "success": "succeeded",
+    "failure": "failed",
+    "timed_out": "timed out",
+    "cancelled": "cancelled",
+    "skipped": "skipped",
+}
 _STRANDING = frozenset({StrandingState.YES, StrandingState.PROBABLY})
-_STAYS = "It stays queued until GitHub cancels it after 24h."
+_STAYS = "The job will stay queued until GitHub cancels it after 24h."
 
 
 def explain(reading: JobReading, clusters: ClusterReading, limits: Thresholds, now: float) -> JobPlace:
@@ -63,8 +69,8 @@ class _Queued:
             location = Location(JobState.GHOST)
         place = self._answer(location)
         waits = [other.started_at - other.created_at for other in self.reading.similar if other.started_at]
-        usual = f"; {count(len(waits), 'similar job')} waited for {span(median(waits))} (median)" if waits else ""
-        facts = (*place.facts, f"it has waited for {span(self.now - self.job.created_at)}{usual}")
+        usual = f" (median of {count(len(waits), 'similar job')}: {span(median(waits))})" if waits else ""
+        facts = (*place.facts, f"queued for {span(self.now - self.job.created_at)}{usual}")
         return replace(place, facts=facts, options=tuple(prospect.option for prospect in self.found))
 
     def _answer(self, location: Location) -> JobPlace:
@@ -87,9 +93,9 @@ class _Queued:
         there = (
             f"{suspect.installed.title}, which is closed" if suspect else f"cluster {location.suspect}, which is down"
         )
-        place = replace(place, sentence=f"{place.sentence}; it may instead be stranded on {there}", certain=False)
+        place = replace(place, sentence=f"{place.sentence}. The job may instead be stranded on {there}", certain=False)
         if place.stuck or self.now - queued_at(self.job) >= self.limits.pending_after:
-            step = self._rerun("If it does not start in the next minutes, cancel its run and re-run it.")
+            step = self._rerun("If the job doesn't start in the next few minutes, cancel the run and re-run it.")
             return replace(
                 place, step=place.step if place.stage is Stage.BLOCKED else step, stuck=True, expected_by=None
             )
@@ -102,29 +108,38 @@ class _Queued:
         """Return the answer for a job that this scale set should run."""
         installed, since, limits = prospect.installed, queued_at(self.job), self.limits
         title, cause, stage, young = installed.title, prospect.cause, Stage.QUEUED, self.now - since
-        following, step = "It starts when a runner does.", remedy(prospect)
+        following, step = "The job will start as soon as a runner is ready.", remedy(prospect)
         match prospect.condition:
             case Condition.FAILED:
-                sentence, stage, limit = f"{title} should run it, but can't: {cause}", Stage.BLOCKED, 0.0
-                following = "If it is still queued after the fix, cancel its run and re-run it."
+                sentence, stage, limit = f"blocked because {title} can't run jobs. Cause: {cause}", Stage.BLOCKED, 0.0
+                following = "If the job is still queued after the fix, cancel the run and re-run it."
             case Condition.SHORT:
-                sentence, stage, limit = f"{title} is short of runners: {cause}", Stage.BLOCKED, limits.pending_after
+                sentence, stage, limit = (
+                    f"queued because {title} can't start enough runners. Cause: {cause}",
+                    Stage.BLOCKED,
+                    limits.pending_after,
+                )
             case Condition.PROGRESSING:
-                sentence, stage, limit = f"it waits for {title}: {cause}", Stage.BLOCKED, OFFERED_FOR
+                sentence, stage, limit = f"waiting for a runner from {title} while {cause}", Stage.BLOCKED, OFFERED_FOR
             case Condition.FULL:
-                sentence, limit = f"{title} has as many runners as it may have", LONG_QUEUE
-                sentence += ", and all are busy" if installed.busy == installed.scale_set.max_runners else ""
-                following = "It starts when enough other jobs have ended."
+                full = installed.busy == installed.scale_set.max_runners
+                sentence = f"queued because {title} is at its runner limit{' and all runners are busy' * full}"
+                limit = LONG_QUEUE
+                following = "The job will start when a runner becomes free."
             case Condition.STARTING:
-                sentence, limit = f"it waits for {title}, where a runner is starting", limits.queue_age
+                sentence, limit = f"waiting for a runner that is starting for {title}", limits.queue_age
             case Condition.IDLE if young >= limits.pending_after:
-                sentence = f"{title} has {count(installed.running, 'idle runner')}, but GitHub gives them no job"
+                sentence = (
+                    f"{title} has {count(installed.running, 'idle runner')}, but GitHub isn't assigning jobs there"
+                )
                 stage, limit = Stage.BLOCKED, 0.0
             case _:
-                seen = "can't tell whether it has asked" if installed.wanted is None else "it has not asked"
-                sentence, limit = f"it waits for a runner of {title}", limits.pending_after
-                sentence += f"; {seen} for one" if young >= limit else ""
-                following = "A scale set usually asks for a runner within seconds."
+                sentence, limit = f"waiting for a runner from {title}", limits.pending_after
+                if young >= limit and installed.wanted is None:
+                    sentence += ". Can't tell whether one has been requested"
+                elif young >= limit:
+                    sentence += ". The scale set hasn't requested one"
+                following = "A scale set usually requests a runner within seconds."
         messages = tuple(
             trouble.message for trouble in installed.troubles if trouble.message.rstrip(". ") not in sentence
         )
@@ -135,37 +150,41 @@ class _Queued:
     def _unknown_group(self) -> tuple[str, ...]:
         late = self.reading.pinned is None and self.now - queued_at(self.job) >= self.limits.pending_after
         unexplained = late and not any(prospect.condition.value >= Condition.FULL.value for prospect in self.found)
-        return ("whether 'runs-on' names a runner group: the workflow file was not read",) if unexplained else ()
+        return (
+            ("whether 'runs-on' specifies a runner group (the workflow file could not be read)",) if unexplained else ()
+        )
 
-    def _rerun(self, advice: str = "Cancel its run and re-run what did not succeed.") -> tuple[str, str]:
-        more = f" This also stops {count(self.job.running, 'running job')} of the run." if self.job.running else ""
+    def _rerun(self, advice: str = "Cancel the run, then re-run its failed and cancelled jobs.") -> tuple[str, str]:
+        more = (
+            f" This also cancels {count(self.job.running, 'running job')} in the same run." if self.job.running else ""
+        )
         return advice + more, free_line(self.reading.run.gh_repository, self.job.run_id)
 
     def _stranded(self, location: Location, holder: Prospect | None) -> JobPlace:
         if holder is None:
-            certain, where = False, f"cluster {location.holder}, which does not respond"
+            certain, where = False, f"cluster {location.holder}, which is unreachable"
         else:
             proven = location.verdicts[location.holder].state is StrandingState.YES
             proven &= sum(one.state in _STRANDING for one in location.verdicts.values()) == 1
             certain = proven and holder.installed.record.closed_at is not None
-            closed = ["is closed to new jobs"] if holder.refusal else []
-            failed = [f"can't run it: {holder.cause}"] if holder.condition is Condition.FAILED else []
-            where = f"{holder.installed.title}, which {' and '.join((*closed, *failed))}"
-        sentence = f"it is stranded: GitHub has {'' if certain else 'most likely '}assigned it to {where}"
+            where = holder.installed.title + (", which is closed to new jobs" if holder.refusal else "")
+            if holder.condition is Condition.FAILED:
+                where += f"{' and' if holder.refusal else ', which'} can't run it. Cause: {holder.cause}"
+        sentence = f"stranded. GitHub {'' if certain else 'most likely '}assigned this job to {where}"
         at = _at(holder) if holder else {"cluster": location.holder}
         return JobPlace(Stage.STRANDED, sentence, (), _STAYS, self._rerun(), stuck=True, certain=certain, **at)
 
     def _ghost(self, admitted: Sequence[Prospect], suspect: Prospect | None) -> JobPlace:
         run = self.reading.run
         if run.status == "completed":
-            sentence = "GitHub still lists it as queued, but its run has ended"
-            step = ("Run it again if it is needed:", f"gh run rerun {run.id} -R {run.gh_repository}")
+            sentence = "GitHub still shows this job as queued, but its run has ended"
+            step = ("Re-run it if you still need it:", f"gh run rerun {run.id} -R {run.gh_repository}")
             return JobPlace(Stage.STRANDED, sentence, step=step, stuck=True, state=JobState.GHOST)
         broken = next((one for one in admitted if one.condition in {Condition.FAILED, Condition.IDLE}), None)
         if broken is not None and len(admitted) == 1:
             return replace(self._waiting(broken), state=JobState.GHOST)
-        sentence = "no scale set asks for a runner for it, so GitHub has most likely stopped offering it"
-        facts = (f"it may have been assigned to {suspect.installed.title}",) if suspect else ()
+        sentence = "no scale set has requested a runner for this job, so GitHub has probably stopped offering it"
+        facts = (f"possibly assigned to {suspect.installed.title}",) if suspect else ()
         place = JobPlace(Stage.STRANDED, sentence, facts, _STAYS, self._rerun(), stuck=True, certain=False)
         return replace(place, state=JobState.GHOST, unknown=self._unknown_group())
 
@@ -178,17 +197,17 @@ class _Queued:
         if hosted and not labelled:
             return JobPlace(
                 Stage.QUEUED,
-                f"it asks for one of GitHub's own runners ({listed(hosted)}), not for yours",
-                following="GitHub starts it when it has one.",
-                step=("See whether GitHub has a problem: https://www.githubstatus.com",),
+                f"waiting for a GitHub-hosted runner ({listed(hosted)}), not a self-hosted one",
+                following="GitHub will start the job when a hosted runner is available.",
+                step=("Check GitHub's status page: https://www.githubstatus.com",),
             ).expected(queued_at(job) + self.limits.queue_age, self.now)
         if clusters.silent:
             name = clusters.silent[0]
             return JobPlace(
                 Stage.BLOCKED,
-                f"cluster {name} does not respond, and no other cluster may run it",
-                following="It may start when the cluster is back. If it does not, cancel its run and re-run it.",
-                step=(f"Tell the platform team that cluster {name} is down.",),
+                f"blocked because cluster {name} is unreachable and no other cluster can run this job",
+                following="The job may start when the cluster recovers. If it doesn't, cancel the run and re-run it.",
+                step=(f"Notify the platform team that cluster {name} is down.",),
                 stuck=True,
                 cluster=name,
                 certain=False,
@@ -199,14 +218,13 @@ class _Queued:
         return replace(place, following=_STAYS, stuck=True, state=JobState.UNROUTABLE)
 
     def _unread(self) -> JobPlace:
-        what = (
-            f"cluster {listed(list(self.clusters.unread))} could not be" if self.clusters.unread else "no cluster was"
-        )
+        names = list(self.clusters.unread)
+        why = f"there is no data from {listed(names)}" if names else "no cluster was checked"
         place = JobPlace(
             Stage.QUEUED,
-            f"it is queued, and the cause is unknown because {what} read",
-            step=("Ask the daemon with --url ADDRESS, or name the clusters that you may read with --context NAME.",),
-            unknown=("which runners could take it",),
+            f"queued. The cause is unknown because {why}",
+            step=("Query the daemon with --url ADDRESS, or pass --context NAME for each cluster you have access to.",),
+            unknown=("which runners could run the job",),
             certain=False,
         )
         usual = self.limits.pending_after if self.reading.similar else 0.0
@@ -217,14 +235,20 @@ class _Queued:
         groups = {group_of(prospect.installed.scale_set).casefold() for prospect in self.found}
         last = next(iter(self.reading.similar), None)
         if last is not None and last.group.casefold() not in groups:
-            ran = f"a similar job ran in runner group {last.group} {span(self.now - (last.started_at or 0.0))} ago"
-            sentence = f"{ran}; its scale set has been deleted, or is in a cluster that was not read"
+            ran = f"A similar job ran in runner group {last.group} {span(self.now - (last.started_at or 0.0))} ago"
+            sentence = (
+                f"no matching scale set was found. {ran}. That scale set was deleted or is in a cluster that wasn't "
+                "checked"
+            )
         elif not self.clusters.scale_sets:
-            sentence = f"{listed(list(self.clusters.clusters))} has no scale set at all; they may have been deleted"
+            sentence = f"no scale sets were found in {listed(list(self.clusters.clusters))}. They may have been deleted"
         else:
             return None
-        step = "Ask the platform team. A controller deletes the scale sets of another ARC version; see its log."
-        return JobPlace(Stage.NOT_SERVED, sentence, step=(step,), cause="its scale set is missing", certain=False)
+        step = (
+            "Ask the platform team to check the ARC controller log. The controller deletes scale sets from a "
+            "different ARC version."
+        )
+        return JobPlace(Stage.NOT_SERVED, sentence, step=(step,), cause="the scale set is missing", certain=False)
 
     def _unlabelled(self) -> JobPlace:
         job, run = self.job, self.reading.run
@@ -233,23 +257,23 @@ class _Queued:
         closest = min((missing_labels(job, scale_set) for scale_set in usable), key=len, default=[])
         near = difflib.get_close_matches(job.labels[0], names, 1) if job.labels else []
         if closest and len(closest) < len(job.labels):
-            advice = f"remove the label {listed(closest)}"
+            advice = f"remove the {'label' if len(closest) == 1 else 'labels'} {listed(closest)}"
         else:
             advice = f"use {near[0]!r}" if near else f"use one of {', '.join(names[:5]) or 'your scale sets'}"
         files = run.files_of(job)
         return JobPlace(
             Stage.NOT_SERVED,
-            f"no scale set has the labels that it asks for: {listed(list(job.labels))}",
-            step=(f"Correct 'runs-on' in {files[0].path if len(files) == 1 else 'its workflow'}: {advice}.",),
-            unknown=("whether a runner outside of these clusters has them",),
-            cause="no scale set has all the labels in its 'runs-on'",
+            f"no scale set matches the job's labels ({listed(list(job.labels))})",
+            step=(f"Fix 'runs-on' in {files[0].path if len(files) == 1 else 'the workflow'}: {advice}.",),
+            unknown=("whether a runner outside these clusters has those labels",),
+            cause="no scale set has all the labels in the job's 'runs-on'",
         )
 
     def _refused(self, prospect: Prospect) -> JobPlace:
         title, refused = prospect.installed.title, prospect.refusal
         assert refused is not None  # noqa: S101 - the caller selects refused scale sets
-        sentence = f"{title} has the labels that it asks for, but {refused.text}"
-        at = _at(prospect) | {"cause": "the scale set with its labels does not admit it", "finding": ""}
+        sentence = f"{title} matches the job's labels, but {refused.text}"
+        at = _at(prospect) | {"cause": "the matching scale set is not allowed to run this job", "finding": ""}
         return JobPlace(Stage.NOT_SERVED, sentence, step=self._access(prospect.installed, refused.obstacle), **at)
 
     def _access(self, installed: InstalledScaleSet, obstacle: Obstacle) -> tuple[str, ...]:
@@ -257,18 +281,23 @@ class _Queued:
         run, pool = self.reading.run, installed.member.rpartition("@")[0]
         owner, group = run.repository.partition("/")[0], runner_group(self.reading, installed.scale_set)
         if any(one.refusal and one.refusal.obstacle is Obstacle.PINNED for one in self.found):
-            return ("Remove 'group' from its 'runs-on', so that any cluster can run it.",)
+            return ("Remove 'group' from 'runs-on' so that any cluster can run the job.",)
         if obstacle is Obstacle.OWNER:
             return (f"Ask the platform team for a scale set that serves {run.repository}.",)
         if pool:  # a switch may have closed its groups
-            return f"The platform team decides where {pool} is open:", f"arc-monitor explain {quoted(pool)}"
+            return f"Ask the platform team, or check where {pool} is active:", f"arc-monitor explain {quoted(pool)}"
         if group is None or group.inherited:
-            return (f"Ask an owner of the enterprise whether {group_of(installed.scale_set)} should admit it.",)
+            return (
+                f"Ask an enterprise owner whether runner group {group_of(installed.scale_set)} should allow this job.",
+            )
         if obstacle is Obstacle.REPOSITORY:
             path = f"orgs/{owner}/actions/runner-groups/{group.id}/repositories/{run.repository_id}"
-            return f"If it should run there, an owner of {owner} lets it in:", f"{gh(run.host)} api -X PUT {path}"
+            return (
+                f"To allow the job, an owner of {owner} can add the repository to the runner group:",
+                f"{gh(run.host)} api -X PUT {path}",
+            )
         page = f"https://{run.host}/organizations/{owner}/settings/actions/runner-groups/{group.id}"
-        return (f"If it should run there, an owner of {owner} changes the runner group: {page}",)
+        return (f"To allow the job, an owner of {owner} can change the runner group settings: {page}",)
 
 
 def _at(prospect: Prospect) -> dict[str, Any]:
@@ -287,49 +316,47 @@ def _with_runner(reading: JobReading, job: Job, clusters: ClusterReading, limits
     """Return the answer for a job that runs or has ended."""
     trace, repository = clusters.trace, reading.run.gh_repository
     again = f"gh run rerun --job {job.id} -R {repository}"
-    facts: tuple[str, ...] = (
-        f"runner {job.runner}, in runner group {job.group}; cluster, node and image are not known",
-    )
+    facts: tuple[str, ...] = (f"runner {job.runner} in runner group {job.group} (cluster, node and image unknown)",)
     if trace is not None:
-        where = f"runner {job.runner} in cluster {trace.cluster}, node {trace.node or 'not known'}"
-        facts = (where, f"image {trace.image or 'not known'}", *(f"Kubernetes recorded: {one}" for one in trace.events))
+        where = f"runner {job.runner} in cluster {trace.cluster}, node {trace.node or 'unknown'}"
+        facts = (where, f"image {trace.image or 'unknown'}", *(f"Kubernetes event: {one}" for one in trace.events))
     if job.status == "completed":
         return _ended(job, facts if job.runner else (), trace.end if trace else "", again, repository, now)
-    facts = (f"it has run for {span(now - (job.started_at or job.created_at))}", *facts)
+    facts = (f"running for {span(now - (job.started_at or job.created_at))}", *facts)
     cluster, end = _runner_end(reading, job, clusters)
     holder = Candidate(Holding(cluster, job.group, serves=True, failed=False, lost=bool(end)))
     if locate(job, [holder], limits.queue_age, now).state is JobState.LOST:
         return JobPlace(
             Stage.LOST,
-            f"its runner{f' in cluster {cluster}' if cluster else ''} is gone ({end})",
+            f"lost its runner{f' in cluster {cluster}' if cluster else ''} ({end})",
             facts,
-            "GitHub fails it about 10m after it has lost the runner.",
-            ("Then re-run it:", again),
+            "GitHub will fail the job about 10 minutes after losing the runner.",
+            ("After the job fails, re-run it:", again),
             stuck=True,
             state=JobState.LOST,
             cluster=cluster,
             cause=end,
         )
-    running = JobPlace(Stage.RUNNING, f"it runs on {job.runner or 'a runner'}", facts, state=JobState.RUNNING)
+    running = JobPlace(Stage.RUNNING, f"running on {job.runner or 'a runner'}", facts, state=JobState.RUNNING)
     if trace is not None:
-        node = f", on node {trace.node}" if trace.node else ""
-        running = replace(running, sentence=f"it runs in cluster {cluster}{node}", cluster=cluster)
+        node = f" on node {trace.node}" if trace.node else ""
+        running = replace(running, sentence=f"running in cluster {cluster}{node}", cluster=cluster)
     else:
-        running = replace(running, unknown=("where this runner is: none of the clusters that were read has it",))
+        running = replace(running, unknown=("where the runner is (not found in any of the checked clusters)",))
     if reading.runner_online is False:
         doubt = "but GitHub shows its runner as offline"
     elif trace is None and reading.runner_online is None and (cluster or clusters.silent):
-        doubt = f"but its runner may be lost: cluster {cluster or clusters.silent[0]} can't be read"
+        doubt = f"but its runner may be lost because cluster {cluster or clusters.silent[0]} is unreachable"
     else:
-        return replace(running, following="It ends by itself.")
-    step = ("If GitHub fails it in the next 10m, re-run it:", again)
+        return replace(running, following="The job should finish normally.")
+    step = ("If the job fails in the next 10 minutes, re-run it:", again)
     return replace(running, sentence=f"{running.sentence}, {doubt}", step=step, stuck=True, certain=False)
 
 
 def _runner_end(reading: JobReading, job: Job, clusters: ClusterReading) -> tuple[str, str]:
     """Return the cluster of a running job's runner, and why that runner is gone; each is empty if unknown."""
     if (trace := clusters.trace) is not None:
-        return trace.cluster, trace.end or ("" if trace.exists else "it was deleted")
+        return trace.cluster, trace.end or ("" if trace.exists else "the runner was deleted")
     homes = [
         installed
         for installed in clusters.scale_sets
@@ -338,20 +365,20 @@ def _runner_end(reading: JobReading, job: Job, clusters: ClusterReading) -> tupl
     ]
     cluster = next((home.cluster for home in homes if home.silent), homes[0].cluster if homes else "")
     if reading.runner_online is False or any(home.record.lost or job.id in home.record.stranded for home in homes):
-        return cluster, "GitHub has lost the connection to it"
-    return cluster, "it was deleted" if homes and not clusters.unread and not reading.runner_online else ""
+        return cluster, "the runner lost its connection to GitHub"
+    return cluster, "the runner was deleted" if homes and not clusters.unread and not reading.runner_online else ""
 
 
 def _ended(job: Job, facts: tuple[str, ...], end: str, again: str, repository: str, now: float) -> JobPlace:
-    sentence = _RESULTS.get(job.conclusion, f"it was {job.conclusion.replace('_', ' ')}")
+    sentence = _RESULTS.get(job.conclusion, f"ended as {job.conclusion.replace('_', ' ')}")
     sentence += f" {span(now - job.completed_at)} ago" if job.completed_at else ""
     step: tuple[str, ...] = ()
     if not job.runner:
         expired = job.completed_at is not None and job.completed_at - job.created_at >= 23 * 3600
-        sentence += " without having had a runner" + "; GitHub cancels jobs that find no runner in 24h" * expired
-        step = ("Run it again:", again) if job.conclusion != "skipped" else ()
+        sentence += " without ever getting a runner" + ". GitHub cancels jobs that are queued for 24h" * expired
+        step = ("Re-run it:", again) if job.conclusion != "skipped" else ()
     elif end and job.conclusion == "failure":
-        sentence, step = f"{sentence}, as its runner ended: {end}", ("Run it again:", again)
+        sentence, step = f"{sentence} because its runner was terminated: {end}", ("Re-run it:", again)
     elif job.conclusion not in {"success", "cancelled", "skipped"}:
-        step = ("Read the log of the step that failed:", f"gh run view --job {job.id} -R {repository} --log-failed")
+        step = ("View the log of the failed step:", f"gh run view --job {job.id} -R {repository} --log-failed")
     return JobPlace(Stage.ENDED, sentence, facts, step=step, state=JobState.FINISHED)

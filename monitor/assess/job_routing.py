@@ -47,24 +47,26 @@ def refusal(reading: JobReading, job: Job, installed: InstalledScaleSet) -> Refu
     """Return why GitHub does not assign the job to a scale set; None if it may."""
     scale_set = installed.scale_set
     if lacking := missing_labels(job, scale_set):
-        return Refusal(Obstacle.LABELS, f"it does not have the label {listed(lacking)}")
+        return Refusal(
+            Obstacle.LABELS, f"it is missing the {'label' if len(lacking) == 1 else 'labels'} {listed(lacking)}"
+        )
     if not is_registered(reading.run, scale_set):
-        return Refusal(Obstacle.OWNER, f"it belongs to {scale_set.config_url}")
+        return Refusal(Obstacle.OWNER, f"it is registered to {scale_set.config_url}")
     if reading.pinned and not _is_group(reading.pinned, scale_set):
-        return Refusal(Obstacle.PINNED, f"it is not in runner group {reading.pinned}, which 'runs-on' names")
+        return Refusal(Obstacle.PINNED, f"it is not in runner group {reading.pinned}, which 'runs-on' requires")
     if installed.record.parked:
-        return Refusal(Obstacle.PARKED, "arc-monitor has moved it to a runner group that serves no job")
+        return Refusal(Obstacle.PARKED, "arc-monitor has moved it to the parking group, where it gets no jobs")
     return _group_refusal(reading, job, scale_set)
 
 
 def _group_refusal(reading: JobReading, job: Job, scale_set: ScaleSet) -> Refusal | None:
     group, run = runner_group(reading, scale_set), reading.run
-    closed = f"its runner group {group_of(scale_set)} is not open to"
+    closed = f"its runner group {group_of(scale_set)} does not allow"
     if group is None:
         # An organisation sees only the enterprise's groups that are shared with it, and may not see the default one.
         hidden = reading.groups is not None and _scope(scale_set) is Scope.ENTERPRISE
         custom = group_of(scale_set).casefold() != DEFAULT_GROUP.casefold()
-        return Refusal(Obstacle.NOT_SHARED, f"{closed} this organisation") if hidden and custom else None
+        return Refusal(Obstacle.NOT_SHARED, f"{closed} this organization") if hidden and custom else None
     if not run.private and (not group.allows_public_repositories or group.visibility is Visibility.PRIVATE):
         return Refusal(Obstacle.PUBLIC, f"{closed} public repositories")
     selected = group.repositories if group.visibility is Visibility.SELECTED else None

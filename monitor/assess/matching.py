@@ -168,14 +168,15 @@ def stray(matched: Matched) -> str:
     scale_set, listener = matched.scale_sets[0], matched.listeners[0]
     if scale_set.scale_set_id is not None and listener.scale_set_id not in {0, scale_set.scale_set_id}:
         return (
-            f"it uses scale set id {listener.scale_set_id}, and its scale set is registered as {scale_set.scale_set_id}"
+            f"it uses scale set ID {listener.scale_set_id}, but the scale set is registered as ID "
+            f"{scale_set.scale_set_id}"
         )
     if listener.config_url and place(listener.config_url) != place(scale_set.config_url):
-        return f"it uses {listener.config_url}, and its scale set belongs to {scale_set.config_url}"
+        return f"it uses {listener.config_url}, but the scale set uses {scale_set.config_url}"
     names = {one.name for one in matched.runner_sets or ()}
     if names and listener.runner_set and listener.runner_set not in names:
         there = ", ".join(sorted(names))
-        return f"it scales EphemeralRunnerSet {listener.runner_set}, which does not exist (there is {there})"
+        return f"it points to EphemeralRunnerSet {listener.runner_set}, which does not exist (found {there})"
     return ""
 
 
@@ -251,7 +252,7 @@ class Holder:
         """Return where the scale set is, for messages."""
         one = self.scale_set
         group = group_of(one)
-        return f"{one.namespace}/{one.name} in cluster {self.cluster} (runner group {group}, id {one.scale_set_id})"
+        return f"{one.namespace}/{one.name} in cluster {self.cluster} (runner group {group}, ID {one.scale_set_id})"
 
 
 def holders(cluster: str, scale_sets: Iterable[ScaleSet]) -> tuple[Holder, ...]:

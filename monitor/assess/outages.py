@@ -11,7 +11,7 @@ from monitor.assess.view import ClusterView, MemberView, View
 from monitor.model.kubernetes import ExitCause
 from monitor.model.service import Service
 from monitor.model.signal import Answer, Path
-from monitor.model.text import span
+from monitor.model.text import count, span
 from monitor.model.verdict import Evidence, Finding, GateState, Health, Trait
 
 
@@ -27,9 +27,7 @@ def lost_runners(member: MemberView, max_gap: float) -> Evidence | None:
     if counts.online > 0 or group_memory.online_at < dark.since - max_gap or not gone:
         return None
     group = member.member.gate.group
-    return member.github_fact(
-        f"no runner of runner group {group} is online, and {gone} that were online have gone offline"
-    )
+    return member.github_fact(f"all runners in runner group {group} are offline ({gone} previously online)")
 
 
 def still_online(member: MemberView) -> Evidence | None:
@@ -43,12 +41,12 @@ def still_online(member: MemberView) -> Evidence | None:
         at = last_worked(member) if member.group_memory.owners else None
         if at is None or watched is None or watched.last - at >= member.starts_within:
             return None
-        return member.github_fact(f"runners of {member.name} are still online", at)
+        return member.github_fact(f"runners in {member.name} are still online", at)
     if counts is None or counts.online == 0:
         return None
     group = member.member.gate.group
     online, busy = counts.online, counts.working
-    return member.github_fact(f"{online} of the runners of runner group {group} are still online, {busy} busy")
+    return member.github_fact(f"runner group {group} still has {count(online, 'runner')} online ({busy} busy)")
 
 
 def signs_of_life(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
@@ -73,7 +71,7 @@ def lived_on(member: MemberView) -> Evidence | None:
         return online
     group, after = member.member.gate.group, span(at - dark.since)
     return member.github_fact(
-        f"runners of runner group {group} kept running for {after} and ended without going offline", at
+        f"runners in runner group {group} stayed online for another {after} and exited normally", at
     )
 
 
@@ -220,7 +218,9 @@ class Outages:
         starved, serving = (found - {member.member.cluster} for found in self._clusters)
         if len(serving) >= len(starved):
             return None
-        return member.github_fact("runners in other clusters get no jobs either, so GitHub may be at fault")
+        return member.github_fact(
+            "runners in other clusters aren't getting jobs either, so this may be a GitHub problem"
+        )
 
     def _gets_no_jobs(self, member: MemberView) -> bool:
         """Return whether jobs wait although the cluster does all that it is asked to."""
@@ -247,7 +247,7 @@ def _listener_doubt(view: View, member: MemberView) -> Evidence | None:
         return None
     signal = member.github.signal if member.github else None
     if signal is not None and signal.answer in {Answer.BAD, Answer.UNREACHABLE}:
-        return member.github_fact(f"GitHub's API fails as well: {signal.detail or signal.answer.value}")
+        return member.github_fact(f"the GitHub API is also failing: {signal.detail or signal.answer.value}")
     exit_info = listener.best_exit
     if (exit_info is None or exit_info.cause not in _MAYBE_GITHUB) and unexplained_conflict_since(view, member) is None:
         return None
@@ -255,7 +255,7 @@ def _listener_doubt(view: View, member: MemberView) -> Evidence | None:
     others = [other for other in connected if other.member.cluster != member.member.cluster]
     if not others or any(map(_works, others)):
         return None
-    return member.cluster_fact("no listener is known to work in another cluster, so GitHub may be at fault")
+    return member.cluster_fact("no other cluster has a confirmed healthy listener, so this may be a GitHub problem")
 
 
 def _works(member: MemberView) -> bool:

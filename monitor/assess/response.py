@@ -42,7 +42,7 @@ class Failover(StrEnum):
     """Whether a row asks for a failover."""
 
     NO = "no"
-    WITHOUT_OVERFLOW = "only in a pool that can't overflow"
+    WITHOUT_OVERFLOW = "only if the pool can't overflow"
     YES = "yes"
 
 
@@ -87,7 +87,7 @@ _ON_FAILURE, _ON_LOAD, _PAGE, _TICKET = Overflow.ON_FAILURE, Overflow.ON_LOAD, S
 TABLE: tuple[Row, ...] = (
     Row(
         _DOWN,
-        "for `pending_after`, while jobs are queued or start in another member",
+        "for `pending_after`, while jobs are queued or are starting in another cluster",
         _stopped,
         _ON_FAILURE,
         failover=Failover.YES,
@@ -95,7 +95,7 @@ TABLE: tuple[Row, ...] = (
     ),
     Row(
         _DOWN,
-        "it is unknown whether jobs are queued, for `queue_age` (an hour if none ran in the hour before)",
+        "for `queue_age` with the queue length unknown (for an hour if no job ran in the previous hour)",
         _unseen,
         _ON_FAILURE,
         urgency=_PAGE,
@@ -103,7 +103,7 @@ TABLE: tuple[Row, ...] = (
     Row(_DOWN, "otherwise", _always, _ON_FAILURE),
     Row(
         _STALLED,
-        "as in the next row, and a job is queued for `queue_age` because the failover is blocked",
+        "same as the next row, but failover is blocked and a job has been queued for `queue_age`",
         lambda it: _stopped(it) and not it.flow.holding and it.flow.overdue,
         _ON_FAILURE,
         shed=True,
@@ -112,7 +112,7 @@ TABLE: tuple[Row, ...] = (
     ),
     Row(
         _STALLED,
-        "for `pending_after`, while it loses runners or lacks half of them",
+        "for `pending_after`, while runners are being lost or half of them are missing",
         lambda it: _stopped(it) and not it.flow.holding,
         _ON_FAILURE,
         failover=Failover.YES,
@@ -120,25 +120,25 @@ TABLE: tuple[Row, ...] = (
     ),
     Row(
         _STALLED + _SLOW,
-        "a job is queued for `queue_age`, and no pod makes progress",
+        "a job has been queued for `queue_age` and no pod is making progress",
         lambda it: it.flow.overdue and not it.flow.progressing,
         _ON_FAILURE,
         shed=True,
         failover=Failover.WITHOUT_OVERFLOW,
         urgency=_PAGE,
     ),
-    Row(_STALLED, "most runners still run", lambda it: it.flow.holding, _ON_FAILURE, shed=True),
+    Row(_STALLED, "most runners are still running", lambda it: it.flow.holding, _ON_FAILURE, shed=True),
     Row(_STALLED, "otherwise", _always, _ON_FAILURE),
-    Row(_SLOW, "no pod makes progress", lambda it: not it.flow.progressing, _ON_LOAD, shed=True),
-    Row(_SLOW, "a job is queued for `queue_age`", lambda it: it.flow.overdue, _ON_LOAD, urgency=_TICKET),
+    Row(_SLOW, "no pod is making progress", lambda it: not it.flow.progressing, _ON_LOAD, shed=True),
+    Row(_SLOW, "a job has been queued for `queue_age`", lambda it: it.flow.overdue, _ON_LOAD, urgency=_TICKET),
     Row(
         _FULL,
-        "a job is queued for three times `queue_age`, next to a closed standby",
+        "a job has been queued for three times `queue_age` while a standby is closed",
         lambda it: it.spare and it.flow.waited >= 3 * it.limits.queue_age,
         _ON_LOAD,
         urgency=_PAGE,
     ),
-    Row(_FULL, "a job is queued for `queue_age`", lambda it: it.flow.overdue, _ON_LOAD, urgency=_TICKET),
+    Row(_FULL, "a job has been queued for `queue_age`", lambda it: it.flow.overdue, _ON_LOAD, urgency=_TICKET),
     Row(_FULL, "otherwise", _always, _ON_LOAD),
 )
 """The first row that applies decides. Where none does, nothing happens."""
@@ -209,7 +209,7 @@ def _comparison(view: View, flow: JobFlow, others: Sequence[MemberView]) -> Evid
     for other in others:
         started_at, works = other.last_job_at, view.service[other.name] not in {Service.STALLED, Service.DOWN}
         if flow.since and started_at and started_at > flow.since and works and other.gate is GateState.OPEN:
-            text = f"jobs start in {other.member.cluster} meanwhile"
+            text = f"jobs are starting in {other.member.cluster}"
             confirmed = (other.group_memory.started_at or 0.0) > flow.since
             return other.github_fact(text, started_at) if confirmed else other.cluster_fact(text, started_at)
     return None

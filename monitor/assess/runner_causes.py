@@ -1,26 +1,26 @@
-"""Put into words why runners do not start. Findings, ``check`` and ``explain ADDRESS`` use the same text."""
+"""Describe why runners do not start. Findings, ``check`` and ``explain ADDRESS`` use the same text."""
 
 from collections.abc import Iterable
 
 from monitor.model.kubernetes import CREATING, NO_POD, NO_ROOM, POD_FAILED, PULLING, SCALING_UP, RunnerTrouble
 
-_IMAGE = "an image can't be fetched"
+_IMAGE = "image pull failed"
 _CAUSES = {
-    NO_ROOM: "no node has room",
-    SCALING_UP: "a new node is being added",
-    PULLING: "an image is being pulled",
-    NO_POD: "the cluster or GitHub refuses to create runners",
-    POD_FAILED: "each runner fails at the start",
-    "TooManyPodFailures": "runners have failed too often at the start",
+    NO_ROOM: "pods can't be scheduled",
+    SCALING_UP: "the cluster is scaling up",
+    PULLING: "an image pull is in progress",
+    NO_POD: "runner creation is being rejected",
+    POD_FAILED: "pods are crashing at startup",
+    "TooManyPodFailures": "pods failed too many times at startup",
     "ImagePullBackOff": _IMAGE,
     "ErrImagePull": _IMAGE,
     "InvalidImageName": _IMAGE,
 }
 _WARNINGS = {
-    "FailedCreatePodSandBox": "the pod's network or sandbox can't be set up",
-    "NetworkNotReady": "the node's network is not ready",
-    "FailedMount": "a volume can't be mounted",
-    "FailedAttachVolume": "a volume can't be attached",
+    "FailedCreatePodSandBox": "pod sandbox creation failed",
+    "NetworkNotReady": "the node network is not ready",
+    "FailedMount": "volume mount failed",
+    "FailedAttachVolume": "volume attachment failed",
 }
 """By the reason of the kubelet's Warning Event, with which the message of a pod that is being created begins."""
 
@@ -28,10 +28,10 @@ _WARNINGS = {
 def short_cause(trouble: RunnerTrouble) -> str:
     """Return the cause in a few words, without text from the cluster other than a reason's name."""
     if trouble.reason == NO_ROOM and "PersistentVolumeClaim" in trouble.message:
-        return "a volume claim is not bound"
+        return "unbound PersistentVolumeClaim"
     if trouble.reason == CREATING and trouble.message:
-        return _WARNINGS.get(trouble.message.partition(":")[0], "the pod can't be set up")
-    return _CAUSES.get(trouble.reason) or f"runners stay in {trouble.reason or trouble.phase}"
+        return _WARNINGS.get(trouble.message.partition(":")[0], "pod setup failed")
+    return _CAUSES.get(trouble.reason) or f"runners are stuck in {trouble.reason or trouble.phase}"
 
 
 def cause(trouble: RunnerTrouble) -> str:

@@ -41,9 +41,7 @@ def bound_in_vain(member: MemberView) -> Evidence | None:
     if period is None or reading is None or reading.found is None or period.lasted < member.thresholds.pending_after:
         return None
     jobs = count(reading.found.statistics.assigned or 0, "job")
-    text = (
-        f"{jobs} bound to scale set {reading.name}, and no runner of it has been registered for {span(period.lasted)}"
-    )
+    text = f"scale set {reading.name} has {jobs} assigned but has had no registered runner for {span(period.lasted)}"
     return member.github_fact(text, path=Path.SERVICE)
 
 
@@ -113,8 +111,10 @@ def idle_in_vain(member: MemberView) -> Evidence | None:
     if own is None or member.runner_sets is None or lasted < member.thresholds.pending_after:
         return None
     running, bound = member.running, member.wanted - own.min_runners
-    runs = f"{count(running, 'runner')} {'runs' if running == 1 else 'run'}"
-    return member.cluster_fact(f"{runs} for {count(bound, 'assigned job')}, and for {span(lasted)} none has got one")
+    return member.cluster_fact(
+        f"{count(running, 'runner')} {'has' if running == 1 else 'have'} been idle for {span(lasted)} "
+        f"despite {count(bound, 'assigned job')}"
+    )
 
 
 def unregistered(member: MemberView) -> Evidence | None:
@@ -132,16 +132,16 @@ def unregistered(member: MemberView) -> Evidence | None:
         if counts.online or watched is None:
             return None
         lasted = min(alive.last, watched.last) - max(alive.since, watched.since, _worked_at(member))
-        text, path = "GitHub has listed none of them as online", Path.GITHUB
+        text, path = "none has been online on GitHub", Path.GITHUB
     elif bound is not None and bound_in_vain(member) is not None:
         lasted = min(alive.last, bound.last) - max(alive.since, bound.since)
-        text, path = "none of them has been registered at GitHub", Path.SERVICE
+        text, path = "none has been registered with GitHub", Path.SERVICE
     else:
         return None
     if lasted < member.thresholds.queue_age:
         return None
-    runners = f"{count(running, 'runner')} {'runs' if running == 1 else 'run'}"
-    return member.github_fact(f"for {span(lasted)} {text}, although {runners} in the cluster", path=path)
+    text = f"the cluster reports {count(running, 'running runner')}, but {text} for {span(lasted)}"
+    return member.github_fact(text, path=path)
 
 
 def left_over(member: MemberView) -> Evidence | None:
@@ -166,7 +166,9 @@ def left_over(member: MemberView) -> Evidence | None:
     if not online.high and watched.last - _worked_at(member) < member.thresholds.queue_age:
         return None
     running, listed = (least, f"at most {online.high}") if lost > 0 else (_claimed(member), f"{counts.online}")
-    return member.github_fact(f"the cluster reports {count(running, 'running runner')}, and GitHub has {listed} online")
+    return member.github_fact(
+        f"the cluster reports {count(running, 'running runner')}, but GitHub shows {listed} online"
+    )
 
 
 def few_online(member: MemberView) -> bool:

@@ -95,12 +95,12 @@ def service(flow: JobFlow, limits: Thresholds) -> Service:
 
 
 STATES = {
-    Service.DOWN: "its cluster, controller or listener is gone, and no job starts",
-    Service.STALLED: "jobs are queued, and for the usual start time none has started and no pod has made progress",
+    Service.DOWN: "the cluster, controller or listener is down, and no jobs are starting",
+    Service.STALLED: "jobs are queued, but no job has started and no pod has made progress within the usual start time",
     Service.FULL: "all runners up to `maxRunners` are in use",
-    Service.SLOW: "jobs are queued for longer than the usual start time, but some start or pods make progress",
-    Service.SERVING: "jobs run, and start within the usual time",
-    Service.IDLE: "there is no work",
-    Service.UNKNOWN: "too little could be read",
+    Service.SLOW: "queue time is longer than usual, but some jobs are starting or pods are making progress",
+    Service.SERVING: "jobs are running and queue time is normal",
+    Service.IDLE: "no jobs are running or queued",
+    Service.UNKNOWN: "there is not enough data",
 }
 """The meaning of each state, for the manual."""

@@ -197,7 +197,7 @@ class _Case:
         holder = self.holder
         if not holder.lost or self.job.group.casefold() != holder.group.casefold():
             return _NO
-        reason = f"it ran on a runner of {holder.name}, which is lost; GitHub fails the job after 10m"
+        reason = f"Its runner in {holder.name} was lost, and GitHub will fail the job after 10m"
         return Stranding(StrandingState.LOST, reason)
 
     def ended(self) -> Stranding:
@@ -206,16 +206,16 @@ class _Case:
         assigned = holder.failed if holder.serves else self._before_close()
         if not assigned or job.created_at < (holder.kept_up or 0.0) or waited < GIVEN_UP_AFTER * self.scale:
             return _NO
-        reason = f"it ended without a runner after {span(waited)} in the queue of {holder.name}"
+        reason = f"It was queued in {holder.name} for {span(waited)} and ended without getting a runner"
         return Stranding(StrandingState.ENDED, reason)
 
     def queued(self) -> Stranding:
         holder, queued_at = self.holder, self.position.queued_at
         waited = self.now - queued_at
         if waited > LONGEST_QUEUE or queued_at < (holder.kept_up or 0.0):
-            return Stranding(StrandingState.GHOST, f"GitHub lists it as queued, but {holder.name} was not assigned it")
+            return Stranding(StrandingState.GHOST, f"GitHub shows it as queued but hasn't assigned it to {holder.name}")
         if holder.serves and holder.failed and waited >= self.queue_age:
-            reason = f"it has been queued for {span(self.now - self.job.created_at)}, and {holder.name} has failed"
+            reason = f"It has been queued for {span(self.now - self.job.created_at)}, and {holder.name} has failed"
             return Stranding(StrandingState.PROBABLY, reason)
         if holder.serves or holder.closed_at is None or not self._before_close():
             return _NO
@@ -228,7 +228,7 @@ class _Case:
         if not self._stopped(closed_at):
             return _UNDECIDED
         when = "before" if self.job.created_at <= closed_at else "just after"
-        reason = f"it was queued {when} {self.holder.name} was closed at {clock(closed_at)}"
+        reason = f"It was queued {when} {self.holder.name} was closed at {clock(closed_at)}"
         possible = [other for other in self.others if not self._excluded(other)]
         if self.position.known or self._wanted_by_holder(closed_at) or (self.others and not possible):
             return Stranding(StrandingState.YES, reason)

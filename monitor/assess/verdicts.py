@@ -258,11 +258,11 @@ class Judge:
         )
 
     def _status_page(self) -> tuple[str, ...]:
-        """Return why the status page could not be read lately; () if it was, or is not configured."""
+        """Return why the status page could not be read recently; () if it was, or is not configured."""
         status = self._view.snapshot.status
         if status is None or (self._view.status is not None and status.signal.answer is not Answer.UNKNOWN):
             return ()
-        why = status.signal.detail or f"last read {span(self._view.now - status.at)} ago"
+        why = status.signal.detail or f"last checked {span(self._view.now - status.at)} ago"
         return (f"status page: {why}",)
 
     def _cluster(self, cluster: ClusterView) -> None:

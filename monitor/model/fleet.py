@@ -43,10 +43,10 @@ class Window:
         """
         match = re.match(PATTERN, text.strip())
         if match is None:
-            raise ValueError(f"expected hours in UTC such as 02:00-05:00 or Mon-Fri 09:00-16:00, found {text!r}")
+            raise ValueError(f"expected a UTC time range such as 02:00-05:00 or Mon-Fri 09:00-16:00, found {text!r}")
         begin, end = _time(match["begin"]), _time(match["end"])
         if begin == end:
-            raise ValueError(f"{text!r} begins when it ends; leave the window out for any time")
+            raise ValueError(f"{text!r} has the same start and end time; omit the window to allow any time")
         return cls(_days(match["days"]), begin, end)
 
     @property
@@ -71,7 +71,7 @@ def within(text: str, now: float) -> bool:
 def _time(text: str) -> int:
     hours, minutes = map(int, text.split(":"))
     if minutes > 59 or hours * 60 + minutes > 24 * 60:
-        raise ValueError(f"there is no time of day {text}")
+        raise ValueError(f"invalid time of day {text}")
     return hours * 3600 + minutes * 60
 
 
@@ -90,7 +90,7 @@ def _day(name: str) -> int:
     try:
         return DAYS.index(name.capitalize())
     except ValueError:
-        raise ValueError(f"there is no day {name!r}; expected {', '.join(DAYS)}") from None
+        raise ValueError(f"invalid day {name!r}; expected one of {', '.join(DAYS)}") from None
 
 
 class Mode(StrEnum):
@@ -197,7 +197,7 @@ class GateRef:
             case GateStrategy.RUNNER_GROUP_ACCESS:
                 return f"runner group {self.group}"
             case GateStrategy.SCALE_SET_GROUP:
-                return f"scale set {self.scale_set} of runner group {self.group}"
+                return f"scale set {self.scale_set} in runner group {self.group}"
             case GateStrategy.RUNS_ON_VARIABLE:
                 return f"variable {self.variable} (for {self.scale_set})"
 
@@ -346,7 +346,7 @@ class Pool:
         """Its last resort in words, with the cost; empty if it has none."""
         if self.last_resort is None:
             return ""
-        cost = self.last_resort_cost or "GitHub may bill each minute"
+        cost = self.last_resort_cost or "per-minute charges may apply"
         return f"GitHub-hosted runners ({self.last_resort.scale_set}, {cost})"
 
     def called(self, cluster: str) -> str:

@@ -257,8 +257,11 @@ class RateBudget:
         """Who has used this hour's requests, as text."""
         used = self.limit - self.remaining
         if self.own is None:
-            return f"{used} of {self.limit} requests were used"
-        return f"this process sent {self.own} of {self.limit} requests, others with its credentials {used - self.own}"
+            return f"{used} of {self.limit} requests used"
+        return (
+            f"{used} of {self.limit} requests used: {self.own} by this process, {used - self.own} by other clients "
+            "with the same credentials"
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -178,7 +178,7 @@ class Fault:
 
 @dataclass(frozen=True, slots=True)
 class MemberRecord:
-    """What the daemon knows about a member, and one look at its cluster can't show.
+    """What the daemon knows about a member, and a single poll of its cluster can't show.
 
     Attributes:
         parked: the daemon has moved its scale set to a runner group that serves no job. ARC does not notice.
@@ -241,7 +241,7 @@ class RunnerTrace:
 
     Attributes:
         exists: whether the EphemeralRunner exists.
-        node, image: empty if not known.
+        node, image: empty if unknown.
         end: why it does not run any more, such as ``OOMKilled``; empty if it runs or nothing is recorded.
         events: warnings that Kubernetes recorded about the pod in the last hour, oldest first.
     """
@@ -297,7 +297,7 @@ class JobPlace:
     Attributes:
         sentence: the answer in one sentence.
         facts: details, one line each.
-        following: what happens next without anybody's help.
+        following: what happens next without intervention.
         step: the one thing to do: a command, or a sentence, which may introduce a command; () if there is nothing.
         stuck: whether no observation gives a reason to expect that it goes on by itself soon.
         options: the scale sets that could take it, and why others can't.

@@ -87,7 +87,7 @@ class RescuedRun:
         """Return the run as left to the operator, with the command that finishes the rescue."""
         cancelled = self.ended or self.stage in {RescueStage.CANCELLED, RescueStage.RERUNNING}
         line = free_line(self.place or self.repository, self.id, cancelled=cancelled)
-        return replace(self, stage=RescueStage.LEFT, result=f"{why}; then: {line}")
+        return replace(self, stage=RescueStage.LEFT, result=f"{why} To finish: {line}")
 
 
 _DETAILS = ("attempt", "jobs", "members", "ended", "singly", "examined", "sent")

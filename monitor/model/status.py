@@ -167,7 +167,7 @@ class Takeover:
     @property
     def sentence(self) -> str:
         """Return the whole answer."""
-        return " ".join(filter(None, (f"If {self.fails} fails now: {self.what}.", self.remedy)))
+        return " ".join(filter(None, (f"If {self.fails} fails now, {self.what}.", self.remedy)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -228,5 +228,5 @@ class Status:
     @property
     def config_differs(self) -> tuple[str, ...]:
         """Signs that the replicas have different configurations, each in a few words."""
-        waiting = (f"switch {switch} waits for pool {name}" for name, switch in self.unconfigured.items())
+        waiting = (f"switch {switch} is waiting for pool {name}" for name, switch in self.unconfigured.items())
         return (*waiting, *self.snapshot.observer.config.differs)

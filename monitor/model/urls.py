@@ -69,17 +69,17 @@ class GitHubUrl:
         """
         parts = urlsplit(url.strip())
         if parts.scheme not in {"http", "https"} or not parts.hostname:
-            raise ValueError(f"{url!r} is not a URL such as https://github.com/my-org")
+            raise ValueError(f"{url!r} is not a valid URL; expected one like https://github.com/my-org")
         names = [name for name in parts.path.split("/") if name]
         host = parts.hostname.lower()
         hosted = _is_hosted(host)
         rest = names[2:] if not hosted and names[:2] == ["api", "v3"] else names
         api = rest is not names or (host.startswith("api.") and _is_hosted(host.removeprefix("api.")))
         if api or (rest[:1] in (["orgs"], ["organizations"]) and len(rest) > 1):
-            organization = rest[1] if len(rest) > 1 else "ORGANISATION"
+            organization = rest[1] if len(rest) > 1 else "ORGANIZATION"
             place = f"{parts.scheme}://{parts.netloc.removeprefix('api.') if api else parts.netloc}/{organization}"
-            what = "the REST API" if api else "a page"
-            raise ValueError(f"{url!r} is the address of {what}; the organisation's own is {place}")
+            what = "the REST API" if api else "a web page"
+            raise ValueError(f"{url!r} points to {what}; use the organization URL {place}")
         api_host = parts.netloc.removeprefix("www.") if hosted else parts.netloc
         api_url = f"{parts.scheme}://api.{api_host}" if hosted else f"{parts.scheme}://{parts.netloc}/api/v3"
         match names:
@@ -89,7 +89,7 @@ class GitHubUrl:
                 return cls(url, host, api_url, Scope.ORGANIZATION, owner, "", hosted)
             case [owner, repository]:
                 return cls(url, host, api_url, Scope.REPOSITORY, owner, repository.removesuffix(".git"), hosted)
-        raise ValueError(f"{url!r} names no organisation, repository or enterprise")
+        raise ValueError(f"{url!r} is not an organization, repository or enterprise URL")
 
     def covers(self, repository: str) -> bool:
         """Return whether a repository, given by its full name, may belong to it; an enterprise may own any."""

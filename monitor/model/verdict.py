@@ -264,7 +264,7 @@ class UnmanagedScaleSet(NamedTuple):
     well: bool
 
     def __str__(self) -> str:
-        return f"{self.name} in {self.cluster or 'a cluster that is not watched'}"
+        return f"{self.name} in {self.cluster or 'an unmonitored cluster'}"
 
 
 @dataclass(frozen=True, slots=True)

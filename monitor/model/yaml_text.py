@@ -38,14 +38,14 @@ _MARKS = r"\u2010-\u2015\u2022\u2212"
 _ODD_IN_VALUE = re.compile(rf"[\t{_BLANKS}]|^[{_QUOTES}{_MARKS}]|[{_QUOTES}]$")
 _ODD_IN_LINE = re.compile(rf"^ *\t|[{_BLANKS}\uff0c\uff1a]|^ *[{_MARKS}]|(?<![^\s\[{{:,])[{_QUOTES}]")
 _MISTAKES = (
-    (re.compile(r"^ *-[^\s-]"), "a space is missing after the '-' of a list item"),
-    (re.compile(r"^ *[\w-]+ *=(?!=)"), "found '=' after a key; write 'key: value'"),
+    (re.compile(r"^ *-[^\s-]"), "missing space after the '-' of a list item"),
+    (re.compile(r"^ *[\w-]+ *=(?!=)"), "found '=' after a key; use 'key: value'"),
 )
 """Lines that YAML takes for text, so that it complains about a later one."""
 _LINE_BREAK = re.compile(r"\r\n|[\r\n\x85\u2028\u2029]")
 
 
-ESCAPE: Final = "in double quotes a backslash begins an escape, such as \\t for a tab; write single quotes"
+ESCAPE: Final = "a backslash in double quotes starts an escape sequence, such as \\t for a tab; use single quotes"
 
 
 class YamlError(ValueError):
@@ -74,11 +74,11 @@ def _checked(construct: Callable[[Any, yaml.Node], object], kind: str) -> Callab
     def checked(loader: Any, node: yaml.Node) -> object:
         place = node.start_mark.line + 1, node.start_mark.column + 1
         if len(loader.construct_scalar(node)) > MAX_DIGITS:
-            raise YamlError(*place, f"not valid YAML: a {kind} of more than {MAX_DIGITS:,} characters; quote it")
+            raise YamlError(*place, f"invalid YAML: {kind} is longer than {MAX_DIGITS:,} characters; quote it")
         try:
             return construct(loader, node)
         except Exception:  # noqa: BLE001 - whichever error the invalid text causes first
-            raise YamlError(*place, f"not valid YAML: no such {kind}") from None
+            raise YamlError(*place, f"invalid YAML: not a valid {kind}") from None
 
     return checked
 
@@ -95,14 +95,14 @@ def decode(content: str | bytes) -> str:
         YamlError: the file is too long, or has another encoding.
     """
     if len(content) > MAX_BYTES:
-        raise YamlError(1, 1, f"longer than {MAX_BYTES >> 20} MiB")
+        raise YamlError(1, 1, f"file is larger than {MAX_BYTES >> 20} MiB")
     if isinstance(content, str):
         return content
     try:
         return decoded(content)
     except UnicodeDecodeError as error:
         line = content.count(b"\n", 0, error.start) + 1
-        raise YamlError(line, 1, f"not {error.encoding.upper()} text; save the file as UTF-8") from None
+        raise YamlError(line, 1, f"file is not valid {error.encoding.upper()}; save it as UTF-8") from None
 
 
 def load(content: str | bytes) -> Any:
@@ -177,12 +177,12 @@ class _Limits:
                 self._close()
             elif isinstance(event, yaml.AliasEvent):
                 if event.anchor in {each.anchor for each in self.around}:
-                    raise _at(event, f"the alias '*{event.anchor}' refers to a value that contains it")
+                    raise _at(event, f"alias '*{event.anchor}' refers to itself")
                 values, levels = self.anchors.get(event.anchor or "", (1, 0))
                 self.values += values
                 self._reach(event, levels)
             if self.values > MAX_VALUES:
-                raise _at(event, f"more than {MAX_VALUES:,} values, with aliases expanded")
+                raise _at(event, f"more than {MAX_VALUES:,} values after expanding aliases")
 
     def _reach(self, event: yaml.Event, levels: int) -> None:
         """Check a depth of ``levels`` below the current position."""
@@ -209,10 +209,10 @@ def odd_character(value: str) -> str:
 def _named(odd: re.Match[str]) -> str:
     character = odd[0][-1]
     if character == "\t":
-        return "a tab; write spaces"
+        return "a tab; use spaces"
     name = unicodedata.name(character).lower()
-    write = "a plain hyphen, '-'" if re.match(f"[{_MARKS}]", character) else "a plain one"
-    return f"{'an' if name[0] in 'aeiou' else 'a'} {name} (U+{ord(character):04X}); write {write}"
+    write = "a plain hyphen, '-'" if re.match(f"[{_MARKS}]", character) else "the ASCII equivalent"
+    return f"{'an' if name[0] in 'aeiou' else 'a'} {name} (U+{ord(character):04X}); use {write}"
 
 
 def _at(event: yaml.Event, message: str) -> YamlError:
@@ -225,15 +225,15 @@ def _explained(error: yaml.YAMLError, text: str) -> YamlError:
     if isinstance(error, yaml.reader.ReaderError):
         before = text[: error.position]
         column = len(before) - (before.rfind("\n") + 1) + 1
-        return YamlError(before.count("\n") + 1, column, f"not valid YAML: {error.reason}")
+        return YamlError(before.count("\n") + 1, column, f"invalid YAML: {error.reason}")
     if not isinstance(error, yaml.MarkedYAMLError) or not (mark := error.problem_mark or error.context_mark):
-        return YamlError(1, 1, "not valid YAML")
+        return YamlError(1, 1, "invalid YAML")
     if error.problem == "but found another document":
-        return YamlError(mark.line + 1, mark.column + 1, "a second YAML document; expected one")
+        return YamlError(mark.line + 1, mark.column + 1, "found a second YAML document; expected only one")
     if (mistake := _mistyped(error, mark, text)) is not None:
         return mistake
     what = ", ".join(part for part in (error.context, error.problem) if part)
-    return YamlError(mark.line + 1, mark.column + 1, f"not valid YAML: {what}")
+    return YamlError(mark.line + 1, mark.column + 1, f"invalid YAML: {what}")
 
 
 def _mistyped(error: yaml.MarkedYAMLError, mark: yaml.Mark, text: str) -> YamlError | None:
@@ -243,14 +243,14 @@ def _mistyped(error: yaml.MarkedYAMLError, mark: yaml.Mark, text: str) -> YamlEr
     first = max(0, min(mark.line, begin.line) - 1)
     for number, line in enumerate(lines[first : mark.line + 1], first + 1):
         if odd := _ODD_IN_LINE.search(line.partition(" #")[0]):
-            return YamlError(number, odd.end(), f"not valid YAML: {_named(odd)}")
+            return YamlError(number, odd.end(), f"invalid YAML: found {_named(odd)}")
         for mistake, message in _MISTAKES:
             if mistake.match(line):
-                return YamlError(number, 1, f"not valid YAML: {message}")
+                return YamlError(number, 1, f"invalid YAML: {message}")
     if "quoted scalar" in str(error.context):
         column = lines[begin.line].find("\\", begin.column) + 1
         if column and lines[begin.line][begin.column] == '"':
-            return YamlError(begin.line + 1, column, f"not valid YAML: {ESCAPE}")
+            return YamlError(begin.line + 1, column, f"invalid YAML: {ESCAPE}")
     if text.startswith("```"):
-        return YamlError(1, 1, "a Markdown fence; copy the lines between the two fences")
+        return YamlError(1, 1, "found a Markdown code fence; remove the ``` lines")
     return None

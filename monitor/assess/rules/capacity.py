@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from monitor.assess.evidence import overdue, stalled
+from monitor.assess.evidence import as_sentence, overdue, stalled
 from monitor.assess.rule import EXPLAIN_JOB, Rule
 from monitor.assess.view import View
 from monitor.model.fleet import Serve
@@ -16,12 +16,13 @@ def _all_busy(view: View) -> Iterator[Finding]:
     for member in view.members:
         if not view.flows[member.name].at_limit or (waiting := overdue(view, member)) is None:
             continue
-        busy = f"all {member.memory.max_runners} runners that {member.name} may have are busy"
+        limit = member.memory.max_runners
+        busy = f"all runners in {member.name} are busy (maxRunners: {limit})"
         others = [one.member.cluster for one in view.pools[member.pool.name] if not one.expected and one.fence is None]
-        more = f"; {others[0]} could be opened beside it" if others else ""
+        more = f", or overflow to {others[0]}" if others else ""
         yield ALL_BUSY.finding(
             member.name,
-            f"Jobs wait because {busy}: {waiting.text}. Raise maxRunners{more}.",
+            f"{as_sentence(busy)} {as_sentence(waiting.text)} Raise maxRunners{more}.",
             (member.cluster_fact(busy) if member.readable else member.github_fact(busy), waiting),
             health=Health.HEALTHY,
             names=member.names,
@@ -31,9 +32,9 @@ def _all_busy(view: View) -> Iterator[Finding]:
 ALL_BUSY = Rule(
     code="AllBusy",
     catalogue=("D13",),
-    title="Every runner is busy, and jobs wait too long",
-    looks_for="as many busy runners as maxRunners allows, and a job that has waited for longer than queue_age",
-    evidence_against="a free runner, or no job that waits too long",
+    title="All runners are busy",
+    looks_for="a scale set with all runners busy at maxRunners, and a job queued for longer than queue_age",
+    evidence_against="a runner becomes free, or queue time returns to normal",
     reaction=Reaction.ALERT,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -41,7 +42,7 @@ ALL_BUSY = Rule(
     hints=(
         EXPLAIN_JOB,
         "kubectl --context {context} -n {namespace} get autoscalingrunnersets",
-        "Raise maxRunners in the values of the scale set's chart, as far as its nodes have room.",
+        "If the nodes have spare capacity, raise maxRunners in the scale set's Helm values.",
         "To use a standby whenever the pool is full, set overflow: on-load for {pool}.",
     ),
     sources=("ARC#4004",),
@@ -52,13 +53,16 @@ ALL_BUSY = Rule(
 
 
 _STRANDED = "arc-monitor stranded {pool}"
-_RAISE = "To let it run jobs again, raise maxRunners where it is set: in the values of its Helm release, or in Git."
-_MOVE = ("To drain it, move the pool instead:", "arc-monitor switchover {pool} --to {target} --dry-run")
-_DRAIN = ("To drain it, shut its gate instead:", "arc-monitor drain {member} --reason 'maxRunners is 0' --dry-run")
+_RAISE = "To run jobs there again, raise maxRunners in the scale set's Helm values or in Git."
+_MOVE = ("To drain the cluster, switch the pool over instead:", "arc-monitor switchover {pool} --to {target} --dry-run")
+_DRAIN = (
+    "To drain the scale set, close its gate instead:",
+    "arc-monitor drain {member} --reason 'maxRunners is 0' --dry-run",
+)
 
 
 def _max_runners_zero(view: View) -> Iterator[Finding]:
-    """Report that a scale set with maxRunners 0 still gets jobs, because its gate was not shut."""
+    """Report that a scale set with maxRunners 0 still gets jobs, because its gate was not closed."""
     for member in view.members:
         own = member.scale_set
         if own is None or own.max_runners != 0 or (waits := stalled(view, member)) is None:
@@ -67,8 +71,8 @@ def _max_runners_zero(view: View) -> Iterator[Finding]:
         leave = _MOVE if member.pool.policy.serve is Serve.ONE else _DRAIN
         yield MAX_RUNNERS_ZERO.finding(
             member.name,
-            f"{member.name} takes jobs but may start no runner for them, because its maxRunners is 0: {waits.text}.",
-            (member.cluster_fact(f"maxRunners of {own.name} is 0"), waits),
+            f"{member.name} is accepting jobs but can't run them because maxRunners is 0. {as_sentence(waits.text)}",
+            (member.cluster_fact(f"{own.name} has maxRunners set to 0"), waits),
             health=Health.DEGRADED,
             names=member.names | ({"target": others[0]} if others else {}),
             since=view.flows[member.name].since,
@@ -79,10 +83,9 @@ def _max_runners_zero(view: View) -> Iterator[Finding]:
 MAX_RUNNERS_ZERO = Rule(
     code="MaxRunnersZero",
     catalogue=("D9",),
-    title="A member takes jobs but may start no runner",
-    looks_for="an open gate, maxRunners 0, and jobs that wait while none has started in the runner group for a serving "
-    "window",
-    evidence_against="a maxRunners above 0, a job that starts, or no job that waits",
+    title="Jobs can't start because maxRunners is 0",
+    looks_for="an open scale set with maxRunners set to 0, queued jobs, and no recent job start in its runner group",
+    evidence_against="maxRunners is raised, a job starts, or the queue is empty",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -103,19 +106,16 @@ def _runners_unbounded(view: View) -> Iterator[Finding]:
         found = next((one for one in member.troubles if one.reason == NO_ROOM), None)
         if found is None:
             continue
-        runners = count(found.count, "runner")
+        runners = count(found.count, "unschedulable runner")
+        example = f" ({'for example ' if found.count > 1 else ''}{found.examples[0]})" if found.examples else ""
         sentence = (
-            f"{member.name} has no maxRunners and {runners} that no node has room for: it takes every job that is "
-            "offered, and GitHub gives none of them to another cluster any more."
+            f"{member.name} has {runners} and no maxRunners limit. It keeps accepting jobs, and GitHub won't reassign "
+            "them to another cluster."
         )
         yield RUNNERS_UNBOUNDED.finding(
             member.name,
             sentence,
-            (
-                member.cluster_fact(
-                    f"{runners} Unschedulable, {found.examples[0] if found.examples else 'one'}: {found.message}"
-                ),
-            ),
+            (member.cluster_fact(f"{runners}{example}: {found.message}"),),
             health=Health.HEALTHY,
             names=member.names | ({"runner": found.examples[0]} if found.examples else {}),
             since=found.since,
@@ -125,9 +125,9 @@ def _runners_unbounded(view: View) -> Iterator[Finding]:
 RUNNERS_UNBOUNDED = Rule(
     code="RunnersUnbounded",
     catalogue=("D15",),
-    title="No limit on runners, and no room for them",
-    looks_for="an AutoscalingRunnerSet without maxRunners whose runners wait for a node",
-    evidence_against="a maxRunners that fits the nodes, or room for the runners",
+    title="Runners are unschedulable and maxRunners is not set",
+    looks_for="an AutoscalingRunnerSet that has unschedulable runner pods and no maxRunners",
+    evidence_against="maxRunners is set, or the runner pods are scheduled",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
@@ -135,8 +135,8 @@ RUNNERS_UNBOUNDED = Rule(
     hints=(
         "kubectl --context {context} -n {namespace} describe pod {runner}",
         (
-            "Set maxRunners in the scale set's values to what the nodes can run at a time; further jobs are then "
-            "offered elsewhere."
+            "Set maxRunners in the scale set's Helm values to match the node capacity. GitHub can then send excess "
+            "jobs to other clusters."
         ),
     ),
     sources=("pytorch/ci-infra#496", "ARC#4004"),
@@ -167,24 +167,28 @@ def _uneven_load(view: View) -> Iterator[Finding]:
         if total < ENOUGH or share < UNEVEN:
             continue
         sentence = (
-            f"{share:.0%} of {pool}'s {total} runners run in {busiest.member.cluster}. GitHub decides which cluster "
-            "gets a job, which can't be configured; all members are healthy."
+            f"{share:.0%} of the {total} {pool} runners are in {busiest.member.cluster}, although all clusters are "
+            "healthy. GitHub decides which cluster gets each job, and this can't be configured."
         )
-        evidence = tuple(member.cluster_fact(f"{member.name} runs {running[member.name]}") for member in members)
+        evidence = tuple(
+            member.cluster_fact(f"{member.name} has {count(running[member.name], 'running runner')}")
+            for member in members
+        )
         yield UNEVEN_LOAD.finding(pool, sentence, evidence, health=Health.HEALTHY, names={"pool": pool})
 
 
 UNEVEN_LOAD = Rule(
     code="UnevenLoad",
     catalogue=("D13",),
-    title="Nearly all jobs run in one cluster",
-    looks_for="two or more healthy open members, 20 runners or more, and 95 % of them in one",
-    evidence_against="a smaller share, or a member that is not healthy",
+    title="Nearly all jobs are running in one cluster",
+    looks_for="a pool with two or more healthy active clusters and at least 20 runners, with 95% of them in one "
+    "cluster",
+    evidence_against="the load evens out, or one of the clusters becomes unhealthy",
     reaction=Reaction.NONE,
     severity=Severity.INFO,
     kind=SubjectKind.POOL,
     find=_uneven_load,
-    hints=("Set maxRunners in every cluster: a scale set without a limit takes every job that is offered.",),
+    hints=("Set maxRunners in every cluster. A scale set without a limit accepts every job it is offered.",),
     sources=(
         "ARC#4004",
         "ARC#4515",

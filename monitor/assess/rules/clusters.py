@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from monitor.assess.checks import controller, replicas
+from monitor.assess.evidence import as_sentence
 from monitor.assess.outages import darkness, overload, signs_of_life, still_online
 from monitor.assess.rule import CONTROLLER_LOG, RESTART_CONTROLLER, Rule
 from monitor.assess.view import ClusterView, View
@@ -10,6 +11,13 @@ from monitor.model.kubernetes import Controller
 from monitor.model.signal import Answer, Path, UnknownCause
 from monitor.model.text import name_list, span
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind, Trait
+
+
+def _api_outage(cluster: ClusterView, since: float) -> str:
+    """Return a clause that says how long a cluster's API has been failing, with the last error."""
+    state = "unreachable" if cluster.signal.answer is Answer.UNREACHABLE else "failing"
+    detail = f" ({cluster.signal.detail})" if cluster.signal.detail else ""
+    return f"the Kubernetes API has been {state} for {span(cluster.at - since)}{detail}"
 
 
 def _region_dark(view: View) -> Iterator[Finding]:
@@ -20,8 +28,10 @@ def _region_dark(view: View) -> Iterator[Finding]:
         if not confirmed:
             continue
         since = cluster.memory.dark.since if cluster.memory.dark else cluster.at
-        silent = f"its API has not answered for {span(cluster.at - since)} ({cluster.signal.detail or 'no answer'})"
-        sentence = f"Cluster {name} in region {cluster.region} is down: {silent}, and {confirmed[0].text}."
+        silent = _api_outage(cluster, since)
+        sentence = (
+            f"Cluster {name} (region {cluster.region}) is down. {as_sentence(silent)} {as_sentence(confirmed[0].text)}"
+        )
         evidence = (Evidence(cluster.at, Path.KUBERNETES, silent), *confirmed)
         yield REGION_DARK.finding(
             name, sentence, evidence, health=Health.FAILED, names=cluster.names, since=since, impact=True
@@ -31,19 +41,18 @@ def _region_dark(view: View) -> Iterator[Finding]:
 REGION_DARK = Rule(
     code="RegionDark",
     catalogue=("F1",),
-    title="A cluster is down",
-    looks_for="an API that does not answer at two polls or more, or only with errors, together with confirmation by "
-    "GitHub: runners of its group that were online went offline and none is left; or, where none was online "
-    "since, jobs that wait while none has started in its group for a serving window, or that are assigned to its "
-    "scale set while no runner of it is registered",
-    evidence_against="a job that starts in one of its runner groups, or an API that answers",
+    title="Cluster is down",
+    looks_for="a Kubernetes API that fails two or more polls in a row, with the outage confirmed by GitHub. The "
+    "usual confirmation is that all of the cluster's runners went offline. If none were online, queued jobs that "
+    "don't start also count, as do jobs assigned to a scale set with no registered runners",
+    evidence_against="the Kubernetes API responds, or a job starts in one of the cluster's runner groups",
     reaction=Reaction.SWITCH_CLUSTER,
     severity=Severity.PAGE,
     kind=SubjectKind.CLUSTER,
     find=_region_dark,
     hints=(
         "kubectl --context {context} get --raw /readyz",
-        "Keep it shut when it comes back. This command shows how to fail back:",
+        "After a failover, the cluster stays disabled until you fail back. To see how, run:",
         "arc-monitor explain {cluster}",
     ),
     sources=(
@@ -69,15 +78,17 @@ def _control_plane_overloaded(view: View) -> Iterator[Finding]:
         if not reported:
             continue
         since = cluster.memory.dark.since if cluster.memory.dark else cluster.at
-        silent = f"its API has given no valid answer for {span(cluster.at - since)} ({cluster.signal.detail or 'none'})"
+        silent = _api_outage(cluster, since)
         slowly = bool(signs_of_life(view, cluster))
         alive = slowly or any(still_online(member) for member in view.by_cluster.get(name, ()))
-        state = "has running runners but starts none" if alive else "starts no runner and has none left"
-        state = "starts jobs too slowly" if slowly else state
-        sentence = (
-            f"Cluster {name} {state}: {silent}, {reported[0].text}, and {reported[1].text}; its "
-            "control plane may be overloaded."
-        )
+        if slowly:
+            impact = f"Jobs are starting slowly in {name}"
+        elif alive:
+            impact = f"New runners aren't starting in {name}"
+        else:
+            impact = f"No runners are left in {name} and none are starting"
+        facts = " ".join(map(as_sentence, (silent, reported[0].text, reported[1].text)))
+        sentence = f"{impact}. The control plane may be overloaded. {facts}"
         evidence = (Evidence(cluster.at, Path.KUBERNETES, silent), *reported)
         yield CONTROL_PLANE_OVERLOADED.finding(
             name,
@@ -94,13 +105,12 @@ def _control_plane_overloaded(view: View) -> Iterator[Finding]:
 CONTROL_PLANE_OVERLOADED = Rule(
     code="ControlPlaneOverloaded",
     catalogue=("D12",),
-    title="A cluster's control plane does not answer, and its runners keep running",
-    looks_for="an API that does not answer at two polls or more, or only with errors, and jobs that wait while none "
-    "has started in the runner group for a serving window, or too few start, although runners of that cluster are "
-    "still online, or were for a while and ended with their jobs; while one is online an operator decides, unless "
-    "another member starts jobs",
-    evidence_against="an API that answers, a job that starts; or, if the cluster has failed, runners that go offline "
-    "(RegionDark)",
+    title="Control plane is not responding",
+    looks_for="a Kubernetes API that fails two or more polls in a row while queued jobs start slowly or not at all. "
+    "Unlike in a full outage, the cluster's runners stay online or finish their jobs normally. While any runner is "
+    "online, failover needs approval unless jobs are starting in another cluster",
+    evidence_against="the Kubernetes API responds, jobs start normally, or the runners go offline (reported as "
+    "RegionDark)",
     reaction=Reaction.SWITCH_CLUSTER,
     severity=Severity.PAGE,
     kind=SubjectKind.CLUSTER,
@@ -108,7 +118,7 @@ CONTROL_PLANE_OVERLOADED = Rule(
     hints=(
         "kubectl --context {context} get --raw '/readyz?verbose'",
         "kubectl --context {context} get --raw /metrics | grep apiserver_flowcontrol_rejected_requests_total",
-        "On a control plane node, check disk and memory of etcd and kube-apiserver.",
+        "On a control plane node, check disk and memory usage for etcd and kube-apiserver.",
         "arc-monitor explain {cluster}",
     ),
     sources=("KBVE/kbve#13234",),
@@ -124,18 +134,16 @@ def _cluster_unreachable(view: View) -> Iterator[Finding]:
         if not cluster.silent or darkness(view, cluster) or overload(view, cluster):
             continue
         since = cluster.memory.dark.since if cluster.memory.dark else cluster.at
-        text = f"its API gives no valid answer ({cluster.signal.detail or cluster.signal.answer.value})"
+        error = cluster.signal.detail or cluster.signal.answer.value
+        text = f"requests to the Kubernetes API are failing ({error})"
         # A start is dated by the poll that sees it, so one from before the cluster went silent may look later.
         life = tuple(fact for fact in signs_of_life(view, cluster) if fact.at > since + view.fleet.timing.poll)
         if life:
             ago = span(max(0.0, view.now - max(fact.at for fact in life)))
-            why = (
-                f"but jobs keep starting in its runner groups (the last {ago} ago): the fault lies between the daemon "
-                "and the cluster"
-            )
+            outlook = f"A job started there {ago} ago, so the cluster itself may be fine."
         else:
-            why = "and GitHub does not show yet whether it works"
-        sentence = f"Cluster {name}: {text}, {why}. That alone is no reason to move its jobs."
+            outlook = "GitHub hasn't confirmed an outage."
+        sentence = f"Can't reach cluster {name} ({error}). {outlook} This alone won't trigger a failover."
         evidence = (Evidence(cluster.at, Path.KUBERNETES, text), *life)
         yield CLUSTER_UNREACHABLE.finding(
             name, sentence, evidence, health=Health.BLIND, names=cluster.names, since=since
@@ -145,18 +153,17 @@ def _cluster_unreachable(view: View) -> Iterator[Finding]:
 CLUSTER_UNREACHABLE = Rule(
     code="ClusterUnreachable",
     catalogue=("F2",),
-    title="The daemon can't reach a cluster",
-    looks_for="an API that refuses the connection, times out or answers only with errors, without confirmation by "
-    "GitHub",
-    evidence_against="an API that answers; or, if the cluster has failed, its runners offline or jobs that wait and "
-    "never start",
+    title="Cluster is unreachable",
+    looks_for="a Kubernetes API that refuses connections, times out or returns only errors, with no sign of an "
+    "outage on GitHub",
+    evidence_against="the Kubernetes API responds, or GitHub confirms that the cluster is down",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.CLUSTER,
     find=_cluster_unreachable,
     hints=(
         "kubectl --context {context} get --raw /readyz",
-        "Check the network path from arc-monitor to the API: VPN, proxy, firewall, DNS name.",
+        "Check the network path from arc-monitor to the Kubernetes API: VPN, proxy, firewall and DNS.",
         "arc-monitor explain {cluster}",
     ),
     sources=(
@@ -177,9 +184,7 @@ def _cluster_access_denied(view: View) -> Iterator[Finding]:
             yield from _denied_in_part(cluster)
             continue
         text = signal.detail or "401 or 403"
-        sentence = (
-            f"Cluster {name} refuses the daemon's credentials ({text}). This does not say whether the cluster works."
-        )
+        sentence = f"Cluster {name} rejected arc-monitor's credentials ({text}). The cluster itself may be fine."
         evidence = (Evidence(cluster.at, Path.KUBERNETES, text), *signs_of_life(view, cluster))
         yield CLUSTER_ACCESS_DENIED.finding(name, sentence, evidence, health=Health.BLIND, names=cluster.names)
 
@@ -192,7 +197,7 @@ def _denied_in_part(cluster: ClusterView) -> Iterator[Finding]:
         return
     reasons = "; ".join(f"{gap.part}: {gap.reason}" for gap in refused)
     sentence = (
-        f"The daemon may not read everything in cluster {cluster.name} ({reasons}); what it can't read is not judged."
+        f"arc-monitor is missing permissions in cluster {cluster.name} ({reasons}). Checks that need them are skipped."
     )
     evidence = tuple(Evidence(cluster.at, Path.KUBERNETES, f"{gap.part}: {gap.reason}") for gap in refused)
     yield CLUSTER_ACCESS_DENIED.finding(
@@ -203,9 +208,9 @@ def _denied_in_part(cluster: ClusterView) -> Iterator[Finding]:
 CLUSTER_ACCESS_DENIED = Rule(
     code="ClusterAccessDenied",
     catalogue=("F3",),
-    title="A cluster refuses the daemon's credentials",
-    looks_for="401 or 403 from the cluster's API",
-    evidence_against="the API accepts the credentials",
+    title="Cluster access denied",
+    looks_for="a 401 or 403 response from the Kubernetes API",
+    evidence_against="the Kubernetes API accepts the credentials",
     reaction=Reaction.HOLD,
     severity=Severity.TICKET,
     kind=SubjectKind.CLUSTER,
@@ -213,7 +218,7 @@ CLUSTER_ACCESS_DENIED = Rule(
     hints=(
         "kubectl --context {context} auth whoami",
         "kubectl --context {context} auth can-i list autoscalingrunnersets.actions.github.com -A",
-        "Renew the kubeconfig or token, or apply the read-only ClusterRole again.",
+        "Renew the kubeconfig or token, or reapply the read-only ClusterRole.",
     ),
     sources=("VTOrc: break a tie only on positive evidence",),
     runbook="cluster-access-denied",
@@ -230,11 +235,11 @@ def _one_cluster_twice(view: View) -> Iterator[Finding]:
             other = first.setdefault(one.uid, name)
             if other == name:
                 continue
-            text = f"AutoscalingRunnerSet {one.namespace}/{one.name} has uid {one.uid} in {other} and in {name}"
+            text = f"AutoscalingRunnerSet {one.namespace}/{one.name} has the same UID ({one.uid}) in {other} and {name}"
             yield ONE_CLUSTER_TWICE.finding(
                 name,
-                f"Clusters {other} and {name} of the configuration are the same cluster: set clusters.{name}.context, "
-                "or its kubeconfig, to the right one.",
+                f"{other} and {name} point to the same cluster. Fix the context or kubeconfig under clusters.{name} "
+                "in the configuration.",
                 (Evidence(cluster.at, Path.KUBERNETES, text),),
                 health=Health.DEGRADED,
                 names=cluster.names,
@@ -245,17 +250,17 @@ def _one_cluster_twice(view: View) -> Iterator[Finding]:
 ONE_CLUSTER_TWICE = Rule(
     code="OneClusterTwice",
     catalogue=("A1",),
-    title="Two configured clusters are the same cluster",
+    title="Same cluster is configured twice",
     looks_for="an AutoscalingRunnerSet with the same metadata.uid in two clusters",
-    evidence_against="different objects in the two clusters",
+    evidence_against="the two entries point to different clusters",
     reaction=Reaction.HOLD,
     severity=Severity.TICKET,
     kind=SubjectKind.CLUSTER,
     find=_one_cluster_twice,
     hints=(
-        "The contexts of a kubeconfig, and the clusters that they lead to:",
+        "List the kubeconfig's contexts and their clusters:",
         "kubectl config get-contexts",
-        "Uninstall nothing: there is only one installation.",
+        "Don't uninstall anything. There is only one installation.",
     ),
     sources=("Kubernetes: Object Names and IDs",),
     runbook="one-cluster-twice",
@@ -264,15 +269,18 @@ ONE_CLUSTER_TWICE = Rule(
 
 
 _SCALED = (
-    "If it was scaled to 0, a restart starts nothing. Scale it up again:",
+    "If the controller was scaled to 0, scale it back up:",
     "kubectl --context {context} -n {controller_namespace} scale deployment {controller} --replicas=1",
 )
 _REMOVED = (
-    "If its Deployment is gone, install the controller's chart again, in the release of the scale sets:",
+    (
+        "If the Deployment was deleted, reinstall the controller chart at the same version as the scale sets. List "
+        "their versions:"
+    ),
     "kubectl --context {context} get autoscalingrunnersets.actions.github.com -A -L app.kubernetes.io/version",
 )
 _NODE_LOST = (
-    "Whether its pod starts, and whether its node answers; the pods of a lost node are replaced after five minutes:",
+    "Check the controller pod and its node. Kubernetes replaces pods on an unreachable node after five minutes:",
     "kubectl --context {context} get nodes",
     "kubectl --context {context} -n {controller_namespace} get pods -o wide",
 )
@@ -308,22 +316,21 @@ def _controller_hints(cluster: ClusterView, controllers: Sequence[Controller] | 
 
 
 def _lost_nodes(cluster: ClusterView) -> str:
-    """Return as text which nodes of listeners do not answer, if any; the controller's own pods are not read."""
+    """Return a clause that names the unreachable nodes of listeners, if any; the controller's own pods are not read."""
     pods = cluster.observation.listener_pods if cluster.observation else None
     nodes = sorted({pod.node for pod in pods or () if pod.node_lost and pod.node})
     if not nodes:
         return ""
-    few = len(nodes) == 1
-    return f"{'node' if few else 'nodes'} {name_list(nodes)} {'does' if few else 'do'} not answer"
+    return f"node {nodes[0]} is unreachable" if len(nodes) == 1 else f"nodes {name_list(nodes)} are unreachable"
 
 
 def _no_controller(
     cluster: ClusterView, subject: str, text: str, controllers: Sequence[Controller] | None, names: Mapping[str, str]
 ) -> Finding:
-    facts = [text]
-    sentence = f"In cluster {cluster.name} {text}: its listeners still take jobs that can't run there."
-    if lost := _lost_nodes(cluster):
-        facts, sentence = [lost, text], f"In cluster {cluster.name} {lost}, and {text}."
+    lost = _lost_nodes(cluster)
+    facts = [lost, text] if lost else [text]
+    effect = "" if lost else " Listeners are still accepting jobs, but no runners will be created for them."
+    sentence = f"The ARC controller in {cluster.name} is down. {' '.join(map(as_sentence, facts))}{effect}"
     return CONTROLLER_DOWN.finding(
         subject,
         sentence,
@@ -339,9 +346,10 @@ def _no_controller(
 CONTROLLER_DOWN = Rule(
     code="ControllerDown",
     catalogue=("D7",),
-    title="The ARC controller is down",
-    looks_for="a controller Deployment without a ready replica, and no other one for the scale set's namespace",
-    evidence_against="a ready replica",
+    title="ARC controller is down",
+    looks_for="a controller Deployment with no ready replicas, and no other controller watching the scale set's "
+    "namespace",
+    evidence_against="a controller replica is ready",
     reaction=Reaction.SWITCH_CLUSTER,
     severity=Severity.PAGE,
     kind=SubjectKind.CLUSTER,

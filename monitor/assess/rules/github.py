@@ -1,15 +1,16 @@
-"""Rules about GitHub: its own faults, and the daemon's access to it."""
+"""Rules about GitHub: its own problems, and the daemon's access to it."""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
 
 from monitor.assess.conflict import hard_kill, unexplained_conflict_since
+from monitor.assess.evidence import as_sentence
 from monitor.assess.rule import Rule
 from monitor.assess.view import GitHubView, MemberView, View
 from monitor.model.github import ServiceStatus
 from monitor.model.kubernetes import ExitCause
 from monitor.model.signal import Answer, Path, UnknownCause
-from monitor.model.text import count, listed, span
+from monitor.model.text import listed, span
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind
 
 _BELIEVED = 3600.0
@@ -19,21 +20,21 @@ A page that fails during an incident does not mean that the incident is over. Bu
 prevent switches for ever.
 """
 
-_UNANSWERED = "get errors or no answer from GitHub"
+_UNANSWERED = "are getting errors or timeouts from GitHub"
 """One text for errors and timeouts, because both occur in the same outage."""
 
-_NO_SESSION = "are refused a session"
+_NO_SESSION = "can't create a session"
 
 _COMMON = {
     ExitCause.NETWORK: _UNANSWERED,
     ExitCause.GITHUB_ERROR: _UNANSWERED,
-    ExitCause.SESSION_LOST: "lose their session",
-    ExitCause.NO_QUEUE: "get a session without a queue",
+    ExitCause.SESSION_LOST: "keep losing their sessions",
+    ExitCause.NO_QUEUE: "are getting sessions without a message queue",
 }
 
 
 def _github_unwell(view: View) -> Iterator[Finding]:
-    """Report that GitHub has a fault, by its API, its status page, or equal errors of most listeners."""
+    """Report that GitHub has a problem, based on its API, its status page, or identical errors in most listeners."""
     for name in sorted(view.github):
         github = view.github[name]
         api, page, listeners = _api(github), _page(view), _listeners(view, name)
@@ -44,7 +45,9 @@ def _github_unwell(view: View) -> Iterator[Finding]:
         health = Health.FAILED if api or listeners else Health.DEGRADED
         if api and github.signal.answer is Answer.UNKNOWN:
             health = Health.BLIND
-        sentence = f"GitHub has a fault ({evidence[0].text}). No cluster has caused it, and no switch would help."
+        sentence = (
+            f"{as_sentence(evidence[0].text)} This points to GitHub rather than your clusters, so failover won't help."
+        )
         yield GITHUB_UNWELL.finding(
             name,
             sentence,
@@ -60,7 +63,10 @@ def _unlisted(view: View, github: GitHubView) -> Iterator[Finding]:
     period, seen = view.memory.unlisted.get(github.name), github.observation
     if seen is None or period is None or period.last < seen.at or period.lasted < view.thresholds.queue_age:
         return
-    sentence = f"GitHub has failed to list queued jobs for {span(period.lasted)}, so long waits may go unnoticed."
+    sentence = (
+        f"Requests to list queued jobs on GitHub have been failing for {span(period.lasted)}. Long queue times may go "
+        "undetected."
+    )
     yield GITHUB_UNWELL.finding(
         github.name,
         sentence,
@@ -77,8 +83,12 @@ def _api(github: GitHubView) -> tuple[Evidence, ...]:
     signal = github.signal
     failing = signal.answer is Answer.UNKNOWN and signal.cause is UnknownCause.SERVER_ERROR
     if signal.answer in {Answer.BAD, Answer.UNREACHABLE} or failing:
-        what = "its API can't be reached" if signal.answer is Answer.UNREACHABLE else "its API answers with an error"
-        text = what + (f": {signal.detail}" if signal.detail else "")
+        what = (
+            "the GitHub API is unreachable"
+            if signal.answer is Answer.UNREACHABLE
+            else "the GitHub API is returning errors"
+        )
+        text = what + (f" ({signal.detail})" if signal.detail else "")
         return (Evidence(signal.at, Path.GITHUB, text),)
     return ()
 
@@ -91,14 +101,14 @@ def _page(view: View) -> tuple[Evidence, ...]:
     current = view.status is not None and view.status.signal.answer is Answer.OK
     if not current and view.now - status.at > _BELIEVED:
         return ()
-    says, has = ("says", "has") if current else ("last said", "last had")
+    page = "the GitHub status page " + ("reports" if current else "last reported")
     sick = {name: state for name, state in status.components.items() if state is not ServiceStatus.OPERATIONAL}
     if sick:
-        names = listed([f"{name} {sick[name].value}" for name in sorted(sick)])
+        names = listed([f"{sick[name].value.replace('_', ' ')} for {name}" for name in sorted(sick)])
         incidents = f" ({'; '.join(status.incidents)})" if status.incidents else ""
-        return (Evidence(status.at, Path.STATUS, f"its status page {says} {names}{incidents}"),)
+        return (Evidence(status.at, Path.STATUS, f"{page} {names}{incidents}"),)
     if status.incidents and not status.components:
-        return (Evidence(status.at, Path.STATUS, f"its status page {has} {'; '.join(status.incidents)}"),)
+        return (Evidence(status.at, Path.STATUS, f"{page} an incident ({'; '.join(status.incidents)})"),)
     return ()
 
 
@@ -118,7 +128,8 @@ def _listeners(view: View, connection: str) -> tuple[Evidence, ...]:
         if word == _NO_SESSION and not _together(view, found):
             continue
         if len(judged) > 1 and all(2 * len(found.get(cluster, ())) >= judged[cluster] for cluster in judged):
-            text = f"listeners in all {count(len(found), 'cluster')} {word}"
+            clusters = "both clusters" if len(found) == 2 else f"all {len(found)} clusters"
+            text = f"listeners in {clusters} {word}"
             return tuple(found[cluster][0].cluster_fact(text) for cluster in sorted(found))
     return ()
 
@@ -145,20 +156,23 @@ def _trouble(view: View, member: MemberView) -> str:
 GITHUB_UNWELL = Rule(
     code="GitHubUnwell",
     catalogue=("E1", "A5", "B6"),
-    title="GitHub has a fault",
-    looks_for="GitHub's API fails or can't be reached, its status page reports a watched component (or did when it "
-    "could last be read, within the last hour), or half the listeners of every cluster fail in the same way; waiting "
-    "jobs that it fails to list are an alert once one may have waited for queue_age",
-    evidence_against="the API answers, the status page reports no incident, and one cluster's listeners work while "
-    "another's do not",
+    title="GitHub is degraded",
+    looks_for="a failing or unreachable GitHub API, an incident on GitHub's status page, or the same error in half "
+    "the listeners of every cluster. If the status page is unreachable, its last result counts for one hour. Failing "
+    "to list queued jobs for queue_age also raises this finding",
+    evidence_against="the GitHub API responds, the status page shows no incident, and listeners work in at least one "
+    "cluster",
     reaction=Reaction.HOLD,
     severity=Severity.TICKET,
     kind=SubjectKind.GITHUB,
     find=_github_unwell,
     hints=(
-        "Wait. Do not restart every listener: each restart uses GitHub requests, and sessions recover by themselves.",
+        (
+            "Wait for GitHub to recover. Don't restart the listeners: they reconnect automatically, and restarts use "
+            "up your rate limit."
+        ),
         "curl -s https://www.githubstatus.com/api/v2/summary.json",
-        "Afterwards look for waiting jobs and for runners without a job.",
+        "After GitHub recovers, check for stuck jobs and idle runners.",
     ),
     sources=(
         "ARC#3922",
@@ -172,10 +186,10 @@ GITHUB_UNWELL = Rule(
 
 _EXPLAIN = "arc-monitor explain {connection}"
 _ACCESS_HINTS = (
-    "After a 401, renew the token or the App's key: GitHub does not accept it, as it has expired or was revoked.",
+    "A 401 means that the token or GitHub App key has expired or was revoked. Replace it.",
     (
-        "After a 403 or 404, keep it: it is valid, and GitHub's answer says what it lacks. The App needs the "
-        "organisation permission 'Self-hosted runners: read and write', and has to be installed."
+        "A 403 or 404 means that the credentials are valid but lack a permission. Make sure the GitHub App is "
+        "installed and has the organization permission 'Self-hosted runners: read and write'."
     ),
 )
 
@@ -187,7 +201,10 @@ def _github_access_denied(view: View) -> Iterator[Finding]:
         if signal.answer is not Answer.UNKNOWN or signal.cause is not UnknownCause.UNAUTHORISED:
             continue
         text = signal.detail or "401 or 403"
-        sentence = f"GitHub refuses the daemon's credentials for connection {name} ({text}), so no switch is possible."
+        sentence = (
+            f"GitHub rejected arc-monitor's credentials for connection {name} ({text}). Failover is unavailable until "
+            "this is fixed."
+        )
         evidence = (Evidence(signal.at, Path.GITHUB, text),)
         hints = (
             (_EXPLAIN, _ACCESS_HINTS[0] if ": 401" in text else _ACCESS_HINTS[1])
@@ -202,8 +219,8 @@ def _github_access_denied(view: View) -> Iterator[Finding]:
 GITHUB_ACCESS_DENIED = Rule(
     code="GitHubAccessDenied",
     catalogue=("C4", "C5"),
-    title="GitHub refuses the daemon's credentials",
-    looks_for="401 or 403 for the daemon's own token or App",
+    title="GitHub access denied",
+    looks_for="a 401 or 403 response to arc-monitor's token or GitHub App",
     evidence_against="GitHub accepts the credentials",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
@@ -224,7 +241,10 @@ def _github_budget(view: View) -> Iterator[Finding]:
         if not text:
             yield from _running_low(view, github)
             continue
-        sentence = f"GitHub's rate limit for connection {name} is used up ({text}), so GitHub's state is unknown."
+        sentence = (
+            f"The GitHub rate limit for connection {name} is exhausted ({text}). arc-monitor has no data from GitHub "
+            "until it resets."
+        )
         evidence = (Evidence(github.signal.at, Path.GITHUB, text),)
         yield GITHUB_BUDGET.finding(name, sentence, evidence, health=Health.BLIND, names={"connection": name})
 
@@ -235,8 +255,8 @@ def _running_low(view: View, github: GitHubView) -> Iterator[Finding]:
     if budget is not None and budget.remaining < budget.reserve and budget.reset_at > view.now:
         yield GITHUB_BUDGET.finding(
             github.name,
-            f"GitHub's rate limit for connection {github.name} is nearly used up: {budget.used_by}. Runners and queued "
-            "jobs are not read until it resets; switches still work.",
+            f"The GitHub rate limit for connection {github.name} is almost exhausted ({budget.used_by}). Polling of "
+            "runners and queued jobs is paused until it resets. Failover still works.",
             (Evidence(github.signal.at, Path.GITHUB, f"{budget.remaining} of {budget.limit} requests left"),),
             health=Health.HEALTHY,
             names={"connection": github.name},
@@ -253,7 +273,7 @@ def _spent(view: View, github: GitHubView) -> str:
         return ""
     budget = observation.budget
     if budget is not None and budget.remaining <= 0 and budget.reset_at > view.now:
-        return f"0 of {budget.limit} requests left, more in {span(budget.reset_at - view.now)}; {budget.used_by}"
+        return f"resets in {span(budget.reset_at - view.now)}; {budget.used_by}"
     limited = [gap for gap in observation.gaps if gap.cause is UnknownCause.RATE_LIMITED]
     return f"{limited[0].part}: {limited[0].reason}" if limited else ""
 
@@ -261,17 +281,17 @@ def _spent(view: View, github: GitHubView) -> str:
 GITHUB_BUDGET = Rule(
     code="GitHubBudget",
     catalogue=("E7",),
-    title="GitHub's rate limit is used up",
-    looks_for="429, a rate limit 403, or no requests left in the present window",
-    evidence_against="GitHub answers again after the window's reset",
+    title="GitHub rate limit is exhausted",
+    looks_for="a 429 or rate-limit 403 response, or no requests left in the current rate limit window",
+    evidence_against="the rate limit resets",
     reaction=Reaction.HOLD,
     severity=Severity.TICKET,
     kind=SubjectKind.GITHUB,
     find=_github_budget,
     hints=(
         "arc-monitor explain {connection}",
-        "A listener in a crash loop uses 2400 requests an hour and more: resolve session conflicts first.",
-        "Create a GitHub App for arc-monitor alone, so that no other program uses its requests.",
+        "Fix any session conflicts first. A crash-looping listener can use more than 2,400 requests per hour.",
+        "Create a dedicated GitHub App for arc-monitor so that it has its own rate limit.",
     ),
     sources=("cpanato/github_actions_exporter#14",),
     runbook="github-budget",

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Iterator
 
-from monitor.assess.evidence import queued, waiting
+from monitor.assess.evidence import as_sentence, queued, waiting
 from monitor.assess.rule import EXPLAIN_JOB, REINSTALL, REMOVE_IDLE, Rule
 from monitor.assess.runner_facts import bound_in_vain, ended, lost_jobs, tally_of
 from monitor.assess.view import MemberView, View
@@ -20,10 +20,10 @@ def _jobs_bound_in_vain(view: View) -> Iterator[Finding]:
         flow = view.flows[member.name]
         if reported is None or flow.progressing:
             continue
-        alone = "" if flow.backlog else "; no other source confirms it, and this count can be wrong"
+        alone = "" if flow.backlog else " No other source confirms this, and GitHub's count can be stale."
         yield JOBS_BOUND_IN_VAIN.finding(
             member.name,
-            f"GitHub has {reported.text}: jobs for {member.name} wait where no runner can take them{alone}.",
+            f"Jobs are assigned to {member.name}, but it has no runners. According to GitHub, {reported.text}.{alone}",
             (reported,),
             health=Health.DEGRADED,
             names=member.names,
@@ -34,11 +34,11 @@ def _jobs_bound_in_vain(view: View) -> Iterator[Finding]:
 JOBS_BOUND_IN_VAIN = Rule(
     code="JobsBoundInVain",
     catalogue=("D1", "D9", "E5"),
-    title="Jobs are assigned to a scale set without runners",
-    looks_for="the Actions service counts jobs that are assigned to the scale set and not one registered runner, for "
-    "pending_after; a switch needs jobs that wait too long as well, and an operator's approval where ARC has "
-    "room and asks for no runner",
-    evidence_against="a runner that registers, or no assigned jobs; after an incident the count may stay too high",
+    title="Jobs are assigned to a scale set with no runners",
+    looks_for="a scale set that has had assigned jobs but no registered runners for pending_after, according to the "
+    "Actions service. Failover also requires long queue times. It needs approval if ARC is below maxRunners and "
+    "isn't requesting runners. The job count can stay too high after a GitHub incident",
+    evidence_against="a runner registers, or no jobs are assigned",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -48,9 +48,9 @@ JOBS_BOUND_IN_VAIN = Rule(
         "arc-monitor explain {pool}",
         "kubectl --context {context} -n {namespace} get ephemeralrunnersets,ephemeralrunners",
         "kubectl --context {context} -n {listener_namespace} logs {listener} --tail=20 --timestamps",
-        "Jobs that are assigned here are not offered to another cluster. To list them:",
+        "GitHub won't reassign these jobs to another cluster. To list them:",
         "arc-monitor stranded {pool}",
-        "Restarts do not correct a count that stayed too high after an incident (ARC#4397).",
+        "GitHub's job count can stay too high after an incident, and restarts don't reset it (ARC#4397).",
         *REINSTALL,
     ),
     sources=("ARC#3420", "ARC#4397", "ARC#4602", "pytorch/ci-infra#921"),
@@ -74,15 +74,15 @@ def _jobs_not_scaled(view: View) -> Iterator[Finding]:
         if full or (reported.assigned or 0) <= (reported.running or 0):
             continue
         jobs = count(reported.assigned or 0, "job")
-        why = "maxRunners is 0" if own.max_runners == 0 else "it asks for no more runners"
+        why = "maxRunners is 0" if own.max_runners == 0 else "the listener isn't requesting more runners"
         sentence = (
-            f"The listener of {member.name} has {jobs} assigned and {reported.running} running for "
-            f"{span(period.last - since)}, and {why}: the others wait where no runner will take them."
+            f"Jobs have been stuck in {member.name} for {span(period.last - since)} because {why}. The scale set has "
+            f"{jobs} assigned and {reported.running} running."
         )
         yield JOBS_NOT_SCALED.finding(
             member.name,
             sentence,
-            (member.cluster_fact(f"the listener's metrics: {jobs} assigned, {reported.running} running"),),
+            (member.cluster_fact(f"listener metrics show {jobs} assigned and {reported.running} running"),),
             health=Health.DEGRADED,
             names=member.names,
             since=since,
@@ -92,11 +92,10 @@ def _jobs_not_scaled(view: View) -> Iterator[Finding]:
 JOBS_NOT_SCALED = Rule(
     code="JobsNotScaled",
     catalogue=("D9", "E5"),
-    title="A listener has jobs and asks for no runners",
-    looks_for="gha_assigned_jobs above gha_running_jobs for pending_after while the EphemeralRunnerSet asks for no "
-    "more runners than run (needs listener_metrics); a switch needs jobs that wait too long as well, and an "
-    "operator's approval unless maxRunners is 0",
-    evidence_against="runners that are asked for, or no more assigned jobs",
+    title="Listener isn't scaling up for assigned jobs",
+    looks_for="gha_assigned_jobs above gha_running_jobs for pending_after, with no additional runners requested "
+    "(requires listener_metrics). Failover also requires long queue times, and needs approval unless maxRunners is 0",
+    evidence_against="the listener requests runners, or no jobs are assigned",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -108,9 +107,12 @@ JOBS_NOT_SCALED = Rule(
             "-o jsonpath='{{.spec.maxRunners}}'"
         ),
         "kubectl --context {context} -n {listener_namespace} logs {listener} --tail=50 --timestamps",
-        "If the listener's log shows jobs but no number, GitHub's count is wrong: open a ticket with that log.",
+        (
+            "If the listener log shows assigned jobs but no runners are requested, GitHub's job count is wrong. Send "
+            "the log to GitHub Support."
+        ),
         "arc-monitor stranded {pool}",
-        "Restarts do not correct a count that stayed too high after an incident (ARC#4397).",
+        "GitHub's job count can stay too high after an incident, and restarts don't reset it (ARC#4397).",
         *REINSTALL,
     ),
     sources=("ARC#3446", "ARC#3420", "ARC#3953", "pytorch/ci-infra#921"),
@@ -135,8 +137,8 @@ BRIEF = 60.0
 
 _VANISHED = (
     (
-        "Usual causes are nodes that evict pods because memory or disk runs out, nodes that are removed while runners "
-        "work (spot instances, an autoscaler), and a memory limit that is too low."
+        "Common causes are evictions under memory or disk pressure, a low memory limit, and nodes removed mid-job "
+        "(spot instances, autoscaler)."
     ),
     "kubectl --context {context} -n {namespace} get events --sort-by=.lastTimestamp | tail -20",
     "kubectl --context {context} get nodes",
@@ -170,13 +172,13 @@ def _jobs_fail(view: View) -> Iterator[Finding]:
             if (more := _more_than_usual(view, member) or _lost(view, member)) is not None:
                 yield more
             continue
-        elsewhere = _well_elsewhere(view, member)
+        elsewhere = _success_elsewhere(view, member)
         text = _failures(jobs, window)
         one_repository = not elsewhere and jobs.failed_alike >= SHARE * jobs.failed
-        where = " They belong to one repository, whose workflow is the likely cause." if one_repository else ""
+        where = " Most are from one repository, so its workflow is the likely cause." if one_repository else ""
         yield JOBS_FAIL.finding(
             member.name,
-            f"The jobs of {member.name} start and fail at once: {text}.{where}",
+            f"Jobs in {member.name} are failing right after they start. {as_sentence(text)}{where}",
             (_counted_fact(member, text), *elsewhere),
             health=Health.FAILED if elsewhere else Health.DEGRADED,
             names=member.names,
@@ -190,11 +192,14 @@ def _lost(view: View, member: MemberView) -> Finding | None:
     lost = lost_jobs(view, member)
     if lost < FEWEST or not member.expected:
         return None
-    text = f"{lost} jobs lost their runner within {span(WINDOW)}"
+    text = f"{lost} jobs lost their runner in the last {span(WINDOW)}"
     return JOBS_FAIL.finding(
         member.name,
-        f"Runners of {member.name} vanish while they run a job: {text}.",
-        (member.github_fact(f"{text}: it went offline"), member.cluster_fact("the cluster no longer has them")),
+        f"{member.name} is losing runners mid-job. {as_sentence(text)}",
+        (
+            member.github_fact(f"{lost} runners went offline mid-job in the last {span(WINDOW)}"),
+            member.cluster_fact("those runners no longer exist in the cluster"),
+        ),
         health=Health.DEGRADED,
         names=member.names,
         impact=True,
@@ -205,7 +210,10 @@ def _lost(view: View, member: MemberView) -> Finding | None:
 
 def _failures(jobs: JobCounts, window: float) -> str:
     each = span(jobs.failed_seconds / jobs.failed)
-    return f"{jobs.failed} of {jobs.failed + jobs.succeeded} jobs failed within {span(window)}, after {each} each"
+    return (
+        f"{jobs.failed} of {jobs.failed + jobs.succeeded} jobs failed in the last {span(window)}, after {each} on "
+        "average"
+    )
 
 
 def _counted_fact(member: MemberView, text: str) -> Evidence:
@@ -223,20 +231,20 @@ def _more_than_usual(view: View, member: MemberView) -> Finding | None:
     if jobs is None or jobs.failed < (FEWEST / 2 if known else FEWEST):
         return None
     others = [one for one in view.pools[member.pool.name] if one.name != member.name]
-    lately = sum((counted for one in others if (counted := ended(one, view.now)) is not None), JobCounts())
-    if 2 * _share(lately) > _share(jobs):
+    recent = sum((counted for one in others if (counted := ended(one, view.now)) is not None), JobCounts())
+    if 2 * _share(recent) > _share(jobs):
         return None  # they fail there as well: a workflow, or something that all clusters share
     beside, before = sum((tally_of(one).usual for one in others), JobCounts()), tally_of(member).usual - jobs
-    most, share = MOST, "what is usual there is not known yet"
-    for usual, where in ((before, "before"), (beside, "in the pool's other clusters")):
+    most, share = MOST, "there is no baseline failure rate yet"
+    for usual, where in ((before, "previously"), (beside, "in the pool's other clusters")):
         if usual.succeeded + usual.failed >= ENOUGH:
-            most, share = _at_most(usual), f"{usual.failed} of {usual.succeeded + usual.failed} {where}"
+            most, share = _at_most(usual), f"{where}, {usual.failed} of {usual.succeeded + usual.failed} jobs failed"
     if _at_least(jobs) < most + (0.0 if known else CLEARLY):
         return None
     text = _failures(jobs, WINDOW)
     return JOBS_FAIL.finding(
         member.name,
-        f"More jobs of {member.name} fail than usual: {text}; {share}.",
+        f"More jobs than usual are failing in {member.name}. {as_sentence(text)} {as_sentence(share)}",
         (_counted_fact(member, text), _counted_fact(member, share)),
         health=Health.DEGRADED,
         names=member.names,
@@ -272,7 +280,7 @@ def _failing(jobs: JobCounts) -> bool:
     return jobs.failed >= FEWEST and _share(jobs) >= SHARE and jobs.failed_seconds <= BRIEF * jobs.failed
 
 
-def _well_elsewhere(view: View, member: MemberView) -> tuple[Evidence, ...]:
+def _success_elsewhere(view: View, member: MemberView) -> tuple[Evidence, ...]:
     """Return evidence that jobs of the same organisation succeed in another cluster.
 
     If they fail everywhere, no cluster is at fault.
@@ -280,30 +288,29 @@ def _well_elsewhere(view: View, member: MemberView) -> tuple[Evidence, ...]:
     for other in view.by_connection[member.member.gate.connection]:
         jobs = ended(other, view.now) if other.member.cluster != member.member.cluster else None
         if jobs is not None and jobs.succeeded > jobs.failed:
-            return (other.github_fact(f"{count(jobs.succeeded, 'job')} of {other.name} succeeded meanwhile"),)
+            return (
+                other.github_fact(f"{count(jobs.succeeded, 'job')} succeeded in {other.name} during the same period"),
+            )
     return ()
 
 
 JOBS_FAIL = Rule(
     code="JobsFail",
     catalogue=("D3",),
-    title="More jobs fail than usual",
-    looks_for=f"at least {FEWEST} failed jobs within {span(WINDOW)}, {SHARE:.0%} of those that ended, after less than "
-    f"{span(BRIEF)} on average; an operator decides about a switch where jobs succeed in another cluster. A share that "
-    "is clearly higher than in the pool's other clusters, or than before, is an alert. Needs webhooks or "
-    "listener_metrics, except for jobs whose runners vanish one after the other",
-    evidence_against="jobs that succeed there, or the same in the other clusters",
+    title="More jobs than usual are failing",
+    looks_for=f"at least {FEWEST} failed jobs in {span(WINDOW)}, with a failure rate of {SHARE:.0%} or more and an "
+    f"average duration under {span(BRIEF)}. If jobs are succeeding in another cluster, a failover is proposed. A "
+    "failure rate well above the baseline or the pool's other clusters only raises an alert. Failure rates require "
+    "webhooks or listener_metrics; runners lost mid-job are detected without them",
+    evidence_against="the failure rate returns to normal or matches the other clusters",
     reaction=Reaction.PROPOSE,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_jobs_fail,
     hints=(
-        (
-            "The log of a failed job shows the cause: a container hook that can't create the job's pod, a registry, a "
-            "full disk."
-        ),
+        "Check the log of a failed job. Common causes are container hook errors, registry errors and a full disk.",
         "kubectl --context {context} -n {namespace} get events --sort-by=.lastTimestamp | tail -20",
-        "If only one repository's jobs fail, its workflow is the cause and not the cluster.",
+        "If the failures are all in one repository, check its workflow rather than the cluster.",
         "arc-monitor explain {pool}",
     ),
     sources=("runner-container-hooks#173", "ARC#3647"),
@@ -313,7 +320,7 @@ JOBS_FAIL = Rule(
 
 
 def _unexplained(view: View) -> Iterator[Finding]:
-    """Report that jobs wait at one member, and no known cause explains it."""
+    """Report that jobs are queued at one member, and no known cause explains it."""
     for member in view.members:
         flow, queue = view.flows[member.name], member.queue
         stopped = flow.overdue or flow.stalled_for >= member.thresholds.pending_after
@@ -322,15 +329,18 @@ def _unexplained(view: View) -> Iterator[Finding]:
             continue
         if stopped:
             facts = waiting(view, member)
-            seen = [fact.text for fact in facts[:2]]
-            how = "aren't starting" if view.service[member.name] is Service.STALLED else "are starting too slowly"
-            sentence = f"Jobs of {member.name} {how}, and the cause is unknown: {'; '.join(seen)}."
+            details = " ".join(as_sentence(fact.text) for fact in facts[:2])
+            how = "aren't starting" if view.service[member.name] is Service.STALLED else "are starting slowly"
+            sentence = f"{member.pool.name} jobs {how} in {member.member.cluster}, and the cause is unknown. {details}"
             yield UNEXPLAINED.finding(
                 member.name, sentence, facts, health=Health.DEGRADED, names=member.names, since=flow.since
             )
         elif queue is not None and not any(view.flows[one.name].backlog for one in view.pools[member.pool.name]):
             fact = member.github_fact(queued(queue, member, view.now))
-            sentence = f"GitHub lists jobs that {member.name} is not asked to run, and may never run them: {fact.text}."
+            sentence = (
+                f"GitHub shows queued jobs that it hasn't assigned to {member.name}, and they may never run. "
+                f"{as_sentence(fact.text)}"
+            )
             yield UNEXPLAINED.finding(
                 member.name, sentence, (fact,), health=Health.HEALTHY, names=member.names, reaction=Reaction.ALERT
             )
@@ -351,10 +361,11 @@ def _explained(view: View, member: MemberView) -> bool:
 UNEXPLAINED = Rule(
     code="Unexplained",
     catalogue=("E2",),
-    title="Jobs wait in one cluster, and no known fault explains it",
-    looks_for="jobs that wait for queue_age, or for pending_after while none starts, and no finding that explains it; "
-    "GitHub's list of queued jobs alone leads to no switch",
-    evidence_against="a job that starts, a known cause, a problem at GitHub, or the same in most other clusters",
+    title="Jobs are queuing for an unknown reason",
+    looks_for="jobs queued for queue_age, or for pending_after with none starting, that no other finding explains. "
+    "GitHub's list of queued jobs alone never triggers a failover, and neither does the same problem in most other "
+    "clusters",
+    evidence_against="queued jobs start, or another finding identifies the cause",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -365,8 +376,8 @@ UNEXPLAINED = Rule(
         "kubectl --context {context} -n {namespace} get ephemeralrunners -o wide",
         "kubectl --context {context} -n {listener_namespace} logs {listener} --tail=50 --timestamps",
         (
-            "Runners that run and never get a job are stale registrations (ARC#4396). Let ARC replace them; running "
-            "jobs continue:"
+            "Runners that stay idle while jobs are queued may have stale registrations (ARC#4396). Have ARC replace "
+            "them. Running jobs are not affected:"
         ),
         REMOVE_IDLE,
         "arc-monitor stranded {pool}",

@@ -23,8 +23,9 @@ def _same_fault_everywhere(view: View) -> Iterator[Finding]:
     for pool in sorted(view.pools):
         for common in common_faults(view, pool):
             sentence = (
-                f"{common.findings[0].code} began in {listed(common.clusters)} at about the same time. The members "
-                f"of {pool} probably share the cause (GitHub, an image, a policy, a key), so a switch would not help."
+                f"{pool} hit the same problem ({common.findings[0].code}) in {listed(common.clusters)} at about the "
+                "same time. The cause is probably shared (GitHub, an image, a policy or a key), so failover won't "
+                "help."
             )
             yield SAME_FAULT_EVERYWHERE.finding(
                 pool,
@@ -40,15 +41,19 @@ def _same_fault_everywhere(view: View) -> Iterator[Finding]:
 SAME_FAULT_EVERYWHERE = Rule(
     code="SameFaultEverywhere",
     catalogue=("B6", "B8", "D3", "D4", "D6", "E1"),
-    title="The same fault in most members of a pool",
-    looks_for="one code in all of two, or half of three or more, members, begun within the correlation window",
-    evidence_against="the fault ends in all members but one, jobs start in another, or it began at other times",
+    title="Same problem in multiple clusters",
+    looks_for="the same finding in both of a pool's two regions, or in at least half of three or more, starting "
+    "within correlation_window",
+    evidence_against="only one cluster is still affected, or jobs start in another cluster",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.POOL,
     find=_same_fault_everywhere,
     hints=(
-        "Look for recent changes in all clusters: runner image, admission policy, key, ARC version.",
+        (
+            "Look for a recent change that affects all clusters, such as a new runner image, admission policy, key "
+            "or ARC version."
+        ),
         "arc-monitor explain {pool}",
     ),
     sources=("ARC#4601", "ARC#4654"),
@@ -73,13 +78,16 @@ def _no_healthy_member(view: View) -> Iterator[Finding]:
             reported.append(
                 Evidence(finding.evidence[0].at, finding.evidence[0].path, f"{member.name}: {finding.sentence}")
             )
-        words = ", ".join(f"{member.member.cluster} {healths[member.name].word}" for member in members)
+        states = ", ".join(
+            f"{member.member.cluster}: {'down' if healths[member.name] is Health.FAILED else 'no data'}"
+            for member in members
+        )
         hosted, state = members[0].pool.hosted, members[0].state
         away = state is not None and HOSTED in state.open
-        end = "There is no target, so no jobs are moved."
+        end = "There is nowhere to fail over to."
         if hosted:
-            end = f"New jobs go to {hosted}." if away else f"The last resort is {hosted}."
-        sentence = f"No member of {pool} is known to work ({words}). {end}"
+            end = f"New jobs are going to {hosted}." if away else f"The last resort is {hosted}."
+        sentence = f"No healthy cluster is available for {pool} jobs ({states}). {end}"
         yield NO_HEALTHY_MEMBER.finding(
             pool,
             sentence,
@@ -100,16 +108,16 @@ def _may_work(member: MemberView, health: Health) -> bool:
 NO_HEALTHY_MEMBER = Rule(
     code="NoHealthyMember",
     catalogue=("F5", "F6"),
-    title="No member of the pool works",
-    looks_for="at least one member that failed, and no member that is healthy or only degraded",
-    evidence_against="one member that works",
+    title="No healthy cluster is available",
+    looks_for="a pool in which at least one cluster has failed and the rest have failed or can't be monitored",
+    evidence_against="at least one cluster can run jobs",
     reaction=Reaction.HOLD,
     severity=Severity.PAGE,
     kind=SubjectKind.POOL,
     find=_no_healthy_member,
     hints=(
         "arc-monitor explain {pool}",
-        "Repair the member that is nearest to working; its own finding describes how.",
+        "Start with the cluster that is easiest to fix. Its own finding lists the steps.",
     ),
     sources=("Redis Sentinel: no-good-slave",),
     runbook="no-healthy-member",
@@ -133,7 +141,7 @@ def _standby_not_ready(view: View) -> Iterator[Finding]:
         failed = [check for check in ready.checks if check.passed is False]
         if not failed:
             continue
-        sentence = f"Standby {member.name} could not take over now: {listed([check.text for check in failed])}."
+        sentence = f"Standby {member.name} is not ready: {'; '.join(check.text for check in failed)}."
         evidence = tuple(_check_evidence(member, check, f"{check.name}: {check.text}") for check in failed)
         # The ticket of the pool says the same.
         severity = Severity.INFO if member.pool.name in alone else None
@@ -163,7 +171,7 @@ def _without_standby(view: View, members: Sequence[MemberView]) -> Mapping[str, 
             return {}
         failed = next((check for check in ready.checks if check.passed is False and check.name != FENCE), None)
         if member.fence is not None and member.gate is GateState.SHUT and fit(ready):
-            why = member.cluster_fact("it shows no problem now, but stays closed until an operator switches back")
+            why = member.cluster_fact("the standby looks healthy but is disabled until failback")
         elif member.fence is None and failed is not None:
             why = _check_evidence(member, failed, failed.text)
         else:
@@ -173,7 +181,12 @@ def _without_standby(view: View, members: Sequence[MemberView]) -> Mapping[str, 
 
 
 def _no_standby_ready(pool: str, reasons: Mapping[str, tuple[MemberView, Evidence]]) -> Finding:
-    why = "; ".join(f"{cluster}: {fact.text}" for cluster, (_, fact) in reasons.items())
+    why = " ".join(
+        f"{cluster} looks healthy but is disabled until failback."
+        if member.fence is not None
+        else f"In {cluster}, {fact.text}."
+        for cluster, (member, fact) in reasons.items()
+    )
     fenced = next((member for member, _ in reasons.values() if member.fence is not None), None)
     names, hints = {"pool": pool}, STANDBY_NOT_READY.hints
     if fenced is not None and fenced.fence is not None:
@@ -181,7 +194,7 @@ def _no_standby_ready(pool: str, reasons: Mapping[str, tuple[MemberView, Evidenc
         hints = ("arc-monitor resume {member}" if fenced.resumable else "arc-monitor switchover --back {intent}",)
     return STANDBY_NOT_READY.finding(
         pool,
-        f"{pool} has no standby, so its jobs would wait if its cluster failed ({why}).",
+        f"{pool} has no usable standby, so jobs would queue if the active cluster failed. {why}",
         tuple(fact for _, fact in reasons.values()),
         health=Health.HEALTHY,
         names=names,
@@ -193,18 +206,18 @@ def _no_standby_ready(pool: str, reasons: Mapping[str, tuple[MemberView, Evidenc
 STANDBY_NOT_READY = Rule(
     code="StandbyNotReady",
     catalogue=("C1", "C9", "F6"),
-    title="A standby is not ready",
-    looks_for="a standby that fails a readiness check (an unknown result does not count); a pool in which each standby "
-    "fails one, or is still fenced after its recovery; or a pool whose jobs no cluster would run if its region failed "
-    "now",
-    evidence_against="every readiness check passes, and the fence is cleared",
+    title="Standby is not ready",
+    looks_for="a standby that fails a readiness check (unknown results don't count). It is also reported for a pool "
+    "whose standbys are all unready or still disabled after a failover. The same applies if no cluster would take "
+    "over when the pool's region fails",
+    evidence_against="all readiness checks pass and the standby is no longer disabled",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
     find=_standby_not_ready,
     hints=(
         "arc-monitor explain {pool}",
-        "Repair what the failed checks name; no switch goes to this member until then.",
+        "Fix the failed checks to make this standby usable.",
     ),
     sources=("ARC#3205",),
     runbook="standby-not-ready",
@@ -232,16 +245,16 @@ def _standby_untested(view: View) -> Iterator[Finding]:
         if own is None or not _untested(view, member):
             continue
         proved_at, version = _proved_at(member), runner_version(view, member)
-        since = f"for {span(view.now - proved_at)}" if proved_at else "since arc-monitor began to watch it"
-        known = f"version {version}" if version else "whose version is not known"
+        since = f"in {span(view.now - proved_at)}" if proved_at else "since monitoring began"
+        known = f"version {version}" if version else "version unknown"
         observation = member.github.observation if member.github else None
         server = oldest_accepted(observation.version) if observation else ""
-        needed = f"GitHub needs version {server} or later" if server else f"version {NEWEST} or later is new enough"
+        needed = f"GitHub requires {server} or later" if server else f"{NEWEST} or later is supported"
         yield STANDBY_UNTESTED.finding(
             member.name,
-            f"No runner has started in standby {member.name} {since}, so it is not known whether its image "
-            f"{own.runner_image} works there. GitHub refuses old ones.",
-            (member.cluster_fact(f"its runners have image {own.runner_image}, {known}; {needed}"),),
+            f"Standby {member.name} hasn't started a runner {since}, so its image {own.runner_image} is untested. "
+            "GitHub rejects outdated runner versions.",
+            (member.cluster_fact(f"the runner image is {own.runner_image} ({known}); {needed}"),),
             health=Health.HEALTHY,
             names=member.names,
         )
@@ -275,21 +288,21 @@ def _proved_at(member: MemberView) -> float:
 STANDBY_UNTESTED = Rule(
     code="StandbyUntested",
     catalogue=("F6", "D6"),
-    title="A standby was never tested",
-    looks_for="a ready standby of a pool in mode propose or auto, in which no runner has started for 30 days, or never "
-    "since arc-monitor watches it; or a fenced member that has had no work since it stalled",
-    evidence_against="a runner that starts there, as in a drill",
+    title="Standby is untested",
+    looks_for="a ready standby that hasn't started a runner in 30 days or since monitoring began, in a pool in "
+    "propose or auto mode. It is also reported for a disabled cluster that hasn't run a job since its outage",
+    evidence_against="a runner starts on the standby, for example during a drill",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
     find=_standby_untested,
     hints=(
         (
-            "Run a job there. This opens the standby beside the active cluster, waits for a job to start, and shuts it "
-            "again:"
+            "Run a drill. It opens the standby alongside the active cluster, waits for a job to start, then closes "
+            "it again:"
         ),
         "arc-monitor drill {pool}",
-        "To have it done regularly, set drill_every for the pool, such as 7d.",
+        "To run drills on a schedule, set drill_every for the pool (for example, 7d).",
     ),
     sources=("actions/runner#3768", "KBVE/kbve#12304"),
     runbook="standby-untested",
@@ -304,7 +317,7 @@ PERIODS = 3
 
 
 def _flapping(view: View) -> Iterator[Finding]:
-    """Report that a member fails again and again and recovers before a switch, so users are affected each time."""
+    """Report that a member fails repeatedly and recovers before a switch, so users are affected each time."""
     for member in view.members:
         periods = _periods(view, member)
         if len(periods) < PERIODS or _common_cause(view, member):
@@ -312,13 +325,12 @@ def _flapping(view: View) -> Iterator[Finding]:
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
         ago = span(max(0.0, view.now - periods[-1]))
         text = (
-            f"it began to fail {count(len(periods), 'time')} within {span(view.now - periods[0])}, the last time {ago} "
+            f"it failed {count(len(periods), 'time')} in the last {span(view.now - periods[0])}, most recently {ago} "
             "ago"
         )
         yield FLAPPING.finding(
             member.name,
-            f"{member.name} flaps: {text}, and recovered each time before the fault was confirmed, so no jobs are "
-            "moved.",
+            f"{member.name} is flapping: {text}. Each outage was too short to trigger a failover.",
             (member.cluster_fact(text, periods[-1]),),
             health=Health.HEALTHY,
             names=member.names | ({"target": others[0]} if others else {}),
@@ -336,7 +348,7 @@ def _periods(view: View, member: MemberView) -> tuple[float, ...]:
 
 
 def _common_cause(view: View, member: MemberView) -> bool:
-    """Return whether another member of the pool flaps too, or GitHub has a fault, so the cause is not this member's."""
+    """Return whether another member of the pool flaps too, or GitHub is degraded, so the cause is not this member's."""
     if member.github is not None and view.findings.get(member.github.subject):
         return True
     others = (other for other in view.pools.get(member.pool.name, ()) if other.name != member.name)
@@ -346,19 +358,19 @@ def _common_cause(view: View, member: MemberView) -> bool:
 FLAPPING = Rule(
     code="Flapping",
     catalogue=("F7",),
-    title="A member fails and recovers again and again",
-    looks_for="three outages or more within an hour, each over before it was confirmed, while GitHub is well and no "
-    "other member of the pool does the same",
-    evidence_against="fewer outages within an hour, or one that lasts",
+    title="Scale set is flapping",
+    looks_for="three or more outages within an hour, each too short to be confirmed. It is not reported while GitHub "
+    "is degraded or another cluster in the pool is also flapping",
+    evidence_against="there are fewer than three short outages in an hour",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
     find=_flapping,
     hints=(
-        "While it fails, this command names the cause:",
+        "To see the cause, run this during an outage:",
         "arc-monitor explain {member}",
         "kubectl --context {context} -n {namespace} get events --sort-by=.lastTimestamp | tail -20",
-        "To leave it sooner, lower confirm_after for pool {pool}. You can move the pool at any time:",
+        "To fail over sooner, lower confirm_after for pool {pool}. You can also switch over manually:",
         "arc-monitor switchover {pool} --to {target} --dry-run",
     ),
     sources=("ARC#3922", "ARC#4488"),
@@ -368,12 +380,12 @@ FLAPPING = Rule(
 )
 
 
-_SOAK = "Caches are cold after an outage: watch it for a while, and resume it in working hours."
+_SOAK = "Caches are cold after an outage. Monitor the cluster for a while, and fail back during business hours."
 _RESUME = ("arc-monitor resume {member} --dry-run", "arc-monitor resume {member}", _SOAK)
 
 
 def _returned_member(view: View) -> Iterator[Finding]:
-    """Report that a member that had failed works again. It stays shut until an operator fails back.
+    """Report that a member that had failed works again. It stays closed until an operator fails back.
 
     Drained members are left out: they had not failed, and the operator who drained them knows when to resume them.
     """
@@ -386,20 +398,21 @@ def _returned_member(view: View) -> Iterator[Finding]:
             continue
         if worst(view.of(member)) is not Health.HEALTHY:
             continue
-        fenced = f"{member.name}, fenced {span(view.now - fence.since)} ago ({fence.reason}),"
+        until = "you resume it" if member.resumable else "failback"
+        disabled = f"It was taken out of service {span(view.now - fence.since)} ago and stays disabled until {until}."
         names, hints = member.names | {"intent": fence.intent}, _RESUME if member.resumable else RETURNED_MEMBER.hints
         if view.memory.flows[member.name].stalled_at > (member.last_job_at or 0.0):
-            fact = member.cluster_fact("it has no jobs now, and none has started since it stalled")
-            sentence = f"{fenced} is not tested: it shows no problem, but has had no work since."
+            fact = member.cluster_fact("no job has started there since the outage")
+            sentence = f"{member.name} looks healthy but hasn't run a job since the outage. {disabled}"
             yield STANDBY_UNTESTED.finding(
                 member.name, sentence, (fact,), health=Health.HEALTHY, names=names, hints=hints, severity=Severity.INFO
             )
             continue
-        sentence = f"{fenced} is healthy again. It stays closed until an operator resumes it."
+        sentence = f"{member.name} is healthy again. {disabled}"
         passed = count(sum(1 for check in ready.checks if check.passed), "readiness check")
         evidence = (
-            member.cluster_fact(f"{passed} of {member.name} passed, all but the fence"),
-            member.github_fact(f"{member.member.gate.control} is shut"),
+            member.cluster_fact(f"{member.name} passed {passed} and is only waiting for failback"),
+            member.github_fact(f"{member.member.gate.control} is closed"),
         )
         yield RETURNED_MEMBER.finding(member.name, sentence, evidence, health=Health.HEALTHY, names=names, hints=hints)
 
@@ -407,9 +420,10 @@ def _returned_member(view: View) -> Iterator[Finding]:
 RETURNED_MEMBER = Rule(
     code="ReturnedMember",
     catalogue=("A9", "F9"),
-    title="A fenced member is healthy again",
-    looks_for="a fenced member, not a drained one, that passes every readiness check but the fence, and has no finding",
-    evidence_against="a readiness check that fails, a fault found there, or the fence cleared",
+    title="Recovered and ready for failback",
+    looks_for="a scale set that was disabled by a failover, now passes all other readiness checks, and has no "
+    "findings. Drained scale sets are not reported",
+    evidence_against="you fail back, or the scale set becomes unhealthy again",
     reaction=Reaction.ALERT,
     severity=Severity.INFO,
     kind=SubjectKind.MEMBER,

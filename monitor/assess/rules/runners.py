@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from monitor.assess.evidence import overdue
+from monitor.assess.evidence import as_sentence, overdue
 from monitor.assess.rule import (
     CONTROLLER_LOG,
     CRASHED,
@@ -30,7 +30,10 @@ _REASONS = 3
 _EXPLAIN = "arc-monitor explain {pool}"
 
 _NONE_CREATED = (
-    "No pod is at fault. The listener asks for runners and the controller creates them: look at both.",
+    (
+        "No runner pods are pending. Check the logs of the listener, which requests runners, and the controller, "
+        "which creates them."
+    ),
     "kubectl --context {context} -n {listener_namespace} logs {listener} --tail=20 --timestamps",
     CONTROLLER_LOG,
     _EXPLAIN,
@@ -45,22 +48,21 @@ def _runners_pending(view: View) -> Iterator[Finding]:
             continue
         created = any(one.pending or one.failed for one in member.runner_sets or ())
         trouble = main_trouble(member.troubles) if created else None
-        why = f": {cause(trouble)}" if trouble else ""
+        why = f" Cause: {cause(trouble)}." if trouble else ""
         if flow.backlog is not None and flow.backlog.source is Path.KUBERNETES:
             lasted, since = flow.stalled_for, flow.backlog.stalled_since
             if lasted >= member.thresholds.pending_after and not flow.holding:
-                jobs, none = count(flow.backlog.count, "job"), "none has started" if created else "ARC has created none"
-                sentence = (
-                    f"Runners of {member.name} aren't starting, with {jobs} queued{why}. It has {_counts(member)}; "
-                    f"{none} for {span(lasted)}."
-                )
+                sentence = _none_starting(member, flow.backlog.count, lasted, why, created=created)
             elif flow.overdue and not flow.at_limit:
                 sentence, since = _too_few(member, flow, why), member.at - flow.waited
             else:
                 continue
         elif stuck is not None and not member.listener_down and _only_spares(member, stuck.since):
             since = stuck.since
-            sentence = f"The idle runners of {member.name} aren't starting{why}. No job needs them yet."
+            sentence = (
+                f"Warm {member.pool.name} runners aren't starting in {member.member.cluster}. No jobs are affected "
+                f"yet.{why}"
+            )
         else:
             continue
         yield RUNNERS_PENDING.finding(
@@ -79,39 +81,46 @@ def _only_spares(member: MemberView, since: float) -> bool:
     return member.at - max(since, member.last_job_at or since) >= member.thresholds.pending_after
 
 
+def _none_starting(member: MemberView, jobs: int, lasted: float, why: str, *, created: bool) -> str:
+    queued = f"{count(jobs, f'{member.pool.name} job')} {'is' if jobs == 1 else 'are'} queued"
+    stopped = "no runner has started" if created else "ARC hasn't created any runners"
+    return f"{queued} in {member.member.cluster}, and {stopped} in {span(lasted)}.{why}"
+
+
 def _too_few(member: MemberView, flow: JobFlow, why: str) -> str:
-    what = f"The cluster can't start enough runners{why}"
+    what = f"The cluster can't start enough runners ({member.running} of {member.wanted} running).{why}"
     if member.memory.progress_at >= member.at:
-        what = "Nodes are being added or images pulled"
+        what = f"The cluster is adding nodes or pulling images ({member.running} of {member.wanted} runners running)."
     elif flow.progressing:
-        what = f"The member has just opened, and its first node may still be starting{why}"
-    return f"Jobs of {member.name} are queued for {span(flow.waited)}. {what}. It has {_counts(member)}."
+        what = f"The scale set was just opened, and its first node may still be starting.{why}"
+    return f"Queue time for {member.pool.name} jobs in {member.member.cluster} has reached {span(flow.waited)}. {what}"
 
 
 def _counts(member: MemberView) -> str:
     sets = member.runner_sets or ()
     pending, failed = sum(one.pending for one in sets), sum(one.failed for one in sets)
-    return f"{count(member.wanted, 'runner')} wanted, {member.running} running, {pending} pending, {failed} failed"
+    return f"runners: {member.wanted} desired, {member.running} running, {pending} pending, {failed} failed"
 
 
 def _reasons(member: MemberView) -> tuple[Evidence, ...]:
     """Return the most frequent reasons why runners do not start, as ARC and Kubernetes report them."""
-    return tuple(
-        member.cluster_fact(
-            f"{one.count} {one.phase} {one.reason}".rstrip() + (f": {one.message}" if one.message else "")
-        )
-        for one in member.troubles[:_REASONS]
-    )
+    return tuple(member.cluster_fact(_reason(trouble)) for trouble in member.troubles[:_REASONS])
+
+
+def _reason(trouble: RunnerTrouble) -> str:
+    reason = f" ({trouble.reason})" if trouble.reason else ""
+    message = f": {trouble.message}" if trouble.message else ""
+    return f"{count(trouble.count, 'runner')} {trouble.phase}{reason}{message}"
 
 
 RUNNERS_PENDING = Rule(
     code="RunnersPending",
     catalogue=("D1", "D3", "D4", "D5", "D9"),
-    title="Runners do not start",
-    looks_for="runners that are wanted and do not run: none has started for pending_after, or a job has waited for "
-    "queue_age",
-    evidence_against="a runner that starts, or no more runners wanted; the same in the other clusters; nodes that the "
-    "autoscaler is adding, or images that are being pulled, for ten minutes",
+    title="Runners aren't starting",
+    looks_for="a scale set with fewer running runners than desired, where none has started for pending_after or a "
+    "job has been queued for queue_age. Node scale-ups and image pulls count as progress for up to ten minutes. The "
+    "same problem in other clusters prevents a failover",
+    evidence_against="runners start or are no longer needed",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
@@ -137,8 +146,9 @@ def _runners_offline(view: View) -> Iterator[Finding]:
         if lost is not None:
             yield RUNNERS_OFFLINE.finding(
                 member.name,
-                f"Runners of {member.name} take no jobs: {lost.text}. Their pods are gone or can't reach GitHub.",
-                (lost, member.cluster_fact("runners run")),
+                f"{member.name} has runners that aren't picking up jobs. {as_sentence(lost.text)} Their pods are gone "
+                "or can't reach GitHub.",
+                (lost, member.cluster_fact("ARC reports the runners as running")),
                 health=Health.DEGRADED,
                 names=member.names,
             )
@@ -147,20 +157,20 @@ def _runners_offline(view: View) -> Iterator[Finding]:
 RUNNERS_OFFLINE = Rule(
     code="RunnersOffline",
     catalogue=("D1",),
-    title="Runners run in the cluster, and GitHub lists none as online",
-    looks_for="runners that run according to the cluster for queue_age, while GitHub lists none of their runner "
-    "group as online; or fewer than half of them, while jobs wait for longer than queue_age",
-    evidence_against="a runner of the group that is online at GitHub, or none that runs",
+    title="Runners are offline on GitHub",
+    looks_for="runners that ARC reports as running for queue_age while GitHub shows none online in their runner "
+    "group. It is also reported if fewer than half are online and jobs have been queued for longer than queue_age",
+    evidence_against="the runners come online on GitHub or are removed from the cluster",
     reaction=Reaction.SWITCH_MEMBER,
     severity=Severity.PAGE,
     kind=SubjectKind.MEMBER,
     find=_runners_offline,
     hints=(
         "kubectl --context {context} -n {namespace} get ephemeralrunners,pods",
-        "A runner with a pod can't reach GitHub: its log shows why (a proxy, a private certificate authority).",
+        "If a runner has a pod, it can't reach GitHub. Check its log for proxy or certificate errors.",
         (
-            "A runner without a pod is left over and keeps its slot (ARC#4148). Delete those; ARC creates new ones. "
-            "This can't be undone: a job that GitHub still shows on such a runner has lost its pod and ends as failed:"
+            "Runners without a pod are orphaned but still count toward maxRunners (ARC#4148). Delete them so that "
+            "ARC replaces them. This can't be undone, and any job that GitHub still shows on them will fail:"
         ),
         DELETE_PODLESS,
     ),
@@ -183,11 +193,12 @@ def _slots_lost(view: View) -> Iterator[Finding]:
         lasted = member.at - min(one.since for one in troubles)
         if 2 * failed < slots:
             continue
-        why = troubles[0].message or troubles[0].reason or "no reason is given"
+        why = troubles[0].message or troubles[0].reason or "no reason reported"
         yield SLOTS_LOST.finding(
             member.name,
-            f"Runners that can't start use {failed} of {slots} slots of {member.name}, for {span(lasted)}: {why}.",
-            (member.cluster_fact(f"{failed} runners can't start: {why}"),),
+            f"{member.name} has lost {failed} of {count(slots, 'runner slot')} to runners that can't start (for "
+            f"{span(lasted)}). Cause: {why.rstrip('.')}.",
+            (member.cluster_fact(f"{count(failed, 'runner')} can't start: {why}"),),
             health=Health.DEGRADED if overdue(view, member) else Health.HEALTHY,
             names=member.names,
             since=member.at - lasted,
@@ -206,10 +217,10 @@ def _blocks_slot(one: RunnerTrouble) -> bool:
 SLOTS_LOST = Rule(
     code="SlotsLost",
     catalogue=("D3",),
-    title="Runners that can't start use up most of the slots",
-    looks_for="runners that failed, crash or get no pod in at least half of the slots (maxRunners) for pending_after, "
-    "whether others work or not",
-    evidence_against="fewer such runners",
+    title="Failed runners are using most runner slots",
+    looks_for="failed, crashing or podless runners that fill at least half of maxRunners for pending_after, even if "
+    "other runners are healthy",
+    evidence_against="failed runners fill less than half of the slots",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
@@ -237,14 +248,14 @@ def _runners_idle(view: View) -> Iterator[Finding]:
         group = member.member.gate.group
         yield RUNNERS_IDLE.finding(
             member.name,
-            f"{count(idle, 'runner')} of {member.name} {'has' if idle == 1 else 'have'} been idle for more than an "
-            f"hour: GitHub counts jobs for them that have ended. They cost as much as busy ones.",
+            f"{member.name} has had {count(idle, 'extra idle runner')} for over an hour because GitHub is still "
+            "counting jobs that have finished. Idle runners cost as much as busy ones.",
             (
                 member.github_fact(
-                    f"in runner group {group}, {idle} more runners than minRunners were idle all the time"
+                    f"runner group {group} has had {count(idle, 'idle runner')} above minRunners for over an hour"
                 ),
                 member.cluster_fact(
-                    f"its listener requests {member.wanted} runners, and minRunners is {own.min_runners}"
+                    f"the listener is requesting {count(member.wanted, 'runner')} (minRunners: {own.min_runners})"
                 ),
             ),
             health=Health.HEALTHY,
@@ -301,18 +312,18 @@ def _kept_idle(member: MemberView) -> int:
 RUNNERS_IDLE = Rule(
     code="RunnersIdle",
     catalogue=("E2",),
-    title="Runners stay idle and cost money",
-    looks_for="more idle runners than minRunners for an hour or longer, for which the listener counts jobs, while no "
-    "job waits",
-    evidence_against="a moment without such runners",
+    title="Idle runners aren't scaling down",
+    looks_for="more idle runners than minRunners for at least an hour, while the listener reports assigned jobs but "
+    "none are queued",
+    evidence_against="the extra runners are removed or pick up jobs",
     reaction=Reaction.ALERT,
     severity=Severity.TICKET,
     kind=SubjectKind.MEMBER,
     find=_runners_idle,
     hints=(
-        "Let ARC remove the runners without a job. Running jobs continue:",
+        "Scale down the idle runners. Running jobs are not affected:",
         REMOVE_IDLE,
-        "If ARC starts as many again, GitHub's count is wrong for good, and only a new scale set ends that.",
+        "If ARC recreates them, GitHub's job count is stuck. The only fix is to recreate the scale set.",
         *REINSTALL,
     ),
     sources=("ARC#4397", "ARC#4595"),
