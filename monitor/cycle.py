@@ -158,8 +158,8 @@ class Cycle:
         await self._lead(now)
         if self._earlier is None:
             await self._read_earlier(now)
-        snapshot = self._board.snapshot(now, self._look_inward(now))
-        self._situation = await self._recall(now)
+        snapshot = self._board.snapshot(now, self._observe_self(now))
+        self._situation = await self._load_situation(now)
         self._waited_since(now)
         self._memory, assessment = assess(self._memory, snapshot, self._fleet, self._situation.pools, now)
         self._labels, self._runner_versions = assessment.labels, assessment.runner_versions
@@ -171,7 +171,7 @@ class Cycle:
             began = self._clock.now()
             await self._act(assessment, decisions, situation, snapshot)
             self._waited_since(began)
-            decisions = self._as_it_stands(assessment, decisions, situation, now)
+            decisions = self._current_decisions(assessment, decisions, situation, now)
         self._reconciler.note_cycle(snapshot, assessment, self._situation, leads=self._leads)
         reporting_since = self._clock.now()
         status = await self._status(snapshot, assessment, decisions)
@@ -208,7 +208,7 @@ class Cycle:
             self._led_since, self._following = now, False
             log.info("became leader")
 
-    def _look_inward(self, now: float) -> ObserverObservation:
+    def _observe_self(self, now: float) -> ObserverObservation:
         late = max(0.0, now - self._due_at) if self._due_at is not None else 0.0
         self._due_at = now + self._fleet.timing.cycle
         return ObserverObservation(
@@ -229,7 +229,7 @@ class Cycle:
         if self._due_at is not None:
             self._due_at += self._clock.now() - began
 
-    async def _recall(self, now: float) -> Situation:
+    async def _load_situation(self, now: float) -> Situation:
         """Return the stored situation; if the store can't be read, the last one, marked as not writable."""
         health = self._store_health
         try:
@@ -267,9 +267,9 @@ class Cycle:
             log.info("started monitoring pool", pool=found.state.pool, open=found.state.open)
         if entries:
             await self._write(self._store.record(*entries))
-        self._situation = await self._recall(assessment.at)
+        self._situation = await self._load_situation(assessment.at)
 
-    def _as_it_stands(
+    def _current_decisions(
         self, assessment: Assessment, acted_on: Mapping[str, Decision], before: Situation, now: float
     ) -> Mapping[str, Decision]:
         """Return the decisions after acting: the switches that have started, and new decisions for the other pools."""
@@ -294,7 +294,7 @@ class Cycle:
         if self._reconciler.no_room is not None:
             self._store_failed(self._reconciler.no_room, until=self._clock.now() + STORE_RETRY)
         self._moved = self._reconciler.moved
-        self._situation = await self._recall(assessment.at)
+        self._situation = await self._load_situation(assessment.at)
 
     async def _status(self, snapshot: Snapshot, assessment: Assessment, decisions: Mapping[str, Decision]) -> Status:
         situation = self._situation

@@ -43,7 +43,7 @@ HANGS_AFTER = 5
 """Number of lease durations after which a running cycle is considered hung."""
 
 
-def _in_doubt(status: Status) -> Iterator[str]:
+def _members_to_watch(status: Status) -> Iterator[str]:
     """Return the members that have a problem, and those that a running switch changes."""
     for subject, verdict in status.assessment.verdicts.items():
         if subject.kind is SubjectKind.MEMBER and max(verdict.seen, verdict.health) is not Health.HEALTHY:
@@ -78,7 +78,7 @@ class Daemon:
         self._cycle = Cycle(settings.fleet, self.board, store, lease, self._components.reconciler, clock, self._report)
         self._cycling = asyncio.Lock()
         self._stopping = False
-        self._walking_since: float | None = None
+        self._cycle_started_at: float | None = None
         self._run = f"{int(clock.now()):x}"
         self._cycles, self._polls = itertools.count(1), itertools.count(1)
         self._wanted: Settings | None = None
@@ -125,7 +125,7 @@ class Daemon:
         log.error("configuration reload failed; keeping the previous configuration", reason=reason)
         self._cycle.config = replace(self._cycle.config, refused=reason)
 
-    async def _refit(self) -> None:
+    async def _apply_pending_config(self) -> None:
         """Apply the new configuration between two cycles, unless a switch must end first."""
         wanted = self._wanted
         if wanted is None:
@@ -197,20 +197,20 @@ class Daemon:
         Thus every step of a switch is based on new data and is published, without waiting for the next interval.
         """
         async with self._cycling:
-            await self._refit()
-            status = await self._walk()
+            await self._apply_pending_config()
+            status = await self._run_cycle()
             while self._cycle.moved and not self._stopping:
-                await self._refit()
-                status = await self._walk()
+                await self._apply_pending_config()
+                status = await self._run_cycle()
             return status
 
-    async def _walk(self) -> Status:
-        self._walking_since = self._clock.now()
+    async def _run_cycle(self) -> Status:
+        self._cycle_started_at = self._clock.now()
         try:
             with scope("cycle", "cycle", f"{self._run}.{next(self._cycles)}"):
                 return await self._cycle.run()
         finally:
-            self._walking_since = None
+            self._cycle_started_at = None
 
     async def follow_up(self) -> None:
         """Look for jobs that finished switches left behind, without delaying a cycle."""
@@ -224,7 +224,7 @@ class Daemon:
         """
         if self._stopping:
             return
-        since, lasts = self._walking_since, self.fleet.timing.lease
+        since, lasts = self._cycle_started_at, self.fleet.timing.lease
         if since is not None and self._clock.now() - since > HANGS_AFTER * lasts:
             log.error("cycle is stuck; not renewing the lease", seconds=round(self._clock.now() - since))
             return
@@ -255,7 +255,7 @@ class Daemon:
 
     async def _report(self, status: Status) -> None:
         """Pass the result of a cycle to the status page, metrics, store and notifiers."""
-        self._doubts = dict.fromkeys(_in_doubt(status), Need.DOUBT)
+        self._doubts = dict.fromkeys(_members_to_watch(status), Need.DOUBT)
         if self._recorder is not None:
             self._recorder.record(status)
             status = replace(status, recorded=self._recorder.recorded)
@@ -295,9 +295,9 @@ class Daemon:
         self._cycle.config = replace(self._cycle.config, differs=lasting)
 
     async def _publish(self, status: Status) -> None:
-        rendered, data, told, took = await asyncio.to_thread(_render, status)
+        rendered, data, status_summary, took = await asyncio.to_thread(_render, status)
         self._pace.took(status.at, took)
-        self.publisher.publish(status, data, rendered, self._clock.now(), told)
+        self.publisher.publish(status, data, rendered, self._clock.now(), status_summary)
         await self._store_document(status, data)
 
     async def _store_document(self, status: Status, data: bytes) -> None:
@@ -316,5 +316,5 @@ class Daemon:
 def _render(status: Status) -> tuple[Rendered, bytes, Summary, float]:
     """Return the metrics, the packed status document, the summary, and the CPU time in seconds that all took."""
     began = time.thread_time()
-    rendered, data, told = render(status), packed(status), summary(status)
-    return rendered, data, told, time.thread_time() - began
+    rendered, data, status_summary = render(status), packed(status), summary(status)
+    return rendered, data, status_summary, time.thread_time() - began

@@ -108,12 +108,12 @@ class JobLookup:
                 now = self._clock.now()
                 self._answers = {key: known for key, known in self._answers.items() if now - known.at < CACHED_FOR}
                 if address not in self._answers:
-                    self._answers[address] = await self._look(address, now)
+                    self._answers[address] = await self._look_up(address, now)
                 return self._answers[address]
         finally:
             self._waiting -= 1
 
-    async def _look(self, address: JobAddress, now: float) -> JobAnswer:
+    async def _look_up(self, address: JobAddress, now: float) -> JobAnswer:
         if self._newest is None or now - self._newest[0].at > STALE_AFTER:
             raise Transient("the daemon has no recent data; try again in a minute")
         status, components = self._newest

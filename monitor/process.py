@@ -76,7 +76,7 @@ FOLLOW_UP = "aftermath"
 CONFIG = "config"
 MEMORY = "memory"
 
-LOOK_EVERY = 2.0
+CONFIG_CHECK_EVERY = 2.0
 """Seconds between two checks of the configuration file. A change is applied once two checks find the same content."""
 
 SET_BACK = 900.0
@@ -175,7 +175,7 @@ class PollSchedule:
     def start(self, reading: "ConfigReloader") -> None:
         """Start the schedule, including the check of the configuration file."""
         self.follow()
-        self._schedule.every(LOOK_EVERY, CONFIG, reading.look, spread=False)
+        self._schedule.every(CONFIG_CHECK_EVERY, CONFIG, reading.check, spread=False)
         self._schedule.every(GIVE_BACK_EVERY, MEMORY, give_back)
         self._schedule.start()
 
@@ -222,7 +222,7 @@ class ConfigReloader:
         self._one = asyncio.Lock()
         self._tasks: set[asyncio.Task[None]] = set()
 
-    async def look(self) -> None:
+    async def check(self) -> None:
         """Load the file if it has changed and is not being written any more."""
         if await run_in_thread(self._file.changed):
             await self._read()
@@ -270,7 +270,7 @@ async def _wait_for_stop(stop: asyncio.Event) -> bool:
     offset = wall_offset()
     while not stop.is_set():
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(LOOK_EVERY):
+            async with asyncio.timeout(CONFIG_CHECK_EVERY):
                 await stop.wait()
         before, offset = offset, wall_offset()
         if not stop.is_set() and before - offset > SET_BACK:

@@ -23,7 +23,7 @@ JITTER = 0.1
 """Share of the interval by which a run may be early or late."""
 
 
-_LOOK_EVERY = 5.0
+_CLOCK_CHECK_EVERY = 5.0
 """Seconds between two checks whether the wall clock was set."""
 
 
@@ -43,7 +43,7 @@ class Schedule:
         )
         self._scheduler.add_listener(self._on_event, EVENT_JOB_ERROR | EVENT_JOB_MAX_INSTANCES)
         self._offset = wall_offset()
-        self._look: asyncio.TimerHandle | None = None
+        self._clock_timer: asyncio.TimerHandle | None = None
 
     def every(self, seconds: float, name: str, run: Callable[[], Awaitable[object]], *, spread: bool = True) -> None:
         """Run ``run`` every ``seconds``, and replace the job of the same name.
@@ -75,8 +75,8 @@ class Schedule:
 
     def close(self) -> None:
         """Close the scheduler and cancel running jobs."""
-        if self._look is not None:
-            self._look.cancel()
+        if self._clock_timer is not None:
+            self._clock_timer.cancel()
         self._scheduler.shutdown(wait=False)
 
     def _follow_wall_clock(self) -> None:
@@ -86,7 +86,7 @@ class Schedule:
         if abs(moved) > 1.0:
             for job in self._scheduler.get_jobs():
                 job.modify(next_run_time=job.next_run_time + timedelta(seconds=moved))
-        self._look = asyncio.get_running_loop().call_later(_LOOK_EVERY, self._follow_wall_clock)
+        self._clock_timer = asyncio.get_running_loop().call_later(_CLOCK_CHECK_EVERY, self._follow_wall_clock)
 
     def _on_event(self, event: JobEvent) -> None:
         if event.code == EVENT_JOB_MAX_INSTANCES:

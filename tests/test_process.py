@@ -38,7 +38,7 @@ async def test_the_daemon_begins_anew_when_the_clock_is_set_back_by_far(monkeypa
             stop.set()
         return -set_back if found is None else found
 
-    monkeypatch.setattr(process, "LOOK_EVERY", 0.0)
+    monkeypatch.setattr(process, "CONFIG_CHECK_EVERY", 0.0)
     monkeypatch.setattr(process, "wall_offset", offset)
     assert await process._wait_for_stop(stop) is anew
 

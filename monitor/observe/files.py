@@ -106,7 +106,7 @@ class RenewedFile(Generic[T]):
         what: the file in one or two words, for error texts.
         read: parses the file's text, in which U+FFFD stands for undecodable bytes; raises ``Unauthorised`` for invalid
             text.
-        every: seconds for which it is taken as it was, without a look at the disk.
+        every: seconds for which the cached value is used without checking the disk.
     """
 
     def __init__(self, path: str, what: str, read: Callable[[str], T], every: float = 0.0) -> None:
@@ -135,14 +135,14 @@ class RenewedFile(Generic[T]):
         if self._held is not None and time.monotonic() < self._fresh_until:
             return self._held
         try:
-            self._stamp, self._held = read_promptly(self._look, str(self.path))
+            self._stamp, self._held = read_promptly(self._reload, str(self.path))
             self._fresh_until = time.monotonic() + self._every
         except OSError as error:
             if self._held is None or not isinstance(error, TimeoutError):
                 raise Unauthorised(f"can't read {self._what} {self.path}: {error.strerror}") from None
         return self._held
 
-    def _look(self, path: str) -> tuple[Stamp, T]:
+    def _reload(self, path: str) -> tuple[Stamp, T]:
         now = stamp(path)
         if self._held is None or now is None or now != self._stamp:
             return now, self._read(read_text(path))

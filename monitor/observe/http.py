@@ -255,9 +255,9 @@ class HttpClient:
 
     def _fail(self, what: str, limit: float, error: Exception, causes: tuple[BaseException, ...]) -> NoReturn:
         # The library's error texts are left out: one of them quotes an invalid Authorization header.
-        raise self._judge(what, limit, error, causes) from None
+        raise self._error_for(what, limit, error, causes) from None
 
-    def _judge(self, what: str, limit: float, error: Exception, causes: tuple[BaseException, ...]) -> MonitorError:
+    def _error_for(self, what: str, limit: float, error: Exception, causes: tuple[BaseException, ...]) -> MonitorError:
         if ours := _local(error, causes):
             return Transient(f"{what}: {ours}", cause=UnknownCause.LOCAL)
         if broken := _broken(causes):

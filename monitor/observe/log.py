@@ -69,11 +69,11 @@ def plain(text: str) -> str:
     """Remove terminal escapes and unprintable characters, and collapse white space."""
     text = strip_escapes(text)
     if not text.isprintable():
-        text = "".join(mark if mark.isprintable() else _instead(mark) for mark in text)
+        text = "".join(mark if mark.isprintable() else _replacement(mark) for mark in text)
     return " ".join(text.split())
 
 
-def _instead(mark: str) -> str:
+def _replacement(mark: str) -> str:
     # Tabs, line breaks and unusual spaces separate words; other unprintable characters (zero width, bidi) are removed.
     return " " if mark.isspace() or unicodedata.category(mark).startswith("Z") else ""
 
@@ -127,7 +127,7 @@ class Sink:
             return
 
 
-def _let_go() -> None:
+def _discard_output() -> None:
     """Discard output that can't be flushed; the interpreter would exit with status 120 otherwise."""
     try:
         sys.stderr.flush()
@@ -141,8 +141,8 @@ def _let_go() -> None:
 
 def configure(settings: LogSettings) -> None:
     """Configure logging for this process; libraries log from WARNING upwards."""
-    atexit.unregister(_let_go)
-    atexit.register(_let_go)
+    atexit.unregister(_discard_output)
+    atexit.register(_discard_output)
     level = logging.getLevelNamesMapping()[settings.level.upper()]
     shared: list[structlog.typing.Processor] = [
         structlog.contextvars.merge_contextvars,

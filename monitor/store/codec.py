@@ -188,7 +188,7 @@ class FrameWriter:
             digest = was = known[len(digests) : len(digests) + _DIGEST]
             # The same tuple object can't have changed.
             if not (was and isinstance(field, tuple) and field is getattr(last, name, None)):
-                data = _packed(_with_older_causes(field) if name == _PODS else _timeless(field))
+                data = _packed(_with_older_causes(field) if name == _PODS else _without_times(field))
                 digest = hashlib.blake2b(data, digest_size=_DIGEST).digest()
                 if digest != was:
                     found[name] = msgspec.Raw(data)
@@ -268,7 +268,7 @@ def _values(status: Status, before: Mapping[str, Any]) -> Iterator[tuple[str, An
     yield from ((f"pause/{pause.pool}", pause) for pause in status.pauses)
     for name, decision in status.decisions.items():
         key = f"decided/{name}"
-        same = key in before and _gist(before[key]) == _gist(decision)
+        same = key in before and _decision_key(before[key]) == _decision_key(decision)
         yield key, before[key] if same else replace(decision, evidence=(), hints=(), remedy="")
 
 
@@ -280,14 +280,14 @@ def _stored(state: PoolState) -> PoolState:
     return replace(state, phase=Phase.STABLE) if state.phase in _DERIVED else state
 
 
-def _gist(decision: Decision) -> tuple[object, ...]:
+def _decision_key(decision: Decision) -> tuple[object, ...]:
     """Return what makes two decisions differ for a reader; their texts contain counters of seconds."""
     codes = tuple(block.code for block in decision.blocks)
-    relief = decision.relief and _gist(decision.relief)
+    relief = decision.relief and _decision_key(decision.relief)
     return decision.kind, decision.code, decision.source, decision.target, codes, decision.proposal, relief
 
 
-def _timeless(value: Any) -> Any:
+def _without_times(value: Any) -> Any:
     """Return a signal without its times; other values unchanged."""
     if not isinstance(value, Signal):
         return value

@@ -77,7 +77,7 @@ class Recorder:
         worker = ThreadPoolExecutor(max_workers=1, thread_name_prefix="recorder") if threaded else None
         try:
             Path(settings.path).parent.mkdir(parents=True, exist_ok=True)
-            connection = _opened_anew(settings.path)
+            connection = _open_or_replace(settings.path)
         except (OSError, sqlite3.Error) as error:
             raise Permanent(f"can't open recording {settings.path} ({error}); check recording.path") from error
         return cls(settings, connection, worker)
@@ -113,15 +113,17 @@ class Recorder:
             self._segment_began = None
             self.recorded = replace(self.recorded, failures=self.recorded.failures + 1)
             full = isinstance(error, sqlite3.Error) and error.sqlite_errorcode == sqlite3.SQLITE_FULL
-            anew = "; deleting it and starting over" if full else "; starting a new file" if is_damaged(error) else ""
-            self._log_state(f"{error}{anew}")
-            if anew:
-                self._begin_anew(keep=not full)
+            recovery = (
+                "; deleting it and starting over" if full else "; starting a new file" if is_damaged(error) else ""
+            )
+            self._log_state(f"{error}{recovery}")
+            if recovery:
+                self._start_over(keep=not full)
         else:
             self.recorded = replace(self.recorded, last_success_at=status.at)
             self._log_state("")
 
-    def _begin_anew(self, *, keep: bool) -> None:
+    def _start_over(self, *, keep: bool) -> None:
         """Move a damaged recording aside, or delete it if the disk is full.
 
         On a full disk, SQLite can't even delete the oldest frames. The store may be on the same disk, and without its
@@ -220,7 +222,7 @@ def _move_aside(path: str) -> None:
         Path(f"{path}{suffix}").unlink(missing_ok=True)
 
 
-def _opened_anew(path: str) -> sqlite3.Connection:
+def _open_or_replace(path: str) -> sqlite3.Connection:
     """Return a connection to the recording; a damaged file is moved aside first."""
     try:
         return _opened(path)

@@ -19,7 +19,7 @@ async def read_situation(
     """
     recent = {intent.id: intent for intent in (*await store.intents(since=now - DAY), *await store.running())}
     stored = await store.pools()
-    pools = _at_home(fleet, stored)
+    pools = _without_removed_clusters(fleet, stored)
     return Situation(
         pools=pools,
         intents=tuple(sorted(recent.values(), key=lambda intent: (intent.created_at, intent.id))),
@@ -32,7 +32,7 @@ async def read_situation(
     )
 
 
-def _at_home(fleet: Fleet, states: Mapping[str, PoolState]) -> Mapping[str, PoolState]:
+def _without_removed_clusters(fleet: Fleet, states: Mapping[str, PoolState]) -> Mapping[str, PoolState]:
     """Return the states without clusters that the pools no longer have.
 
     The store keeps those, as they may come back.

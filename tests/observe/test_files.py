@@ -73,7 +73,7 @@ def test_a_file_whose_disk_gives_no_answer_fails_alone(tmp_path: Path, monkeypat
 
 
 def test_a_token_outlives_its_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("monitor.observe.github.auth.LOOK_EVERY", 0.0)
+    monkeypatch.setattr("monitor.observe.github.auth.RELOAD_EVERY", 0.0)
     path = tmp_path / "token"
     path.write_text("ghp_1")
     token = TokenFile(str(path))._file

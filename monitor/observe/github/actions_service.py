@@ -333,7 +333,7 @@ class ActionsService:
             if response.status == 401:
                 await self._registration.renew(admin.token, fresh=True)
                 raise Transient(f"{what}: token expired and has been renewed", retry_after=0.0)
-            self._judge(what, response)
+            self._raise_for_status(what, response)
             return named
 
     async def close(self) -> None:
@@ -367,10 +367,10 @@ class ActionsService:
             admin = await self._registration.renew(admin.token, fresh=fresh)
             response = await admin.http.request("GET", path, headers=_headers(admin.token), params=query)
         if response.status != 404 or not gone or kind(response) != gone:
-            self._judge(what, response)
+            self._raise_for_status(what, response)
         return response
 
-    def _judge(self, what: str, response: HttpResponse) -> None:
+    def _raise_for_status(self, what: str, response: HttpResponse) -> None:
         """Raise the error that a response stands for."""
         error = error_of(response, f"Actions service, {what}", github_now=self._time.now())
         if error is None:

@@ -145,15 +145,15 @@ def credentials(access: GitHubAccess, http: HttpClient, clock: Clock, time: Serv
     return TokenVariable(access.token_env)
 
 
-LOOK_EVERY = 1.0
-"""Seconds between two looks at a token file. Each request needs the token, and one that GitHub refuses is renewed."""
+RELOAD_EVERY = 1.0
+"""Seconds between checks of a token file. Each request needs the token, and one that GitHub refuses is renewed."""
 
 
 class TokenFile:
     """A token in a file that another program renews, such as a mounted Kubernetes Secret."""
 
     def __init__(self, path: str) -> None:
-        self._file = RenewedFile(path, "token file", lambda text: _checked(text, f"token file {path}"), LOOK_EVERY)
+        self._file = RenewedFile(path, "token file", lambda text: _checked(text, f"token file {path}"), RELOAD_EVERY)
 
     def __repr__(self) -> str:
         return f"TokenFile({str(self._file.path)!r})"

@@ -296,7 +296,7 @@ class GitHubClient:
                 self.lists.written(path)
             if response.status == 401 and await self._credentials.renew(Rights.WRITE, token) != token:
                 raise Transient(f"{what}: token expired and has been renewed", retry_after=0.0)
-            self._judge(what, response, Lane.CONTROL)
+            self._raise_for_status(what, response, Lane.CONTROL)
             return response
 
     async def look(self, path: str) -> HttpResponse:
@@ -357,7 +357,7 @@ class GitHubClient:
             renewed = await self._credentials.renew(Rights.WRITE, token)
             if renewed != token:
                 response = await self._exchange("POST", path, None, renewed, headers, body=body)
-        self._judge(what, response, lane)
+        self._raise_for_status(what, response, lane)
         return cast("T", decode(what, response, shape))
 
     async def close(self) -> None:
@@ -378,7 +378,7 @@ class GitHubClient:
                 token, at = renewed, self._clock.now()
                 cached = self._etags.find(key, token) if lane is Lane.MONITOR else None
                 response = await self._exchange("GET", path, params, token, _condition(cached))
-        self._judge(what, response, lane)
+        self._raise_for_status(what, response, lane)
         if response.status == 304 and cached is not None:
             self._etags.use(key)
             return Reply(cached.data, 304, True, request_id(response), at, cached.next_url, cached.linked)
@@ -459,7 +459,7 @@ class GitHubClient:
             log.warning("GitHub is retiring this API version; upgrade arc-monitor", connection=self._name,
                         version=API_VERSION, on=day(ends_at))  # fmt: skip
 
-    def _judge(self, what: str, response: HttpResponse, lane: Lane) -> None:
+    def _raise_for_status(self, what: str, response: HttpResponse, lane: Lane) -> None:
         """Count a response, and raise the error that it stands for."""
         error = error_of(response, what, github_now=self._time.now())
         if error is None:

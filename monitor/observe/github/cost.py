@@ -101,8 +101,8 @@ def hourly(access: GitHubAccess, pools: Iterable[Pool], timing: Timing, sizes: S
         costs.append(Cost(Kind.RUNS, runs * polls + held * math.ceil(polls / every), runs + held))
     if not access.url.hosted:
         every = math.ceil(VERSION_EVERY / timing.poll)
-        looks = math.ceil(polls / every)
-        costs.append(Cost(Kind.VERSION, looks, 1))
+        requests = math.ceil(polls / every)
+        costs.append(Cost(Kind.VERSION, requests, 1))
     if access.app is not None:
         # A token is renewed at the first poll after its renewal is due.
         every = math.floor((TOKEN_LIFE - REFRESH_AHEAD) / timing.poll) + 1

@@ -106,7 +106,7 @@ class _Names(msgspec.Struct, frozen=True):
 
 
 @dataclass(frozen=True, slots=True)
-class _Look:
+class _Snapshot:
     """Watched repositories that have a variable with a gate's name; None if one could not be read."""
 
     at: float
@@ -143,7 +143,7 @@ class VariableReader:
         self._repositories = repositories if url.scope is Scope.ORGANIZATION else ()
         self._clock = clock
         self._pace = pace
-        self._last: _Look | None = None
+        self._last: _Snapshot | None = None
 
     @property
     def on(self) -> bool:
@@ -184,11 +184,11 @@ class VariableReader:
             try:
                 listed = await gather_all(self._of_repository(name) for name in self._repositories)
             except MonitorError:
-                self._last = _Look(now, None)
+                self._last = _Snapshot(now, None)
             else:
                 own = dict(zip(self._repositories, listed, strict=True))
                 hidden = {name: tuple(one for one, names in own.items() if name in names) for name in self._names}
-                self._last = _Look(now, hidden)
+                self._last = _Snapshot(now, hidden)
         return self._last.hidden_in
 
     async def _of_repository(self, full_name: str) -> frozenset[str]:

@@ -63,7 +63,7 @@ class _Wanted:
 
 
 @dataclass(frozen=True, slots=True)
-class _Look:
+class _Snapshot:
     """Result of one read of all scale sets. If complete, it is reused for ``pace`` seconds or until the next move."""
 
     at: float
@@ -96,9 +96,9 @@ class ScaleSetReader:
         self._clock = clock
         self._pace = pace
         self._ids: dict[_Wanted, int] = {}
-        self._last: _Look | None = None
+        self._last: _Snapshot | None = None
 
-    async def look(
+    async def poll(
         self, at: float, deadline: float, gaps: list[Gap]
     ) -> tuple[Signal | None, tuple[ScaleSetReading, ...] | None]:
         """Return the signal and readings for an observation made at ``at``; None if the service is off.
@@ -112,12 +112,12 @@ class ScaleSetReader:
             return None, None
         last = self._last
         if last is None or last.gaps or last.moves != self._service.moves or at - last.at >= self._pace:
-            last = self._last = await self._look(at, deadline)
+            last = self._last = await self._read_all(at, deadline)
         gaps.extend(last.gaps)
         signal = Signal(Path.SERVICE, last.signal.answer, at, last.signal.detail, last.signal.cause, last.signal.took)
         return signal, last.readings
 
-    async def _look(self, at: float, deadline: float) -> _Look:
+    async def _read_all(self, at: float, deadline: float) -> _Snapshot:
         moves, began = self._service.moves, self._clock.now()
         answers = await asyncio.gather(*(self._read(wanted, deadline) for wanted in self._wanted))
         took = self._clock.now() - began
@@ -130,7 +130,7 @@ class ScaleSetReader:
         else:
             signal = signal_of(failed[0][1], Path.SERVICE, at=at, took=took)
             gaps = (gap_of(PART, failed[0][1]),)
-        return _Look(at, moves, signal, readings or None, gaps)
+        return _Snapshot(at, moves, signal, readings or None, gaps)
 
     async def _read(self, wanted: _Wanted, deadline: float) -> ScaleSetReading | MonitorError | TimeoutError:
         try:
@@ -322,7 +322,7 @@ class RestProbe:
             self._queue(part),
             self._groups.access_lists(used, part),
             part.read("version", self._look_up_version),
-            self._scale_sets.look(at, part.deadline, gaps),
+            self._scale_sets.poll(at, part.deadline, gaps),
             self._read_variables(part),
         )
         await part.read("runner_version_ends", lambda: self._version_ends.read(runner_versions or {}))

@@ -91,7 +91,7 @@ class ReadBudget:
 RUNS_PER_STATUS = 30
 """Most runs per repository and status whose jobs are read in one pass."""
 
-RUNS_PER_LOOK = 80
+RUNS_PER_POLL = 80
 """Most runs in one pass, shared evenly between repositories.
 
 If every response counts, that is two minutes' share of a limit of 5,000 requests an hour.
@@ -104,7 +104,7 @@ HELD_STATUSES = ("waiting", "pending", "requested")
 HELD_RUNS_EVERY = 60.0
 """Seconds between two lists of the runs with such a status."""
 
-HELD_RUNS_PER_LOOK = 10
+HELD_RUNS_PER_POLL = 10
 """Most of these runs whose jobs are read in one pass."""
 
 PROMPT = 60.0
@@ -261,12 +261,12 @@ class QueueReader:
                 raise Transient(f"queue polling paused ({self._spare.why})", cause=UnknownCause.STALE)
         self._cost = 0
         try:
-            self._last = await self._look(now, min(RUNS_PER_LOOK, spare))
+            self._last = await self._poll(now, min(RUNS_PER_POLL, spare))
         finally:
             self._spare.spend(self._cost)
         return self._last
 
-    async def _look(self, now: float, most: int) -> Waiting:
+    async def _poll(self, now: float, most: int) -> Waiting:
         lists = await self._lists(STATUSES)
         if self._held_at is None or now - self._held_at >= HELD_RUNS_EVERY:
             held_lists = await self._lists(HELD_STATUSES)
@@ -274,7 +274,7 @@ class QueueReader:
         listed = {path for one in lists for path in one.paths}
         held = tuple(dict.fromkeys(path for path in self._held if path not in listed))
         self._opened = {path: self._opened[path] for path in (*listed, *held) if path in self._opened}
-        slow = sorted(held, key=self._turn)[: min(HELD_RUNS_PER_LOOK, max(1, most // 4))]
+        slow = sorted(held, key=self._turn)[: min(HELD_RUNS_PER_POLL, max(1, most // 4))]
         paths = (*slow, *self._chosen([one.paths for one in lists]))[:most]
         changed = {path: at for one in lists for path, at in one.changed.items()}
         waiting: dict[int, WaitingJob] = {}
@@ -315,7 +315,7 @@ class QueueReader:
         )
 
     def _known(self, path: str, now: float, trusted: float) -> bool:
-        """Return whether a run's jobs were read lately. Whether one still waits is known only from the current pass."""
+        """Return whether a run's jobs were read recently. Only the current pass shows which are still queued."""
         opened = self._opened.get(path)
         return opened is not None and now - opened.at <= (0 if opened.since else trusted)
 

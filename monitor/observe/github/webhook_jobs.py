@@ -252,7 +252,7 @@ class WorkflowJobs:
                 ended[name] = self._counted[group_id]
         heard_at = feed.heard_at or 0.0
         warm = feed.since is not None and now - self._steady_since >= WARM_AFTER
-        # A job has started, and no delivery tells of it: webhooks fail.
+        # A job started without a delivery for it, so webhooks are failing.
         deaf = heard_at + CONFIRM_AFTER < self._start_seen_at <= now - CONFIRM_AFTER
         whole = warm and now - heard_at < QUIET_AFTER and not deaf and not self.overflowed
         feed = replace(feed, by_scale_set=dict(self._by_scale_set))

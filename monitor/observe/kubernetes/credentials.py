@@ -272,14 +272,14 @@ def _tls(configuration: Configuration) -> ssl.SSLContext:
             context = _lenient(ssl.create_default_context(cafile=authority))
         else:
             places = ssl.get_default_verify_paths()
-            return _of_the_system((places, stamp(places.cafile or ""), stamp(places.capath or "")))
+            return _system_tls_context((places, stamp(places.cafile or ""), stamp(places.capath or "")))
         if certificate:
             context.load_cert_chain(certificate, configuration.key_file)
         return context
 
 
 @lru_cache(maxsize=1)
-def _of_the_system(_: object) -> ssl.SSLContext:
+def _system_tls_context(_: object) -> ssl.SSLContext:
     """Return one shared context for public certificates (140 authorities), renewed when the system's files change."""
     return _lenient(ssl.create_default_context())
 

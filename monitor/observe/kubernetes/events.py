@@ -49,7 +49,7 @@ class ListenerStartReader:
         self._alike = 0
         self._last: Part[ListenerStart] | None = None
 
-    async def look(
+    async def poll(
         self, reader: Reader, listeners: Part[Listener], pods: Part[ListenerPod], homes: Mapping[str, str]
     ) -> Part[ListenerStart]:
         """Return all known starts, oldest first; never raises.

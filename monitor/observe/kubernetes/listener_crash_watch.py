@@ -210,10 +210,10 @@ class FocusedProbe:
     def _drop(self, key: Key) -> None:
         _cancel(self._marks.pop(key).follower)
 
-    async def _guarded(self, look: Callable[[], Coroutine[None, None, None]]) -> None:
+    async def _guarded(self, work: Callable[[], Coroutine[None, None, None]]) -> None:
         try:
             async with asyncio.timeout(WATCH_TIME):
-                await look()
+                await work()
         except TimeoutError:
             return
         except Exception as error:  # noqa: BLE001 - a probe never raises; what is unexpected is logged with its traceback

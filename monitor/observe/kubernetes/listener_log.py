@@ -39,7 +39,7 @@ _RETRYING = re.compile(r"unable to create message session\. Will try again", re.
 _SERVING = re.compile(r"Getting next message")
 
 # At INFO or below, a healthy listener writes a line at least every 50 s; at WARN or above it may be silent for days.
-_CHATTY = re.compile(
+_INFO_LINE = re.compile(
     r"\blevel=(?:INFO|DEBUG)\b|\"(?:level|severity)\":\s*\"(?:info|debug)\"|\t(?:INFO|DEBUG)\t|Getting next message",
     re.IGNORECASE,
 )
@@ -202,7 +202,7 @@ def read_log(log: str) -> LogReading:
 def _read(log: Iterable[_Line]) -> LogReading:
     lines: Sequence[_Line] = tuple(log)
     stamps = [line.at for line in lines if line.at is not None]
-    last_at = max(stamps) if stamps and any(_CHATTY.search(line.text) for line in lines) else None
+    last_at = max(stamps) if stamps and any(_INFO_LINE.search(line.text) for line in lines) else None
     for index in range(len(lines) - 1, -1, -1):
         line = lines[index]
         if _FATAL.search(line.text):

@@ -129,7 +129,7 @@ class ListenerWatch:
         self._read_at: dict[Key, float] = {}
         self._heartbeats: dict[str, _Heartbeat] = {}
 
-    async def look(
+    async def poll(
         self, pods: Sequence[ListenerPod], suspects: Mapping[str, str], *, now: float, limit: float
     ) -> LogReadings:
         """Read the relevant logs; never raises.
@@ -237,7 +237,7 @@ class ListenerWatch:
         if isinstance(reading, Failure):
             return reading
         self._note(found.pod, found, reading)
-        if _died_in_place(found.pod) and not found.explained:
+        if _restarted_in_place(found.pod) and not found.explained:
             await self._read_previous(key, found)
         return None
 
@@ -298,7 +298,7 @@ def _right(key: Key) -> str:
     return f"get pods/log in namespace {key.namespace}"
 
 
-def _died_in_place(pod: ListenerPod) -> bool:
+def _restarted_in_place(pod: ListenerPod) -> bool:
     """Return whether its container was restarted within the same pod, so that the previous log still exists."""
     return (
         pod.restart_count > 0

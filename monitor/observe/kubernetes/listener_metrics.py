@@ -68,7 +68,7 @@ class ListenerMetricsReader:
         self._streaming: asyncio.Task[None] | None = None
         self._stream_after = -math.inf
 
-    async def look(
+    async def poll(
         self, reader: Reader, pods: Sequence[ListenerPod], endpoints: Mapping[str, str], now: float
     ) -> tuple[tuple[ListenerGauges, ...], tuple[Gap, ...]]:
         """Return the gauges that were read since the last call, and the gaps; never raises.

@@ -62,7 +62,7 @@ class MissingPods:
         self._missing: dict[Key, int] = {}
         self._polls = 0
 
-    async def look(self, reader: Reader, listeners: Part[Listener], pods: Part[ListenerPod]) -> Part[ListenerPod]:
+    async def poll(self, reader: Reader, listeners: Part[Listener], pods: Part[ListenerPod]) -> Part[ListenerPod]:
         """Return the listed pods together with those found by name; never raises."""
         if listeners.items is None or pods.items is None:
             return pods
@@ -141,10 +141,10 @@ _CRASH_WINDOW = 300.0
 
 _PARTS = (*(query.part for query in (SCALE_SETS, LISTENERS, RUNNER_SETS, CONTROLLERS, PODS)), EVENTS.part)
 
-_ASKED = 3
+_METRICS_SAMPLE = 3
 """Listeners that are asked whether they show metrics; one may have just started."""
 
-_LONGEST_REST = 60.0
+_MAX_BACKOFF = 60.0
 """Longest time in seconds that an overloaded API server is skipped, whatever it requests."""
 
 
@@ -167,8 +167,8 @@ class KubernetesProbe:
         self._starts = ListenerStartReader(access.controller_namespace, timing)
         self._missing = MissingPods()
         self._time = ServerTime(clock)
-        self._dark = False
-        self._rest_until = 0.0
+        self._unreachable = False
+        self._backoff_until = 0.0
 
     async def poll(
         self,
@@ -180,21 +180,21 @@ class KubernetesProbe:
         began = self._clock.now()
         limit = asyncio.get_running_loop().time() + self._timing.request_timeout
         reader = Reader(self._transport, self._clock, limit, self._time)
-        failure = await self._hopeless(reader, began)
+        failure = await self._precheck(reader, began)
         if failure is None:
             seen = await self._whole(reader, suspects, proving, doubted, began)
         else:
-            seen = self._nothing(failure, began)
-        self._dark = seen.signal.answer is Answer.UNREACHABLE
+            seen = self._failed_observation(failure, began)
+        self._unreachable = seen.signal.answer is Answer.UNREACHABLE
         seen, credential = by_our_clock(seen, self._time.skew), self._transport.validity()
         return seen if credential is None else replace(seen, credential=credential)
 
-    async def _hopeless(self, reader: Reader, now: float) -> Failure | None:
+    async def _precheck(self, reader: Reader, now: float) -> Failure | None:
         """Return why further requests are useless; None if they may work."""
-        if now < self._rest_until:
-            left = self._rest_until - now
+        if now < self._backoff_until:
+            left = self._backoff_until - now
             return unknown(UnknownCause.RATE_LIMITED, f"429 Too Many Requests; retrying in {left:.0f}s")
-        if not self._dark:
+        if not self._unreachable:
             return None
         try:
             # Any response will do, even a refusal: this needs neither permissions nor storage.
@@ -204,7 +204,7 @@ class KubernetesProbe:
             return failure if failure.answer is Answer.UNREACHABLE else None
         return None
 
-    def _nothing(self, failure: Failure, began: float) -> ClusterObservation:
+    def _failed_observation(self, failure: Failure, began: float) -> ClusterObservation:
         ended = self._clock.now()
         gaps = tuple(failure.gap(part) for part in _PARTS)
         return ClusterObservation(self._access.name, ended, _failed(failure, began, ended), gaps=gaps)
@@ -227,8 +227,8 @@ class KubernetesProbe:
             controllers = group.create_task(reader.part(CONTROLLERS, here))
             scale_sets = group.create_task(reader.part(SCALE_SETS, there))
             runners = group.create_task(self._runner_sets(reader, scale_sets, doubted, began))
-            story = group.create_task(self._story(reader, listeners, pods, suspects))
-            working = group.create_task(self._working(reader, scale_sets, proving, began))
+            story = group.create_task(self._listener_history(reader, listeners, pods, suspects))
+            working = group.create_task(self._running_jobs(reader, scale_sets, proving, began))
         starts, examined, log_gaps = story.result()
         runner_sets, why, why_gaps = runners.result()
         parts = (
@@ -244,7 +244,7 @@ class KubernetesProbe:
         jobs, job_gaps = working.result()
         gaps = (*(gap for part in parts for gap in part.gaps), *log_gaps, *why_gaps, *job_gaps, *gauge_gaps)
         ended = self._clock.now()
-        self._heed(parts, ended)
+        self._respect_retry_after(parts, ended)
         return ClusterObservation(
             cluster=self._access.name,
             at=ended,
@@ -261,14 +261,14 @@ class KubernetesProbe:
             gaps=gaps,
         )
 
-    def _heed(self, parts: Sequence[Part[object]], now: float) -> None:
+    def _respect_retry_after(self, parts: Sequence[Part[object]], now: float) -> None:
         asked = [part.failure.retry_after or 0.0 for part in parts if part.failure is not None]
-        self._rest_until = now + min(max(asked, default=0.0), _LONGEST_REST)
+        self._backoff_until = now + min(max(asked, default=0.0), _MAX_BACKOFF)
 
     async def _pods(
         self, reader: Reader, listeners: asyncio.Task[Part[Listener]], listed: asyncio.Task[Part[ListenerPod]]
     ) -> Part[ListenerPod]:
-        return await self._missing.look(reader, await listeners, await listed)
+        return await self._missing.poll(reader, await listeners, await listed)
 
     async def _runner_sets(
         self, reader: Reader, scale_sets: asyncio.Task[Part[ScaleSet]], doubted: frozenset[str], now: float
@@ -276,14 +276,14 @@ class KubernetesProbe:
         sets, names = await reader.part(RUNNER_SETS, self._access.runner_namespaces), folded(doubted)
         owners = (await scale_sets).items or () if doubted else ()
         keys = frozenset((one.namespace, one.name) for one in owners if one.scale_set_name.casefold() in names)
-        return await self._runners.look(reader, sets, now, keys)
+        return await self._runners.poll(reader, sets, now, keys)
 
-    async def _working(
+    async def _running_jobs(
         self, reader: Reader, scale_sets: asyncio.Task[Part[ScaleSet]], proving: frozenset[str], now: float
     ) -> tuple[tuple[RunnerJobs, ...] | None, tuple[Gap, ...]]:
         if not proving:
             return None, ()
-        return await self._jobs.look(reader, (await scale_sets).items or (), proving, now)
+        return await self._jobs.poll(reader, (await scale_sets).items or (), proving, now)
 
     async def _gauges(
         self, reader: Reader, pods: tuple[ListenerPod, ...] | None, controllers: Sequence[Controller]
@@ -291,9 +291,9 @@ class KubernetesProbe:
         if self._metrics is None or pods is None:
             return None, ()
         endpoints = {one.namespace: one.listener_endpoint for one in controllers}
-        return await self._metrics.look(reader, pods, endpoints, self._now_there())
+        return await self._metrics.poll(reader, pods, endpoints, self._cluster_now())
 
-    def _now_there(self) -> float:
+    def _cluster_now(self) -> float:
         """Return the time by the clock that wrote the timestamps of the cluster's objects."""
         skew = self._time.skew or 0.0
         return self._clock.now() - (skew if abs(skew) >= TOLERATED else 0.0)
@@ -301,11 +301,11 @@ class KubernetesProbe:
     async def offers_metrics(self, seen: ClusterObservation) -> bool:
         """Return whether one of the first running listeners shows its metrics, which ARC and the access must permit."""
         limit = asyncio.get_running_loop().time() + self._timing.request_timeout
-        pods = [pod for pod in seen.listener_pods or () if pod.runs][:_ASKED]
+        pods = [pod for pod in seen.listener_pods or () if pod.runs][:_METRICS_SAMPLE]
         endpoints = {one.namespace: one.listener_endpoint for one in seen.controllers or ()}
         reader = Reader(self._transport, self._clock, limit)
         async with aclosing(ListenerMetricsReader()) as metrics:
-            gauges, _ = await metrics.look(reader, pods, endpoints, self._now_there())
+            gauges, _ = await metrics.poll(reader, pods, endpoints, self._cluster_now())
         return any(one.running is not None for one in gauges)
 
     async def runs(self) -> RunsAtWork:
@@ -333,7 +333,7 @@ class KubernetesProbe:
             await self._metrics.aclose()
         await self._transport.close()
 
-    async def _story(
+    async def _listener_history(
         self,
         reader: Reader,
         listeners_read: asyncio.Task[Part[Listener]],
@@ -345,13 +345,13 @@ class KubernetesProbe:
         pods = await pods_read
         seen: list[Listener | ListenerPod] = [*(listeners.items or ()), *(pods.items or ())]
         homes = {each.name: each.namespace for each in seen}
-        starts = await self._starts.look(reader, listeners, pods, homes)
+        starts = await self._starts.poll(reader, listeners, pods, homes)
         if pods.items is None:
             return starts, None, ()
-        now = self._now_there()
+        now = self._cluster_now()
         named = {name: homes[name] for name in (suspects | _crashing(starts.items or (), now)) & homes.keys()}
-        look = await self._watch.look(pods.items, named, now=now, limit=reader.limit)
-        return starts, look.pods, look.gaps
+        logs = await self._watch.poll(pods.items, named, now=now, limit=reader.limit)
+        return starts, logs.pods, logs.gaps
 
     def _signal(self, parts: Sequence[Part[object]], gaps: Sequence[Gap], began: float, ended: float) -> Signal:
         took = max(ended - began, 0.0)

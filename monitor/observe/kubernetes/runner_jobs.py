@@ -69,7 +69,7 @@ class _Busy:
 
 
 @dataclass(frozen=True, slots=True)
-class _Look:
+class _Sample:
     """Last reading of one scale set, and when it started."""
 
     at: float
@@ -84,17 +84,17 @@ class RunnerJobReader:
     """Remembers which runners had a job."""
 
     def __init__(self) -> None:
-        self._looks: dict[Key, _Look] = {}
+        self._samples: dict[Key, _Sample] = {}
 
-    async def look(
+    async def poll(
         self, reader: Reader, sets: Sequence[ScaleSet], wanted: frozenset[str], now: float
     ) -> tuple[tuple[RunnerJobs, ...] | None, tuple[Gap, ...]]:
         """Return the runners' jobs of the scale sets with these names; None if none were read. Never raises."""
         names = {name.casefold() for name in wanted}
         asked = {(one.namespace, one.name): one for one in sets if one.scale_set_name.casefold() in names}
-        self._looks = {key: look for key, look in self._looks.items() if key in asked}
-        never = _Look(0.0, frozenset(), None)
-        due = sorted(asked, key=lambda key: (self._looks.get(key, never).at, key))[:MOST_SETS]
+        self._samples = {key: sample for key, sample in self._samples.items() if key in asked}
+        never = _Sample(0.0, frozenset(), None)
+        due = sorted(asked, key=lambda key: (self._samples.get(key, never).at, key))[:MOST_SETS]
         jobs: list[RunnerJobs] = []
         gaps: dict[str, Gap] = {}
         for one in map(asked.__getitem__, due):
@@ -104,20 +104,20 @@ class RunnerJobReader:
                 gaps.setdefault(gap.reason, gap)
                 continue
             key = one.namespace, one.name
-            self._looks[key] = look = _after(self._looks.get(key), found.made_at, now)
-            at, runner = look.newest or (None, "")
-            jobs.append(RunnerJobs(one.namespace, one.name, len(look.busy), at, runner))
+            self._samples[key] = sample = _after(self._samples.get(key), found.made_at, now)
+            at, runner = sample.newest or (None, "")
+            jobs.append(RunnerJobs(one.namespace, one.name, len(sample.busy), at, runner))
         return tuple(jobs) or None, tuple(gaps.values())
 
 
-def _after(before: _Look | None, made_at: dict[str, float], now: float) -> _Look:
+def _after(before: _Sample | None, made_at: dict[str, float], now: float) -> _Sample:
     """Return the next reading, with the earliest possible start of the newest job."""
     known = before.busy if before else frozenset()
     earliest = before.at if before else 0.0
     # The cluster's clock may be ahead of ours.
     fresh = [(min(max(made, earliest), now), name) for name, made in made_at.items() if name not in known]
     newest = max([*fresh, *([before.newest] if before and before.newest else [])], default=None)
-    return _Look(now, frozenset(made_at), newest)
+    return _Sample(now, frozenset(made_at), newest)
 
 
 TRACE = "runner_trace"

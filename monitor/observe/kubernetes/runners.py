@@ -118,8 +118,8 @@ def _runner_pod(source: api_types.Pod, _: float) -> Runner:
 
 
 def _why_pending(status: api_types.PodStatus) -> tuple[str, str]:
-    if (said := decode.unschedulable(status.conditions or [])) != "":
-        return NO_ROOM, said
+    if (scheduler_message := decode.unschedulable(status.conditions or [])) != "":
+        return NO_ROOM, scheduler_message
     for container in (*(status.init_container_statuses or ()), *(status.container_statuses or ())):
         waiting = container.state.waiting if container.state else None
         if waiting is not None and waiting.reason and waiting.reason != "PodInitializing":
@@ -299,7 +299,7 @@ class _Known:
         self.flicker_since = begin if now - self.missing_at > FLICKER else self.flicker_since
         self.missing_at = now
 
-    def sick(self, one: RunnerSet, now: float) -> bool:
+    def unhealthy(self, one: RunnerSet, now: float) -> bool:
         """Return whether runners fail, or have been missing for longer than a start takes."""
         lasting = self.missing_since is not None and now - self.missing_since >= SHORT
         return one.failed > 0 or one.phase == "Outdated" or lasting
@@ -308,12 +308,12 @@ class _Known:
         """Return whether far more runners are missing than when the reasons were determined."""
         return 0 < 2 * self.explained < one.desired - one.running
 
-    def doubtful(self, now: float) -> bool:
+    def counts_unreliable(self, now: float) -> bool:
         """Return whether the set's own counts may include runners that crash."""
         return now - self.missing_at <= FLICKER and now - self.flicker_since >= SHORT
 
     def crashes(self, now: float) -> bool:
-        """Return whether runners have crashed lately."""
+        """Return whether runners have crashed recently."""
         return now - self.crashed_at <= FLICKER
 
     def count(self, tally: RunnerTally, now: float) -> None:
@@ -358,7 +358,7 @@ class RunnerReader:
         self._every = (EVERY - timing.poll) / 2
         self._known: dict[Key, _Known] | None = None
 
-    async def look(
+    async def poll(
         self, reader: Reader, sets: Part[RunnerSet], now: float, doubted: frozenset[Key] = frozenset()
     ) -> tuple[Part[RunnerSet], Troubles | None, tuple[Gap, ...]]:
         """Return the sets with their runners counted, and why runners do not run, with the gaps of that.
@@ -403,7 +403,7 @@ class RunnerReader:
         unsure = [
             (one, known)
             for one, known in watched
-            if one.counted and ((one.namespace, one.scale_set) in doubted or self._doubted(one, known, now))
+            if one.counted and ((one.namespace, one.scale_set) in doubted or self._needs_recount(one, known, now))
         ]
         due += sorted(unsure, key=lambda each: each[1].read_at)[:MOST_SETS]
         found = await asyncio.gather(*(reader.fold(runners_of(one), one.namespace, RunnerTally) for one, _ in due))
@@ -422,25 +422,25 @@ class RunnerReader:
             return True
         return known.filled(one, now).running != one.desired
 
-    def _doubted(self, one: RunnerSet, known: _Known, now: float) -> bool:
+    def _needs_recount(self, one: RunnerSet, known: _Known, now: float) -> bool:
         if known.crashes(now):
             return True
         due = known.tally is None or known.grown(one) or now - known.read_at >= self._every
-        return due and (known.sick(one, now) or known.doubtful(now))
+        return due and (known.unhealthy(one, now) or known.counts_unreliable(now))
 
     async def _explain(
         self, reader: Reader, watched: Sequence[tuple[RunnerSet, _Known]], now: float
     ) -> tuple[Gap, ...]:
-        """Determine why the runners of sick sets do not run; their pods know more of that than they do."""
-        sick = []
+        """Determine why the runners of unhealthy sets are not running; their pods have the details."""
+        unhealthy = []
         for one, known in watched:
-            if known.tally is None or not known.sick(one, now):
+            if known.tally is None or not known.unhealthy(one, now):
                 known.troubles, known.explained = None, 0
             elif known.outdated(one, known.tally, now, self._every):
-                sick.append((one, known, known.tally))
-        sick.sort(key=lambda each: each[1].explained_at)
+                unhealthy.append((one, known, known.tally))
+        unhealthy.sort(key=lambda each: each[1].explained_at)
         gaps, pod_events = [], events.PodEvents(reader)
-        for one, known, tally in sick[:MOST_SETS]:
+        for one, known, tally in unhealthy[:MOST_SETS]:
             known.explained_at, known.explained, known.crashed = now, one.desired - one.running, tally.crashed
             known.troubles = None
             if _unexplained(tally):

@@ -292,7 +292,7 @@ class Reader:
         """Return whether knowledge from this moment may be reused; never if the clock was set back since."""
         return since is not None and 0 <= self._now() - since < self._lasts
 
-    async def look(
+    async def select(
         self, wanted: Callable[[str], bool], *, fresh: bool, proved_at: float | None = None
     ) -> Mapping[str, Stored]:
         """Return every ConfigMap whose name is ``wanted``, all from one moment.
@@ -445,7 +445,7 @@ class Lists:
 
     async def read(self, name: str, kind: type[T], *, fresh: bool = False) -> tuple[T, ...]:
         """Return a list."""
-        found = await self._reader.look(lambda each: each == name, fresh=fresh)
+        found = await self._reader.select(lambda each: each == name, fresh=fresh)
         return list_of(kind, found[name].content) if name in found else ()
 
     async def edit(self, name: str, kind: type[T], edit: Edit[T]) -> None:
@@ -457,7 +457,7 @@ class Lists:
                 to find out whether it has changed.
         """
         for attempt in range(_ATTEMPTS):
-            before = (await self._reader.look(lambda each: each == name, fresh=True)).get(name)
+            before = (await self._reader.select(lambda each: each == name, fresh=True)).get(name)
             now = list_of(kind, before.content) if before else ()
             wanted = edit(now, attempt > 0)
             if before is not None and tuple(wanted) == now:

@@ -56,7 +56,7 @@ _TOKENS = "tokens"
 _REMEMBERED = 16
 _ATTEMPTS = 20
 _UNANSWERED = 1
-_PARTED = "."
+_SEPARATOR = "."
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,7 +119,7 @@ class Journal:
 
         A successful commit proves that no other process had changed it, so it counts as a reading.
         """
-        found = await self._reader.look(self._desired, fresh=fresh, proved_at=self._committed_at)
+        found = await self._reader.select(self._desired, fresh=fresh, proved_at=self._committed_at)
         return _view(found, self._set_back(found))
 
     async def repair(self) -> None:
@@ -192,8 +192,8 @@ class Journal:
         serial = str(view.next_serial).encode()
         content: dict[str, bytes] = {_SERIAL: serial, _TOKENS: " ".join((token, *view.tokens)[:_REMEMBERED]).encode()}
         for name, fields in puts.items():
-            content |= {f"{name}{_PARTED}{key}": value for key, value in fields.items()}
-            content[f"{name}{_PARTED}{_SERIAL}"] = serial
+            content |= {f"{name}{_SEPARATOR}{key}": value for key, value in fields.items()}
+            content[f"{name}{_SEPARATOR}{_SERIAL}"] = serial
         self._committed_at = None
         await self._reader.write(JOURNAL, view.found.get(JOURNAL), content)
         self._committed_at = self._reader.now()
@@ -212,7 +212,7 @@ def _view(found: Mapping[str, Stored], set_back: Mapping[str, Content]) -> Journ
         return JournalView(found, set_back, {}, 0, ())
     change: dict[str, dict[str, bytes]] = {}
     for key, value in journal.content.items():
-        name, parted, field = key.partition(_PARTED)
+        name, parted, field = key.partition(_SEPARATOR)
         if parted:
             change.setdefault(name, {})[field] = value
     return JournalView(found, set_back, change, _number(journal.text(_SERIAL)), tuple(journal.text(_TOKENS).split()))

@@ -90,7 +90,7 @@ class KubernetesLease:
         self._now = now
         self._held: _Lease | None = None
         self._sent_at = 0.0
-        self._look_at: float | None = None
+        self._next_request_at: float | None = None
         self._failure: MonitorError | None = None
         self._seen: _Lease | None = None
         self._seen_at = 0.0
@@ -106,7 +106,11 @@ class KubernetesLease:
         """
         async with self._asking:
             now = self._now()
-            if self._look_at is not None and now < self._look_at and (self._held is None or self.remaining() > 0):
+            if (
+                self._next_request_at is not None
+                and now < self._next_request_at
+                and (self._held is None or self.remaining() > 0)
+            ):
                 if self._failure is not None:
                     raise self._failure
                 return self._held is not None
@@ -114,9 +118,9 @@ class KubernetesLease:
             try:
                 await self._ask()
                 due = now + self._seconds * RENEW_SHARE
-                self._look_at = due if self._held is not None else min(due, self._free_at)
+                self._next_request_at = due if self._held is not None else min(due, self._free_at)
             except MonitorError as error:
-                self._look_at = self._now() + self._seconds * RETRY_SHARE
+                self._next_request_at = self._now() + self._seconds * RETRY_SHARE
                 if self.remaining() <= 0:
                     self._held, self._failure = None, error
                     raise
@@ -146,7 +150,7 @@ class KubernetesLease:
         If the API server can't be reached, the lease expires by itself.
         """
         async with self._asking:
-            held, self._held, self._look_at = self._held, None, None
+            held, self._held, self._next_request_at = self._held, None, None
             if held is not None and self._transport is not None:
                 given_up = _Lease(held.metadata, _Spec("", 1, None, _stamp(), held.spec.lease_transitions))
                 try:

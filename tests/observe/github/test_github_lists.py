@@ -59,7 +59,7 @@ async def test_different_parameters_are_different_answers(scene: Bench) -> None:
 
 
 async def test_a_new_token_drops_every_etag_of_the_old_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("monitor.observe.github.auth.LOOK_EVERY", 0.0)
+    monkeypatch.setattr("monitor.observe.github.auth.RELOAD_EVERY", 0.0)
     path = tmp_path / "token"
     path.write_text("ghp_old\n")
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))

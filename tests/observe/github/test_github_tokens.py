@@ -16,7 +16,7 @@ pytestmark = pytest.mark.anyio
 
 
 async def test_a_token_file_is_read_again_when_it_changes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("monitor.observe.github.auth.LOOK_EVERY", 0.0)
+    monkeypatch.setattr("monitor.observe.github.auth.RELOAD_EVERY", 0.0)
     path = tmp_path / "token"
     path.write_text("  ghp_one\n")
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))

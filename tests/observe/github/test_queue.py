@@ -13,7 +13,7 @@ from monitor.model.fleet import Timing
 from monitor.model.signal import Answer as Answered
 from monitor.model.signal import UnknownCause
 from monitor.observe.github.budget import MONITORING
-from monitor.observe.github.queued_jobs import HELD_FOR, HELD_RUNS_PER_LOOK, RUNS_PER_LOOK, RUNS_PER_STATUS, SAVED
+from monitor.observe.github.queued_jobs import HELD_FOR, HELD_RUNS_PER_POLL, RUNS_PER_POLL, RUNS_PER_STATUS, SAVED
 
 pytestmark = pytest.mark.anyio
 
@@ -200,7 +200,7 @@ async def test_many_runs_without_approval_cost_little_and_hide_nothing() -> None
         seen = await probe.poll()
         assert seen.queue is not None
         assert seen.queue["arc-linux"].count == 1
-        assert busy.opened - before <= RUNS_PER_STATUS + HELD_RUNS_PER_LOOK
+        assert busy.opened - before <= RUNS_PER_STATUS + HELD_RUNS_PER_POLL
         busy.clock.at += POLL
     busy.waiting.clear()
     seen = await probe.poll()
@@ -219,7 +219,7 @@ async def test_many_repositories_share_what_is_opened_at_a_look() -> None:
             scene.github.on(f"{path}/{number}/jobs", reply({"total_count": 0, "jobs": []}))
     await scene.probe(pool("eu")).poll()
     opened = [one.path.split("/")[3] for one in scene.github.seen if one.path.endswith("/jobs")]
-    assert {name: opened.count(name) for name in "abcd"} == dict.fromkeys("abcd", RUNS_PER_LOOK // 4)
+    assert {name: opened.count(name) for name in "abcd"} == dict.fromkeys("abcd", RUNS_PER_POLL // 4)
 
 
 async def test_a_busy_repository_leaves_the_hourly_limit_to_everything_else() -> None:

@@ -59,9 +59,9 @@ class Listener:
             pass
         return response
 
-    async def look(self, after=0.0, within=600.0):
+    async def poll(self, after=0.0, within=600.0):
         reader = Reader(self.transport, Clock(), asyncio.get_running_loop().time() + within)
-        return await self.metrics.look(reader, PODS, {}, NOW + after)
+        return await self.metrics.poll(reader, PODS, {}, NOW + after)
 
     @property
     def expected(self):
@@ -96,15 +96,15 @@ def patient(monkeypatch):
 @pytest.mark.parametrize("names", [200, 300, 10_000])
 async def test_jobs_of_all_names_are_counted_in_the_first_poll(names):
     async with listener_with(names) as listener:
-        assert await listener.look() == listener.expected
+        assert await listener.poll() == listener.expected
 
 
 async def test_memory_does_not_grow_with_the_page():
     async with listener_with(1000) as listener:
-        await listener.look()
+        await listener.poll()
         tracemalloc.start()
         try:
-            assert await listener.look(after=60) == listener.expected
+            assert await listener.poll(after=60) == listener.expected
             _, peak = tracemalloc.get_traced_memory()
         finally:
             tracemalloc.stop()
@@ -113,20 +113,20 @@ async def test_memory_does_not_grow_with_the_page():
 
 async def test_large_page_is_paced_by_its_size():
     async with listener_with(600) as listener:
-        await listener.look()
+        await listener.poll()
         requests = listener.requests
-        assert await listener.look(after=1) == ((), ())
+        assert await listener.poll(after=1) == ((), ())
         assert listener.requests == requests
-        assert await listener.look(after=15) == listener.expected
+        assert await listener.poll(after=15) == listener.expected
 
 
 async def test_page_that_outlasts_a_poll_is_reported_by_a_later_one():
     async with listener_with(300) as listener:
-        await listener.look()
+        await listener.poll()
         listener.proceed.clear()
-        assert await listener.look(after=15, within=0) == ((), ())
+        assert await listener.poll(after=15, within=0) == ((), ())
         listener.proceed.set()
-        while (found := await listener.look(after=15)) == ((), ()):  # noqa: ASYNC110 - each look is a poll
+        while (found := await listener.poll(after=15)) == ((), ()):  # noqa: ASYNC110 - each poll is a poll
             await asyncio.sleep(0)
         assert found == listener.expected
 
@@ -135,8 +135,8 @@ async def test_page_above_the_limit_is_a_gap_until_it_can_be_read(monkeypatch):
     monkeypatch.setattr(listener_metrics, "LARGEST_PAGE", 6 * MEBIBYTE)
     async with listener_with(600) as listener:
         for after in (0, 0.1):
-            gauges, (gap,) = await listener.look(after)
+            gauges, (gap,) = await listener.poll(after)
             assert gauges == ()
             assert f"listener {LISTENER}: they exceed 6 MiB; restart it" in gap.reason
         listener.names = 10
-        assert await listener.look(after=15) == listener.expected
+        assert await listener.poll(after=15) == listener.expected
