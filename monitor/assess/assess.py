@@ -9,7 +9,7 @@ from monitor.assess.conflict import loses, unwatched_double
 from monitor.assess.evidence import reported_flow
 from monitor.assess.flow import with_flows
 from monitor.assess.gates import variable_state
-from monitor.assess.grading import calmed, graded
+from monitor.assess.grading import capped, graded
 from monitor.assess.matching import Matches, matches
 from monitor.assess.memory import Memory
 from monitor.assess.memory_update import remember
@@ -155,7 +155,7 @@ def _diagnose(view: View, responses: Mapping[str, Response]) -> View:
         if found:
             findings += graded(_with_findings(view, findings + found), responses, found)
             view = _with_findings(view, findings)
-    view = _with_findings(view, [calmed(view, one) for one in findings])
+    view = _with_findings(view, [capped(view, one) for one in findings])
     return replace(view, memory=replace(view.memory, sightings=sightings))
 
 

@@ -14,7 +14,7 @@ from monitor.assess.evidence import describe
 from monitor.assess.gates import variable_proof
 from monitor.assess.listener_memory import exit_caused_by
 from monitor.assess.matching import Matched, group_of, release, stray
-from monitor.assess.runner_facts import idle_in_vain, unregistered
+from monitor.assess.runner_facts import idle_despite_jobs, unregistered
 from monitor.assess.runner_versions import Refusals, judged, refusal, refusals
 from monitor.assess.service import usual_wait
 from monitor.assess.view import ClusterView, GitHubView, MemberView, View, heard_within, steady_after
@@ -273,7 +273,7 @@ def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check
         if member.at - started_at >= member.thresholds.serving_window:
             return checked("runners", None, text, member.at)
     # After an incident, GitHub's count of jobs may stay too high and start idle runners at a standby too.
-    idle = idle_in_vain(member) if member.expected or member.fence is not None else None
+    idle = idle_despite_jobs(member) if member.expected or member.fence is not None else None
     if (lost := idle or unregistered(member)) is not None:
         return checked("runners", False, lost.text, member.at)
     return checked("runners", True, "no stuck runners", member.at)
@@ -457,7 +457,7 @@ def _failed(member: MemberView) -> Result:
 def _zombies(member: MemberView) -> Result:
     if member.runner_sets is None or member.counts is None:
         return None, f"{member.name}: no data on runner sets or on the runners in {member.member.gate.group}"
-    idle = idle_in_vain(member)
+    idle = idle_despite_jobs(member)
     return (False, f"{member.name}: {idle.text}") if idle else PASSED
 
 

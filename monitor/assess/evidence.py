@@ -1,6 +1,6 @@
 """The flow of a member's jobs as evidence, as text, and as the value that reports show."""
 
-from monitor.assess.runner_facts import bound_in_vain, busy_runners, idle_in_vain, last_worked, tally_of
+from monitor.assess.runner_facts import assigned_without_runners, busy_runners, idle_despite_jobs, last_worked, tally_of
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import Flow, FlowState
 from monitor.model.github import QueuedJobs
@@ -44,7 +44,9 @@ def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
             else f"{backlog.count} jobs are waiting for a runner, the oldest for at least {age}"
         )
         facts.append(member.cluster_fact(text))
-    facts += filter(None, (idle_in_vain(member), bound_in_vain(member), _group_quiet(member) if stalled else None))
+    facts += filter(
+        None, (idle_despite_jobs(member), assigned_without_runners(member), _group_quiet(member) if stalled else None)
+    )
     return tuple(facts)
 
 

@@ -13,7 +13,7 @@ from dataclasses import replace
 from monitor.assess.conflict import doubled
 from monitor.assess.memory import NO_FLOW, FlowMemory, extend
 from monitor.assess.runner_facts import (
-    bound_in_vain,
+    assigned_without_runners,
     busy_runners,
     idle_for,
     jobless,
@@ -198,7 +198,7 @@ def _queued_jobs(
     waited, at = max(0.0, view.now - queue.oldest_at), member.github_at
     requested = not _listens(member, memory) or _reached_limit(member)
     if not requested:
-        assigned = bound_in_vain(member) is not None or member.memory.unserved is not None
+        assigned = assigned_without_runners(member) is not None or member.memory.unserved is not None
         if not assigned:
             # GitHub may assign jobs to a closed member for a while.
             fenced = (

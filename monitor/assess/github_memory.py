@@ -139,8 +139,8 @@ OWNERS_KEPT = 3600.0
 
 def _owners(was: Mapping[str, float], counts: RunnerCounts, at: float) -> dict[str, float]:
     """Return when each EphemeralRunnerSet last had a runner."""
-    lately = {name: seen for name, seen in was.items() if at - seen < OWNERS_KEPT}
-    return lately | dict.fromkeys(counts.versions, at)
+    recent = {name: seen for name, seen in was.items() if at - seen < OWNERS_KEPT}
+    return recent | dict.fromkeys(counts.versions, at)
 
 
 def fold_scale_sets(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> dict[tuple[str, str, str], ScaleSetMemory]:

@@ -89,7 +89,7 @@ def _with_response(view: View, member: MemberView, response: Response, finding: 
     return replace(finding, health=Health.FAILED, reaction=Reaction.PROPOSE if asks else switch)
 
 
-def calmed(view: View, finding: Finding) -> Finding:
+def capped(view: View, finding: Finding) -> Finding:
     """Return a problem of GitHub or of the daemon itself as a ticket at most, unless users are or may be affected."""
     kind, name = finding.subject
     if finding.severity is not Severity.PAGE or kind not in {SubjectKind.GITHUB, SubjectKind.OBSERVER}:

@@ -177,13 +177,13 @@ class ClusterMemory:
 
     Attributes:
         at: time of the newest observation that was added.
-        dark: the period in which its API gave no answer, or only errors.
+        api_down: the period in which its API gave no answer, or only errors.
         inventory: its scale sets at the newest complete reading, for comparison while it can't be read.
         controller_seen: an ARC controller has been found in it.
     """
 
     at: float | None = None
-    dark: Period | None = None
+    api_down: Period | None = None
     listeners: Mapping[str, ListenerMemory] = field(default_factory=dict)
     inventory: tuple[Holder, ...] = ()
     controller_seen: bool = False
@@ -209,7 +209,7 @@ class GroupMemory:
         ended_at: when a runner that was listed as offline last disappeared from the list, as one does after its job:
             GitHub may list a short job's runner as offline throughout. ``offline_ids`` are those listed as offline at
             the newest reading.
-        online: how many runners were online lately; ``working``: how many of them had a job.
+        online: how many runners were online recently; ``working``: how many of them had a job.
         begun: jobs that were seen to start, as runners that became busy between two readings, and the waits of those
             that GitHub's lists of jobs showed. Short ones are missed.
         lost: when runners that had been online went offline with their job, by name of their EphemeralRunnerSet.

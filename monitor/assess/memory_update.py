@@ -146,7 +146,7 @@ def _forget_durations(memory: Memory, blind_until: float) -> Memory:
         clusters={
             name: replace(
                 cluster,
-                dark=None,
+                api_down=None,
                 listeners={
                     key: replace(listener, conflict_since=None, absent=None)
                     for key, listener in cluster.listeners.items()
@@ -188,19 +188,19 @@ def _fold_cluster(was: ClusterMemory, observation: ClusterObservation, fleet: Fl
     max_gap = fleet.timing.freshness
     at = observation.at
     answer = observation.signal.answer
-    dark = was.dark
+    api_down = was.api_down
     if answer in _SILENT:
-        dark = extend(dark, at, max_gap)
+        api_down = extend(api_down, at, max_gap)
     elif answer is Answer.OK:
-        dark = None
+        api_down = None
     if answer is not Answer.OK:
-        return replace(was, at=at, dark=dark)
+        return replace(was, at=at, api_down=api_down)
     inventory = was.inventory
     if observation.scale_sets is not None:
         inventory = holders(observation.cluster, observation.scale_sets)
     return ClusterMemory(
         at=at,
-        dark=dark,
+        api_down=api_down,
         listeners=fold_listeners(was.listeners, observation, fleet.thresholds, max_gap),
         inventory=inventory,
         controller_seen=was.controller_seen or bool(observation.controllers),

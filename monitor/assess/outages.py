@@ -6,7 +6,7 @@ from functools import cached_property
 
 from monitor.assess.conflict import unexplained_conflict_since
 from monitor.assess.evidence import overdue, stalled
-from monitor.assess.runner_facts import bound_in_vain, last_worked, serves
+from monitor.assess.runner_facts import assigned_without_runners, last_worked, serves
 from monitor.assess.view import ClusterView, MemberView, View
 from monitor.model.kubernetes import ExitCause
 from monitor.model.service import Service
@@ -20,11 +20,11 @@ def lost_runners(member: MemberView, max_gap: float) -> Evidence | None:
 
     A runner that was never online proves nothing: it is registered before its pod starts.
     """
-    counts, group_memory, dark = member.counts, member.group_memory, member.cluster.memory.dark
-    if counts is None or dark is None or member.spread or group_memory.online_at is None:
+    counts, group_memory, api_down = member.counts, member.group_memory, member.cluster.memory.api_down
+    if counts is None or api_down is None or member.spread or group_memory.online_at is None:
         return None
     gone = len(group_memory.online_ids & counts.offline_ids)
-    if counts.online > 0 or group_memory.online_at < dark.since - max_gap or not gone:
+    if counts.online > 0 or group_memory.online_at < api_down.since - max_gap or not gone:
         return None
     group = member.member.gate.group
     return member.github_fact(f"all runners in runner group {group} are offline ({gone} previously online)")
@@ -49,7 +49,7 @@ def still_online(member: MemberView) -> Evidence | None:
     return member.github_fact(f"runner group {group} still has {count(online, 'runner')} online ({busy} busy)")
 
 
-def signs_of_life(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
+def recent_job_starts(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     """Return evidence that jobs still start in the runner groups of a cluster that does not respond."""
     found = []
     for member in view.by_cluster.get(cluster.name, ()):
@@ -59,32 +59,32 @@ def signs_of_life(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     return tuple(dict.fromkeys(found))
 
 
-def lived_on(member: MemberView) -> Evidence | None:
+def outlived_api(member: MemberView) -> Evidence | None:
     """Return evidence that runners of the member's own group were online after its cluster stopped responding.
 
     Their nodes worked then, and may still work. Ephemeral runners that end after that have finished their jobs; those
     of a dead node go offline instead.
     """
     online = still_online(member)
-    dark, at = member.cluster.memory.dark, member.group_memory.online_at
-    if online or member.counts is None or member.spread or dark is None or at is None or at <= dark.since:
+    api_down, at = member.cluster.memory.api_down, member.group_memory.online_at
+    if online or member.counts is None or member.spread or api_down is None or at is None or at <= api_down.since:
         return online
-    group, after = member.member.gate.group, span(at - dark.since)
+    group, after = member.member.gate.group, span(at - api_down.since)
     return member.github_fact(
         f"runners in runner group {group} stayed online for another {after} and exited normally", at
     )
 
 
-def darkness(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
+def outage_evidence(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
     """Return evidence from GitHub that an unresponsive cluster is down; () if there is none, or jobs start there."""
-    if not cluster.silent or cluster.missed or signs_of_life(view, cluster):
+    if not cluster.silent or cluster.missed or recent_job_starts(view, cluster):
         return ()
     members = view.by_cluster.get(cluster.name, ())
     found = [one for member in members if (one := lost_runners(member, view.fleet.timing.freshness))]
-    if not found and any(map(lived_on, members)):
+    if not found and any(map(outlived_api, members)):
         return ()
     for member in members:
-        found.extend(one for one in (stalled(view, member), bound_in_vain(member)) if one)
+        found.extend(one for one in (stalled(view, member), assigned_without_runners(member)) if one)
     return tuple(dict.fromkeys(found))
 
 
@@ -93,14 +93,14 @@ def overload(view: View, cluster: ClusterView) -> tuple[Evidence, ...]:
 
     Jobs wait there, although its runners kept running after its API stopped responding.
     """
-    if not cluster.silent or cluster.missed or darkness(view, cluster):
+    if not cluster.silent or cluster.missed or outage_evidence(view, cluster):
         return ()
-    members, life = view.by_cluster.get(cluster.name, ()), signs_of_life(view, cluster)
+    members, starts = view.by_cluster.get(cluster.name, ()), recent_job_starts(view, cluster)
     if any(serves(one, one.starts_within) and not overdue(view, one) for one in members if not one.spread):
         return ()
-    late = overdue if life else stalled
+    late = overdue if starts else stalled
     waits = [one for member in members if not view.flows[member.name].at_limit and (one := late(view, member))]
-    alive = life or tuple(one for member in members if (one := lived_on(member)))
+    alive = starts or tuple(one for member in members if (one := outlived_api(member)))
     return tuple(dict.fromkeys((waits[0], *alive, *waits[1:]))) if waits and alive else ()
 
 
@@ -164,11 +164,11 @@ def common_faults(view: View, pool: str, family: str = "") -> Iterator[Common]:
                 kinds.setdefault(family or finding.code, {}).setdefault(member.name, (member, finding))
     for kind in sorted(kind for kind, found in kinds.items() if len(found) > 1):
         pairs = tuple(kinds[kind].values())
-        sick, findings = tuple(member for member, _ in pairs), tuple(finding for _, finding in pairs)
-        most = _most(len(_places(view, sick, members)), len(_places(view, members, members)))
+        affected, findings = tuple(member for member, _ in pairs), tuple(finding for _, finding in pairs)
+        most = _most(len(_places(view, affected, members)), len(_places(view, members, members)))
         others = (one for one in members if one.name not in kinds[kind])
         if most and _together(view, findings) and not any(_starts_jobs(view, one) for one in others):
-            yield Common(sick, findings)
+            yield Common(affected, findings)
 
 
 def _starts_jobs(view: View, member: MemberView) -> bool:
@@ -190,8 +190,8 @@ def _places(view: View, chosen: Iterable[MemberView], members: Iterable[MemberVi
     return {view.clusters[one.member.cluster].region if several else one.member.cluster for one in chosen}
 
 
-def _most(sick: int, total: int) -> bool:
-    return sick == total if total == 2 else total > 2 and sick * 2 >= total
+def _most(affected: int, total: int) -> bool:
+    return affected == total if total == 2 else total > 2 and affected * 2 >= total
 
 
 def _together(view: View, findings: Iterable[Finding]) -> bool:
@@ -200,7 +200,7 @@ def _together(view: View, findings: Iterable[Finding]) -> bool:
 
 
 class Outages:
-    """Tells a problem of one cluster from a problem of GitHub, by what happens in the other clusters."""
+    """Distinguishes a cluster problem from a GitHub problem, by what happens in the other clusters."""
 
     def __init__(self, view: View) -> None:
         self._view = view

@@ -35,7 +35,7 @@ def busy_runners(member: MemberView) -> int | None:
     return gauges.running if gauges else None
 
 
-def bound_in_vain(member: MemberView) -> Evidence | None:
+def assigned_without_runners(member: MemberView) -> Evidence | None:
     """Return evidence that jobs are assigned to a scale set without runners, for longer than runners take to start."""
     period, reading = member.served.starved, member.service
     if period is None or reading is None or reading.found is None or period.lasted < member.thresholds.pending_after:
@@ -101,7 +101,7 @@ def idle_for(member: MemberView) -> float:
     )
 
 
-def idle_in_vain(member: MemberView) -> Evidence | None:
+def idle_despite_jobs(member: MemberView) -> Evidence | None:
     """Return evidence that runners run for assigned jobs and none of them has got one for ``pending_after``.
 
     ARC counts a runner as running whether it has a job or not, so GitHub's list decides whether one is busy. As GitHub
@@ -133,7 +133,7 @@ def unregistered(member: MemberView) -> Evidence | None:
             return None
         lasted = min(alive.last, watched.last) - max(alive.since, watched.since, _worked_at(member))
         text, path = "none has been online on GitHub", Path.GITHUB
-    elif bound is not None and bound_in_vain(member) is not None:
+    elif bound is not None and assigned_without_runners(member) is not None:
         lasted = min(alive.last, bound.last) - max(alive.since, bound.since)
         text, path = "none has been registered with GitHub", Path.SERVICE
     else:
@@ -212,7 +212,7 @@ def lost_jobs(view: View, member: MemberView) -> int:
     known = [one for sets in found for one in sets or ()]
     if None in found or counts.online + counts.busy - counts.working <= sum(one.running for one in known):
         return 0
-    # ARC 0.15 gives the sets of one pool the same name in every cluster, which tells nothing in a common group.
+    # ARC 0.15 gives the sets of one pool the same name in every cluster, which is ambiguous in a shared group.
     names = Counter(one.name for one in known)
     times = [
         at

@@ -341,7 +341,7 @@ def _total_loss_since(findings: tuple[Finding, ...]) -> float | None:
 
 
 def _reading(findings: tuple[Finding, ...], *, known: bool) -> Health | None:
-    """Return the health from the findings; None if there are none and too little was read to know that all is well."""
+    """Return the health from the findings; None if there are none and too little was read to be sure."""
     seen = worst(findings)
     return None if seen is Health.HEALTHY and not known else seen
 

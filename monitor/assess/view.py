@@ -176,11 +176,11 @@ class ClusterView:
     @property
     def missed(self) -> bool:
         """Return whether only its newest poll failed: a single one proves nothing."""
-        dark = self.memory.dark
-        return self.silent and (dark is None or not dark.lasted)
+        api_down = self.memory.api_down
+        return self.silent and (api_down is None or not api_down.lasted)
 
     def runner_sets_in(self, group: str) -> tuple[RunnerSet, ...] | None:
-        """Return its EphemeralRunnerSets in a runner group; None if they are not known."""
+        """Return its EphemeralRunnerSets in a runner group; None if they are unknown."""
         if self.memory.at is None:
             return None
         scale_sets = (holder.scale_set for holder in self.memory.inventory)

@@ -174,7 +174,7 @@ class Tally:
         return Tally(counted, self.total + more, marks, began, week + usual, before)
 
     def recent(self, now: float, window: float = WINDOW) -> JobCounts | None:
-        """Return the jobs of the last ``window`` seconds, ``WINDOW`` at most; None if nothing has been read lately."""
+        """Return the jobs of the last ``window`` seconds, ``WINDOW`` at most; None without a recent reading."""
         begin = next((total for at, total in self.marks if now - at <= window), None)
         if begin is None:
             return None if self.read is None else _NONE

@@ -116,7 +116,7 @@ class QueuedJobs:
         label: the scale set's name.
         contested: label lists of jobs that scale sets of other pools may take too, as they have the same labels.
         own: number of the other jobs, the oldest since ``own_oldest_at``; only set if some are contested.
-        created: when they began to wait, oldest first; evenly chosen ones where there are many, () where not known.
+        created: when they began to wait, oldest first; evenly chosen ones where there are many, () where unknown.
         partial: more jobs may wait, as a limit was reached or a source is incomplete; ``count`` is a lower bound.
     """
 
@@ -131,7 +131,7 @@ class QueuedJobs:
     partial: bool = False
 
     def between(self, begin: float, end: float) -> "QueuedJobs":
-        """Return the jobs that began to wait after ``begin`` and no later than ``end``; all where that is not known."""
+        """Return the jobs that began to wait after ``begin`` and no later than ``end``; all where that is unknown."""
         if not self.created or (begin < self.created[0] and self.created[-1] <= end):
             return self
         found = tuple(at for at in self.created if begin < at <= end)

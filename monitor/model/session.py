@@ -1,4 +1,4 @@
-"""Tell from one look at the clusters which of two installations of a scale set holds its session at GitHub."""
+"""Determine from a single poll which of two installations of a scale set holds its session at GitHub."""
 
 from math import inf
 

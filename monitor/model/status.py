@@ -187,7 +187,7 @@ class Status:
         sentences: of each finding, by code and subject, the sentence that it had when it was first made.
         last_day: by pool how it was served in the last 24 hours, oldest first.
         takeovers: by pool what happens if the region that serves it fails now; without pools whose region has failed
-            or that are switching, and without those that are not known yet.
+            or that are switching, and without those that are unknown yet.
         config_parts: digests of the configuration's parts, with which other replicas compare theirs.
         records: incidents, the checklist, and the recent past of each pool.
     """

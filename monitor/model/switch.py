@@ -27,7 +27,7 @@ class StrandedJob:
         freed_at: when it was first seen not to be stranded any more; None while it is.
         obstacle: why ``stranded --rescue`` would not re-run it now, as a clause; empty if it would.
         automatic: whether the daemon re-runs it without an operator, now or when the other jobs of its run have ended.
-        superseded: whether a newer run has replaced its run, so that nobody waits for it.
+        superseded: whether a newer run has replaced its run, so that it is no longer needed.
     """
 
     id: int

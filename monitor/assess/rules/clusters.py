@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from monitor.assess.checks import controller, replicas
 from monitor.assess.evidence import as_sentence
-from monitor.assess.outages import darkness, overload, signs_of_life, still_online
+from monitor.assess.outages import outage_evidence, overload, recent_job_starts, still_online
 from monitor.assess.rule import CONTROLLER_LOG, RESTART_CONTROLLER, Rule
 from monitor.assess.view import ClusterView, View
 from monitor.model.kubernetes import Controller
@@ -24,10 +24,10 @@ def _region_dark(view: View) -> Iterator[Finding]:
     """Report that a cluster's API does not respond, and GitHub confirms that nothing works there."""
     for name in sorted(view.clusters):
         cluster = view.clusters[name]
-        confirmed = darkness(view, cluster)
+        confirmed = outage_evidence(view, cluster)
         if not confirmed:
             continue
-        since = cluster.memory.dark.since if cluster.memory.dark else cluster.at
+        since = cluster.memory.api_down.since if cluster.memory.api_down else cluster.at
         silent = _api_outage(cluster, since)
         sentence = (
             f"Cluster {name} (region {cluster.region}) is down. {as_sentence(silent)} {as_sentence(confirmed[0].text)}"
@@ -77,9 +77,9 @@ def _control_plane_overloaded(view: View) -> Iterator[Finding]:
         reported = overload(view, cluster)
         if not reported:
             continue
-        since = cluster.memory.dark.since if cluster.memory.dark else cluster.at
+        since = cluster.memory.api_down.since if cluster.memory.api_down else cluster.at
         silent = _api_outage(cluster, since)
-        slowly = bool(signs_of_life(view, cluster))
+        slowly = bool(recent_job_starts(view, cluster))
         alive = slowly or any(still_online(member) for member in view.by_cluster.get(name, ()))
         if slowly:
             impact = f"Jobs are starting slowly in {name}"
@@ -131,20 +131,20 @@ def _cluster_unreachable(view: View) -> Iterator[Finding]:
     """Report that a cluster's API does not respond, and nothing confirms that the cluster has failed."""
     for name in sorted(view.clusters):
         cluster = view.clusters[name]
-        if not cluster.silent or darkness(view, cluster) or overload(view, cluster):
+        if not cluster.silent or outage_evidence(view, cluster) or overload(view, cluster):
             continue
-        since = cluster.memory.dark.since if cluster.memory.dark else cluster.at
+        since = cluster.memory.api_down.since if cluster.memory.api_down else cluster.at
         error = cluster.signal.detail or cluster.signal.answer.value
         text = f"requests to the Kubernetes API are failing ({error})"
         # A start is dated by the poll that sees it, so one from before the cluster went silent may look later.
-        life = tuple(fact for fact in signs_of_life(view, cluster) if fact.at > since + view.fleet.timing.poll)
-        if life:
-            ago = span(max(0.0, view.now - max(fact.at for fact in life)))
+        starts = tuple(fact for fact in recent_job_starts(view, cluster) if fact.at > since + view.fleet.timing.poll)
+        if starts:
+            ago = span(max(0.0, view.now - max(fact.at for fact in starts)))
             outlook = f"A job started there {ago} ago, so the cluster itself may be fine."
         else:
             outlook = "GitHub hasn't confirmed an outage."
         sentence = f"Can't reach cluster {name} ({error}). {outlook} This alone won't trigger a failover."
-        evidence = (Evidence(cluster.at, Path.KUBERNETES, text), *life)
+        evidence = (Evidence(cluster.at, Path.KUBERNETES, text), *starts)
         yield CLUSTER_UNREACHABLE.finding(
             name, sentence, evidence, health=Health.BLIND, names=cluster.names, since=since
         )
@@ -185,7 +185,7 @@ def _cluster_access_denied(view: View) -> Iterator[Finding]:
             continue
         text = signal.detail or "401 or 403"
         sentence = f"Cluster {name} rejected arc-monitor's credentials ({text}). The cluster itself may be fine."
-        evidence = (Evidence(cluster.at, Path.KUBERNETES, text), *signs_of_life(view, cluster))
+        evidence = (Evidence(cluster.at, Path.KUBERNETES, text), *recent_job_starts(view, cluster))
         yield CLUSTER_ACCESS_DENIED.finding(name, sentence, evidence, health=Health.BLIND, names=cluster.names)
 
 

@@ -102,9 +102,9 @@ def _page(view: View) -> tuple[Evidence, ...]:
     if not current and view.now - status.at > _BELIEVED:
         return ()
     page = "the GitHub status page " + ("reports" if current else "last reported")
-    sick = {name: state for name, state in status.components.items() if state is not ServiceStatus.OPERATIONAL}
-    if sick:
-        names = listed([f"{sick[name].value.replace('_', ' ')} for {name}" for name in sorted(sick)])
+    affected = {name: state for name, state in status.components.items() if state is not ServiceStatus.OPERATIONAL}
+    if affected:
+        names = listed([f"{affected[name].value.replace('_', ' ')} for {name}" for name in sorted(affected)])
         incidents = f" ({'; '.join(status.incidents)})" if status.incidents else ""
         return (Evidence(status.at, Path.STATUS, f"{page} {names}{incidents}"),)
     if status.incidents and not status.components:

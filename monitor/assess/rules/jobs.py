@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from monitor.assess.evidence import as_sentence, queued, waiting
 from monitor.assess.rule import EXPLAIN_JOB, REINSTALL, REMOVE_IDLE, Rule
-from monitor.assess.runner_facts import bound_in_vain, ended, lost_jobs, tally_of
+from monitor.assess.runner_facts import assigned_without_runners, ended, lost_jobs, tally_of
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import WINDOW, JobCounts
 from monitor.model.service import Service
@@ -16,7 +16,7 @@ from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity,
 def _jobs_bound_in_vain(view: View) -> Iterator[Finding]:
     """Report that jobs are assigned to a scale set that has had no runner for longer than a start takes."""
     for member in view.members:
-        reported = bound_in_vain(member)
+        reported = assigned_without_runners(member)
         flow = view.flows[member.name]
         if reported is None or flow.progressing:
             continue

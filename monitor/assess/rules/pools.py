@@ -312,33 +312,33 @@ STANDBY_UNTESTED = Rule(
 )
 
 
-PERIODS = 3
+MIN_FLAPS = 3
 """Short failures within the window from which on they are reported."""
 
 
 def _flapping(view: View) -> Iterator[Finding]:
     """Report that a member fails repeatedly and recovers before a switch, so users are affected each time."""
     for member in view.members:
-        periods = _periods(view, member)
-        if len(periods) < PERIODS or _common_cause(view, member):
+        outages = _short_outages(view, member)
+        if len(outages) < MIN_FLAPS or _common_cause(view, member):
             continue
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
-        ago = span(max(0.0, view.now - periods[-1]))
+        ago = span(max(0.0, view.now - outages[-1]))
         text = (
-            f"it failed {count(len(periods), 'time')} in the last {span(view.now - periods[0])}, most recently {ago} "
+            f"it failed {count(len(outages), 'time')} in the last {span(view.now - outages[0])}, most recently {ago} "
             "ago"
         )
         yield FLAPPING.finding(
             member.name,
             f"{member.name} is flapping: {text}. Each outage was too short to trigger a failover.",
-            (member.cluster_fact(text, periods[-1]),),
+            (member.cluster_fact(text, outages[-1]),),
             health=Health.HEALTHY,
             names=member.names | ({"target": others[0]} if others else {}),
-            since=periods[0],
+            since=outages[0],
         )
 
 
-def _periods(view: View, member: MemberView) -> tuple[float, ...]:
+def _short_outages(view: View, member: MemberView) -> tuple[float, ...]:
     track = view.memory.tracks.get(member.subject)
     if track is None or not track.relapses:
         return ()
@@ -352,7 +352,7 @@ def _common_cause(view: View, member: MemberView) -> bool:
     if member.github is not None and view.findings.get(member.github.subject):
         return True
     others = (other for other in view.pools.get(member.pool.name, ()) if other.name != member.name)
-    return any(len(_periods(view, other)) >= PERIODS for other in others)
+    return any(len(_short_outages(view, other)) >= MIN_FLAPS for other in others)
 
 
 FLAPPING = Rule(

@@ -286,7 +286,7 @@ def _idle(member: MemberView, kept: int, *, alone: bool) -> int:
 
 
 def _idle_now(member: MemberView, *, alone: bool) -> int:
-    """Return how many of a member's own runners have no job now, beyond ``minRunners``; 0 if it is not known.
+    """Return how many of a member's own runners have no job now, beyond ``minRunners``; 0 if it is unknown.
 
     Only the Actions service counts the busy ones of each scale set, if several are in the group.
     """
