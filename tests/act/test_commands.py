@@ -139,7 +139,7 @@ def well(stage: Stage) -> None:
         (well, Verb.UNPAUSE, "", {}, "nothing-to-do"),
     ],
 )
-async def test_what_can_not_be_done_is_refused_by_name(
+async def test_impossible_request_is_refused_with_its_code(
     stage: Stage, spoil: object, verb: Verb, target: str, arguments: dict[str, str], code: str
 ) -> None:
     spoil(stage)  # type: ignore[operator]
@@ -149,7 +149,7 @@ async def test_what_can_not_be_done_is_refused_by_name(
     assert stage.groups.landed == []
 
 
-async def test_force_goes_without_the_proof_of_readiness(stage: Stage) -> None:
+async def test_force_skips_the_readiness_checks(stage: Stage) -> None:
     unready(stage)
     assert (await ask(stage, Verb.SWITCHOVER, "linux", {"to": US, "force": "true"})).code == "ok"
 
@@ -163,7 +163,7 @@ async def test_a_second_switch_is_refused_with_the_name_of_the_first(stage: Stag
     assert (answer.code, running.id in answer.answer) == ("switch-running", True)
 
 
-async def test_trouble_with_github_is_an_error_and_not_a_crash(stage: Stage) -> None:
+async def test_github_error_is_reported_without_a_crash(stage: Stage) -> None:
     async def broken(_: object) -> None:
         raise Permanent("GitHub answered 422")
 
@@ -202,7 +202,7 @@ async def proposed(tmp_path: Path) -> Stage:
     return stage
 
 
-async def test_an_approved_proposal_begins_in_the_name_of_who_approved(tmp_path: Path) -> None:
+async def test_approved_switch_is_attributed_to_the_approver(tmp_path: Path) -> None:
     stage = await proposed(tmp_path)
     process = stage.process()
     (proposal,) = await process.store.proposals()
@@ -248,7 +248,7 @@ async def test_a_confirmed_plan_is_carried_out_only_as_it_was_shown(stage: Stage
     assert (await ask(stage, Verb.SWITCHOVER, "linux", confirmed, name="r-2")).code == "ok"
 
 
-async def test_a_pool_that_has_nowhere_to_go_keeps_no_other_from_leaving(tmp_path: Path) -> None:
+async def test_pool_without_a_target_does_not_block_other_failovers(tmp_path: Path) -> None:
     only = pool("mac", groups=("mac-eu", "mac-us"))
     stage = Stage(tmp_path / "state.db", scene=Scene((pool(), replace(only, members=only.members[:1]))).fail())
     stage.groups.images[gate("mac-eu")] = image(gate("mac-eu"), WEB, CANARY)
@@ -266,7 +266,7 @@ async def test_a_proposal_of_a_pool_that_has_left_is_refused(stage: Stage) -> No
     assert (answer.state, answer.code) == (RequestState.REFUSED, "unknown-target")
 
 
-async def test_a_request_that_we_stumble_over_is_refused_and_the_next_one_is_served(
+async def test_request_that_raises_is_refused_and_the_next_one_is_served(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as broken:
@@ -296,7 +296,7 @@ async def test_state_of_the_pool_is_what_was_asked_for(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("phase", [Phase.ROLLING_BACK, Phase.STABLE])
-async def test_undo_of_a_switch_that_turns_or_ends_already_takes_no_daemon_down(stage: Stage, phase: Phase) -> None:
+async def test_undo_of_a_switch_that_is_already_ending_does_not_crash(stage: Stage, phase: Phase) -> None:
     """Whoever leads may have died between turning the switch, or its last step, and the answer to whoever asked."""
     process = stage.process()
     intent = await process.starter.begin(await stage.wanted(process), PLANNED)
@@ -311,7 +311,7 @@ async def test_undo_of_a_switch_that_turns_or_ends_already_takes_no_daemon_down(
         assert (answer.state, answer.code) == (RequestState.REFUSED, "conflict"), answer
 
 
-GARBLED: dict[str, tuple[Verb, dict[str, str], str]] = {
+INVALID: dict[str, tuple[Verb, dict[str, str], str]] = {
     "no target": (Verb.SWITCHOVER, {}, "to"),
     "a pause without an end": (Verb.PAUSE, {"reason": "look"}, "until"),
     "a time that is none": (Verb.SWITCHOVER, {"to": US, "at": "tonight"}, "tonight"),
@@ -323,9 +323,9 @@ GARBLED: dict[str, tuple[Verb, dict[str, str], str]] = {
 }
 
 
-@pytest.mark.parametrize("name", GARBLED)
-async def test_a_request_that_says_nothing_is_refused_and_the_next_one_is_served(name: str, stage: Stage) -> None:
-    verb, arguments, told = GARBLED[name]
+@pytest.mark.parametrize("name", INVALID)
+async def test_invalid_request_is_refused_and_the_next_one_is_served(name: str, stage: Stage) -> None:
+    verb, arguments, expected = INVALID[name]
     process = stage.process()
     await process.store.submit(Request("r-0", verb, "ann", NOW, "linux", arguments))
     await process.store.close()
@@ -334,11 +334,11 @@ async def test_a_request_that_says_nothing_is_refused_and_the_next_one_is_served
     refused = await process.store.request("r-0")
     await process.store.close()
     assert refused is not None
-    assert (refused.state, refused.code, told in refused.answer) == (RequestState.REFUSED, "bad-request", True)
+    assert (refused.state, refused.code, expected in refused.answer) == (RequestState.REFUSED, "bad-request", True)
 
 
 @pytest.mark.parametrize("verb", [Verb.SWITCHOVER, Verb.DRAIN])
-async def test_a_region_is_moved_whole_though_a_process_dies_between_two_pools(verb: Verb, tmp_path: Path) -> None:
+async def test_whole_region_moves_despite_a_crash_between_two_pools(verb: Verb, tmp_path: Path) -> None:
     """The first pool's switch was written down, and the process that knew of the second one is gone."""
     there, here = gate("gpu-eu"), gate("gpu-us")
     gates = {ref: image(ref, WEB, CANARY) for ref in (SOURCE, there)} | {

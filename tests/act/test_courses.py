@@ -355,7 +355,7 @@ async def everything(case: Case, path: Path, moves: Moves) -> None:
     assert (await carry(stage, turned)).outcome is Outcome.ABANDONED
 
 
-async def test_the_executor_moves_by_the_table_and_by_all_of_it(tmp_path: Path) -> None:
+async def test_executor_uses_every_transition_of_the_table_and_no_other(tmp_path: Path) -> None:
     """What is stored between begin and end is exactly what the table of phases has for switches that run."""
     moves = Moves()
     for case in CASES.values():
@@ -382,7 +382,7 @@ async def test_the_executor_moves_by_the_table_and_by_all_of_it(tmp_path: Path) 
 
 
 @pytest.mark.parametrize("member", [US, EU])
-async def test_a_drill_turns_round_when_either_side_fails(member: str, tmp_path: Path) -> None:
+async def test_drill_rolls_back_when_either_side_fails(member: str, tmp_path: Path) -> None:
     stage = await prepared(CASES["drill"], tmp_path / "state.db")
     before = images(stage)
     intent = await stopped_in(CASES["drill"], stage, Phase.VERIFYING)
@@ -434,7 +434,7 @@ async def test_each_pool_behind_an_opened_gate_has_to_be_proven(tmp_path: Path) 
     assert proving([intent], stage.fleet, US) == frozenset()
 
 
-async def test_a_switch_of_a_pool_that_is_configured_no_more_asks_for_no_proof(tmp_path: Path) -> None:
+async def test_switch_of_a_removed_pool_needs_no_verification(tmp_path: Path) -> None:
     stage = Stage(tmp_path / "state.db")
     await stage.adopt()
     process = stage.process()
@@ -446,5 +446,5 @@ async def test_a_switch_of_a_pool_that_is_configured_no_more_asks_for_no_proof(t
 def test_differences_are_described_in_words() -> None:
     one = image(SOURCE, WEB, CANARY)
     assert differences(replace(one, at=0.0), one) == ()
-    told = differences(replace(one, repositories=(CANARY,), allows_public_repositories=True), one)
-    assert told == ("allows public repositories is True, was False", "gone: acme/web")
+    found = differences(replace(one, repositories=(CANARY,), allows_public_repositories=True), one)
+    assert found == ("allows public repositories is True, was False", "gone: acme/web")

@@ -62,7 +62,7 @@ async def test_a_fence_is_left_open_when_all_gates_were_put_back_at_once(stage: 
     assert (stage.groups.landed, state.reverts) == ([], 0)
 
 
-async def test_after_a_few_reverts_it_is_handed_to_a_person(stage: Stage) -> None:
+async def test_repeated_reverts_need_an_operator(stage: Stage) -> None:
     for _ in range(MAX_REVERTS):
         reopened(stage)
         await enforce(stage)
@@ -81,7 +81,7 @@ def scene() -> tuple[Scene, Situation]:
     return found, found.with_states()
 
 
-def test_it_is_broken() -> None:
+def test_open_gate_breaks_a_fence() -> None:
     found, situation = scene()
     assert [item.member.name for item in broken(found.fleet, situation, found.assessment, NOW)] == [f"linux@{EU}"]
 
@@ -94,7 +94,7 @@ def test_only_mode_auto_writes(mode: Mode) -> None:
     assert broken(found.fleet, situation, found.assessment, NOW) == ()
 
 
-def test_not_while_paused_quiet_blind_unwritable_or_switching() -> None:
+def test_fence_is_not_enforced_while_automation_is_blocked() -> None:
     found, situation = scene()
     paused = replace(situation, pauses=(Pause("", "ann", "x", NOW - 1, NOW + 1),))
     unwritable = replace(situation, store_writable=False)
@@ -107,7 +107,7 @@ def test_not_while_paused_quiet_blind_unwritable_or_switching() -> None:
     assert broken(found.fleet, situation, found.assessment, NOW) == ()
 
 
-def test_a_fence_that_another_pool_lives_behind_stays_open() -> None:
+def test_fenced_gate_that_another_pool_needs_stays_open() -> None:
     """Somebody opened the gate for a pool of another cluster, for which nothing open is desired."""
     found, _ = scene()
     builds = pool("builds", Policy(), groups=("arc-eu",), clusters=(AP,))
@@ -193,7 +193,7 @@ def taken_back(*, answered: bool = False, **changes: object) -> tuple[Scene, Sit
     return found, replace(found.with_states(), intents=(intent,))
 
 
-def test_what_a_late_request_of_ours_has_shut_is_opened_again() -> None:
+def test_gate_closed_by_our_late_request_is_reopened() -> None:
     found, situation = taken_back()
     assert [item.member.name for item in shut_late(found.fleet, situation, found.assessment, NOW)] == [f"linux@{EU}"]
 
@@ -208,7 +208,7 @@ OTHERS: dict[str, dict[str, object]] = {
 
 
 @pytest.mark.parametrize("name", OTHERS)
-def test_what_others_may_have_shut_is_theirs(name: str) -> None:
+def test_gate_possibly_closed_by_others_stays_closed(name: str) -> None:
     found, situation = taken_back(**OTHERS[name])  # type: ignore[arg-type]
     assert shut_late(found.fleet, situation, found.assessment, NOW) == ()
 
@@ -221,7 +221,7 @@ FENCES: dict[str, tuple[Unanswered, bool]] = {
 
 
 @pytest.mark.parametrize("name", FENCES)
-def test_a_fence_that_was_sent_and_never_answered_is_ours_too(name: str) -> None:
+def test_unanswered_fence_counts_as_our_request(name: str) -> None:
     found, situation = taken_back(answered=True)
     sent, ours = FENCES[name]
     state = replace(situation.pools["linux"], unanswered=(sent,))
@@ -229,7 +229,7 @@ def test_a_fence_that_was_sent_and_never_answered_is_ours_too(name: str) -> None
     assert bool(shut_late(found.fleet, situation, found.assessment, NOW)) is ours
 
 
-async def test_a_fence_is_written_down_before_it_is_sent_and_its_answer_too(stage: Stage) -> None:
+async def test_fence_request_and_response_are_recorded(stage: Stage) -> None:
     process, seen = stage.process(), list[tuple[Unanswered, ...]]()
     send = process.gate.send
 
@@ -253,7 +253,7 @@ def test_only_a_gate_that_is_shut_is_opened_again(state: GateState) -> None:
     assert shut_late(found.fleet, situation, found.assessment, NOW) == ()
 
 
-def test_where_jobs_must_never_run_in_two_places_nothing_else_may_be_open() -> None:
+def test_fence_first_reopens_only_if_no_other_gate_is_open() -> None:
     found, situation = taken_back()
     found.pools = (pool(policy=Policy(mode=Mode.AUTO, order=Order.FENCE_FIRST)),)
     assert shut_late(found.fleet, situation, found.assessment, NOW)
@@ -269,7 +269,7 @@ def test_a_gate_that_another_pool_is_not_served_behind_stays_shut() -> None:
     assert shut_late(found.fleet, shared, found.assessment, NOW) == ()
 
 
-def test_nothing_is_opened_again_while_paused_quiet_or_blind() -> None:
+def test_gate_is_not_reopened_while_automation_is_blocked() -> None:
     found, situation = taken_back()
     paused = replace(situation, pauses=(Pause("", "ann", "x", NOW - 1, NOW + 1),))
     assert shut_late(found.fleet, paused, found.assessment, NOW) == ()

@@ -87,7 +87,7 @@ async def test_a_planned_switch_parks_its_source_and_does_not_fence_it(stage: St
     assert (await stored(stage)).fenced == frozenset()
 
 
-async def test_no_job_at_the_target_ends_incomplete_and_honest(stage: Stage) -> None:
+async def test_switch_ends_incomplete_if_no_job_starts_on_the_target(stage: Stage) -> None:
     await begin(stage)
     process = stage.process()
     (intent,) = await process.store.running()
@@ -100,7 +100,7 @@ async def test_no_job_at_the_target_ends_incomplete_and_honest(stage: Stage) -> 
     await process.store.close()
 
 
-async def test_time_without_a_daemon_is_no_time_without_a_job(stage: Stage) -> None:
+async def test_daemon_downtime_does_not_count_towards_the_verification_timeout(stage: Stage) -> None:
     await begin(stage)
     process = stage.process()
     (intent,) = await process.store.running()
@@ -197,7 +197,7 @@ async def test_a_target_that_can_not_be_opened_is_rolled_back(stage: Stage, erro
     assert (state.epoch, state.open, state.fenced, state.phase) == (2, (EU,), frozenset(), Phase.STABLE)
 
 
-async def test_a_source_that_can_not_be_shut_asks_a_person_and_goes_on_when_it_can(stage: Stage) -> None:
+async def test_source_that_cannot_be_closed_needs_an_operator_and_is_retried(stage: Stage) -> None:
     stage.groups.refuse["arc-eu"] = Permanent("422 validation failed")
     await begin(stage)
     intent = await settle(stage)
@@ -209,7 +209,7 @@ async def test_a_source_that_can_not_be_shut_asks_a_person_and_goes_on_when_it_c
 
 
 @pytest.mark.parametrize("error", [Transient("503", retry_after=25.0), Unreachable("timeout")])
-async def test_passing_trouble_is_waited_out(stage: Stage, error: Transient) -> None:
+async def test_transient_errors_are_retried(stage: Stage, error: Transient) -> None:
     stage.groups.refuse["arc-us"] = error
     await begin(stage)
     intent = await settle(stage)
@@ -241,7 +241,7 @@ async def test_without_a_lease_that_outlives_the_request_nothing_is_sent(stage: 
     assert stage.groups.landed == []
 
 
-async def test_who_leads_no_more_writes_over_nothing(stage: Stage) -> None:
+async def test_former_leader_overwrites_nothing(stage: Stage) -> None:
     """It slept between its reading and its write; meanwhile somebody took the switch back at the new leader."""
     await begin(stage)
     asleep, awake = stage.process(), stage.process()
@@ -303,14 +303,14 @@ async def test_quiet_start_holds_a_resumed_automatic_switch(stage: Stage) -> Non
     assert stage.groups.landed == []
 
 
-async def test_a_target_that_is_lost_before_it_opened_turns_the_switch_round(stage: Stage) -> None:
+async def test_switch_rolls_back_if_the_target_is_lost_before_it_opens(stage: Stage) -> None:
     await begin(stage)
     stage.scene.ready[f"linux@{US}"] = False
     assert (await settle(stage)).outcome is Outcome.ROLLED_BACK
     assert stage.groups.landed == []
 
 
-async def test_a_target_that_is_not_known_to_be_ready_yet_is_waited_for(stage: Stage) -> None:
+async def test_switch_waits_for_a_target_whose_readiness_is_unknown(stage: Stage) -> None:
     await begin(stage)
     stage.scene.ready[f"linux@{US}"] = None
     assert (await settle(stage)).running
@@ -322,7 +322,7 @@ async def test_a_target_that_is_not_known_to_be_ready_yet_is_waited_for(stage: S
 @pytest.mark.parametrize(
     ("started", "outcome"), [(NOW + 5, Outcome.ROLLED_BACK), (NOW - 5, Outcome.DONE), (None, Outcome.DONE)]
 )
-async def test_only_a_source_that_starts_jobs_again_turns_the_switch_round(
+async def test_switch_rolls_back_only_if_the_source_starts_jobs_again(
     stage: Stage, started: float | None, outcome: Outcome
 ) -> None:
     await begin(stage)
@@ -422,7 +422,7 @@ GPU_SOURCE, GPU_TARGET = gate("gpu-eu"), gate("gpu-us")
 
 
 @pytest.mark.parametrize(("slow", "written"), [(0.0, {TARGET, GPU_TARGET}), (30.0, {TARGET})])
-async def test_many_switches_get_on_together_and_none_writes_on_a_stale_view(
+async def test_concurrent_switches_advance_without_stale_writes(
     slow: float, written: set[GateRef], tmp_path: Path
 ) -> None:
     gates = {ref: image(ref, WEB, CANARY) for ref in (SOURCE, GPU_SOURCE)}

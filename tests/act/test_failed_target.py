@@ -46,7 +46,7 @@ def suspected(scene):
         pytest.param(suspected, id="not confirmed"),
     ],
 )
-def test_it_goes_on_waiting(spoil):
+def test_verification_continues_while_the_target_has_not_failed(spoil):
     scene = Scene()
     spoil(scene)
     assert failed_target(waiting(800.0), scene.assessment) == ""

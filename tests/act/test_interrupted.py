@@ -42,7 +42,7 @@ async def started_again(stage: Stage) -> tuple[Intent, PoolState, int]:
 
 @pytest.mark.parametrize("away", [1.0, INTERRUPTED_AFTER + 1, LAPSES_AFTER - 1])
 @pytest.mark.parametrize("cause", [AUTOMATIC, PLANNED], ids=["automatic", "planned"])
-async def test_after_minutes_it_is_finished(tmp_path: Path, cause: Cause, away: float) -> None:
+async def test_switch_resumes_after_a_short_interruption(tmp_path: Path, cause: Cause, away: float) -> None:
     stage, _ = await half_done(tmp_path, cause)
     stage.clock.advance(away)
     intent, state, _ = await started_again(stage)
@@ -60,7 +60,7 @@ async def test_a_process_that_does_not_know_the_pool_leaves_its_switch_to_others
 
 
 @pytest.mark.parametrize("undone", [True, False], ids=["undone", "after a day"])
-async def test_a_switch_of_a_pool_that_nobody_knows_ends(tmp_path: Path, undone: bool) -> None:
+async def test_switch_of_an_unconfigured_pool_ends(tmp_path: Path, undone: bool) -> None:
     stage, intent = await half_done(tmp_path, PLANNED)
     stage.scene.pools = (pool("another"),)
     if undone:
@@ -86,7 +86,7 @@ async def test_an_operators_switch_lapses(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("health", "outcome"), [(Health.FAILED, Outcome.DONE), (Health.BLIND, None), (Health.HEALTHY, Outcome.ABANDONED)]
 )
-async def test_a_failover_goes_on_only_while_its_source_is_failed(
+async def test_failover_resumes_only_while_its_source_is_failed(
     tmp_path: Path, health: Health, outcome: Outcome | None
 ) -> None:
     stage, _ = await half_done(tmp_path, AUTOMATIC)
@@ -107,7 +107,7 @@ async def test_a_pool_that_was_put_back_by_hand_stays(tmp_path: Path, cause: Cau
     assert str(TARGET) in intent.note
 
 
-async def test_what_was_done_by_hand_under_the_kill_switch_stays(tmp_path: Path) -> None:
+async def test_manual_changes_under_the_kill_switch_are_kept(tmp_path: Path) -> None:
     """The process goes on the whole time, and sees the target shut while it waits."""
     stage, intent = await half_done(tmp_path, PLANNED)
     process = stage.process()
@@ -123,7 +123,7 @@ async def test_what_was_done_by_hand_under_the_kill_switch_stays(tmp_path: Path)
     assert (intent.outcome, serving(stage)) == (Outcome.ABANDONED, {SOURCE})
 
 
-async def test_a_move_back_by_hand_while_a_job_is_waited_for_stays(tmp_path: Path) -> None:
+async def test_manual_failback_during_verification_is_kept(tmp_path: Path) -> None:
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.VERIFYING)
     stage.groups.images[SOURCE] = image(SOURCE, WEB, CANARY)
@@ -158,7 +158,7 @@ async def test_a_pool_without_an_open_gate_is_rolled_back(tmp_path: Path) -> Non
     assert (intent.outcome, state.open, serving(stage)) == (Outcome.ROLLED_BACK, (EU,), {SOURCE})
 
 
-async def test_what_others_finished_is_done(tmp_path: Path) -> None:
+async def test_switch_finished_by_another_process_completes(tmp_path: Path) -> None:
     stage, intent = await half_done(tmp_path, PLANNED)
     shut(stage, SOURCE)
     stage.clock.advance(INTERRUPTED_AFTER + 1)

@@ -58,7 +58,7 @@ async def test_a_source_is_not_shut_once_its_target_was_shut_again(tmp_path: Pat
     assert all(WEB in one[SOURCE].repositories or WEB in one[TARGET].repositories for *_, one in stage.groups.landed)
 
 
-async def test_who_takes_out_a_few_is_not_fought(tmp_path: Path) -> None:
+async def test_partial_edit_by_another_user_is_kept(tmp_path: Path) -> None:
     """What was shut, or put back as it was, is opened again; a repository that somebody took out stays out."""
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.SHUTTING)
@@ -67,7 +67,7 @@ async def test_who_takes_out_a_few_is_not_fought(tmp_path: Path) -> None:
     assert stage.groups.images[TARGET].repositories == (WEB, CANARY)
 
 
-async def test_a_target_that_does_not_stay_open_is_handed_to_a_person(tmp_path: Path) -> None:
+async def test_target_that_keeps_closing_needs_an_operator(tmp_path: Path) -> None:
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.SHUTTING)
     for _ in range(MAX_AGAIN):
@@ -85,7 +85,7 @@ async def test_a_target_that_does_not_stay_open_is_handed_to_a_person(tmp_path: 
 
 
 @pytest.mark.parametrize("name", ["failover", "fence-first", "resume"])
-async def test_a_target_that_is_shut_while_its_proof_is_waited_for_is_opened_again(name: str, tmp_path: Path) -> None:
+async def test_target_closed_during_verification_is_reopened(name: str, tmp_path: Path) -> None:
     stage = await prepared(CASES[name], tmp_path / "state.db")
     intent = await stopped_in(CASES[name], stage, Phase.VERIFYING)
     opened = SOURCE if name == "resume" else TARGET
@@ -96,7 +96,7 @@ async def test_a_target_that_is_shut_while_its_proof_is_waited_for_is_opened_aga
     assert opened in serving(stage)
 
 
-async def test_nothing_is_done_while_a_target_is_shut(tmp_path: Path) -> None:
+async def test_switch_does_not_complete_while_its_target_is_closed(tmp_path: Path) -> None:
     """It was shut since it was looked at last: whoever asked is told, and the finding tells the rest."""
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.VERIFYING)
@@ -139,7 +139,7 @@ async def test_a_drill_does_not_shut_its_standby_when_nothing_else_is_open(tmp_p
     assert (await carry(stage, ended)).outcome is Outcome.DONE
 
 
-async def test_no_pause_keeps_both_gates_shut(tmp_path: Path) -> None:
+async def test_pause_never_leaves_both_gates_closed(tmp_path: Path) -> None:
     """Fence first: once the source is shut, only the target's opening ends the gap."""
     stage = await prepared(CASES["fence-first"], tmp_path / "state.db")
     process = stage.process()

@@ -113,7 +113,7 @@ FATES: dict[str, dict[str, tuple[BaseException, bool]]] = {
 
 
 @pytest.mark.parametrize("name", FATES)
-async def test_what_is_cancelled_runs_again_once(name: str, tmp_path: Path) -> None:
+async def test_cancelled_run_is_re_run_once(name: str, tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, dict(FATES[name]))
     await begun(stage, github)
     try:
@@ -124,7 +124,7 @@ async def test_what_is_cancelled_runs_again_once(name: str, tmp_path: Path) -> N
     assert github.sent == ["cancel 7", "rerun 7"]
 
 
-async def test_a_run_that_ended_well_before_the_cancel_took_effect_is_not_run_twice(tmp_path: Path) -> None:
+async def test_run_that_succeeded_before_its_cancellation_is_not_run_twice(tmp_path: Path) -> None:
     """GitHub answers a cancel at once and carries it out later: a deployment may have ended meanwhile."""
     stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, stubborn={7})
     await begun(stage, github)

@@ -48,7 +48,7 @@ def ask(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     return asking
 
 
-async def test_a_cycle_goes_on_while_the_search_lasts_and_a_later_one_answers(ask: Any) -> None:
+async def test_slow_search_does_not_block_the_cycle(ask: Any) -> None:
     search = Search()
     cycle = ask(search, 0.0)
     assert [(await cycle()).state for _ in range(3)] == [RequestState.NEW] * 3

@@ -22,7 +22,7 @@ async def settle() -> None:
         await asyncio.sleep(0)
 
 
-async def test_one_at_a_time_and_the_most_urgent_of_those_that_wait_first() -> None:
+async def test_writes_run_one_at_a_time_by_urgency() -> None:
     writes, log, go = WriteQueue(FakeClock(0.0)), list[str](), asyncio.Event()
     tasks = [asyncio.create_task(write(writes, Place(rank), log, str(rank), go)) for rank in (5, 9, 2)]
     await settle()
@@ -32,7 +32,7 @@ async def test_one_at_a_time_and_the_most_urgent_of_those_that_wait_first() -> N
     assert log == ["5 begins", "5 ends", "2 begins", "2 ends", "9 begins", "9 ends"]
 
 
-async def test_a_turn_that_comes_too_late_is_none_and_is_passed_on() -> None:
+async def test_expired_turn_passes_to_the_next_writer() -> None:
     clock, log, go = FakeClock(0.0), list[str](), asyncio.Event()
     writes = WriteQueue(clock)
     first = asyncio.create_task(write(writes, Place(0), log, "first", go))
@@ -47,7 +47,7 @@ async def test_a_turn_that_comes_too_late_is_none_and_is_passed_on() -> None:
     assert [line for line in log if "begins" in line] == ["first begins", "patient begins"]
 
 
-async def test_the_first_of_a_walk_is_not_sent_away_however_long_its_readings_took() -> None:
+async def test_first_write_of_a_cycle_never_expires() -> None:
     clock, log, go = FakeClock(0.0), list[str](), asyncio.Event()
     writes = WriteQueue(clock)
     go.set()
@@ -79,7 +79,7 @@ async def test_a_cancelled_waiter_does_not_block_others(when: str) -> None:
     assert log[-1] == "last ends"
 
 
-async def test_what_fails_in_its_turn_passes_it_on() -> None:
+async def test_failed_write_passes_the_turn_on() -> None:
     writes = WriteQueue(FakeClock(0.0))
     with pytest.raises(ValueError, match="refused"):
         async with writes.turn(Place()):

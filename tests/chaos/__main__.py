@@ -33,7 +33,7 @@ STORES: dict[str, Callable[[SimClock, float], Memory]] = {"sqlite": OneFile, "ku
 STORE = os.environ.get("CHAOS_STORE", "sqlite")
 
 
-class Told(ProgressColumn):
+class StoryProgress(ProgressColumn):
     """How far it is, also within a story: one that lasts must not look like one that hangs."""
 
     def __init__(self, figures: Figures) -> None:
@@ -51,13 +51,15 @@ def main() -> int:
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(50))
     figures, console = Figures(), Console(width=110, highlight=False)
     began = time.monotonic()
-    with Progress(Told(figures), BarColumn(), TimeElapsedColumn(), console=Console(stderr=True), transient=True) as bar:
+    with Progress(
+        StoryProgress(figures), BarColumn(), TimeElapsedColumn(), console=Console(stderr=True), transient=True
+    ) as bar:
         task = bar.add_task("chaos", total=STORIES or MINUTES * 60)
         while (done := figures.stories if STORIES else time.monotonic() - began) < (STORIES or MINUTES * 60):
             bar.update(task, completed=done)
             seed = f"{SEED}-{figures.stories}"
             with tempfile.TemporaryDirectory() as folder:
-                asyncio.run(Story(Path(folder), seed, figures, remembers=STORES[STORE]).tell())
+                asyncio.run(Story(Path(folder), seed, figures, remembers=STORES[STORE]).play())
     show(console, figures)
     return int(figures.failed)
 
@@ -95,7 +97,7 @@ def show(console: Console, figures: Figures) -> None:
     console.print(f"\nswitches: {ours or 'none'}")
     console.print("gates: " + ", ".join(f"{count} stories of {what}" for what, count in figures.gates.most_common()))
     console.print("events: " + ", ".join(f"{what} {count}" for what, count in figures.events.most_common()))
-    for line in figures.told:
+    for line in figures.violations:
         console.print(f"- {line}", markup=False)
 
 

@@ -3,7 +3,7 @@
 from collections import Counter
 from dataclasses import dataclass, field
 
-from proof.beginnings import BLINDING, SICKENING, Broken
+from proof.beginnings import BLINDING, FAILURES, Broken
 from proof.eyes import GroupEyes
 from proof.judge import Judge, Sent
 
@@ -25,7 +25,7 @@ class Figures:
     gates: Counter[str] = field(default_factory=Counter)
     outcomes: Counter[str] = field(default_factory=Counter)
     broken: Counter[str] = field(default_factory=Counter)
-    told: list[str] = field(default_factory=list)
+    violations: list[str] = field(default_factory=list)
     landed: int = 0
     samples: int = 0
     shut_late: int = 0
@@ -96,9 +96,9 @@ class Observer:
 
     def broke(self, broken: Broken) -> None:
         """Count a rule once, however often it is raised on its way out."""
-        if str(broken) not in self._figures.told:
+        if str(broken) not in self._figures.violations:
             self._figures.broken[broken.rule] += 1
-            self._figures.told.append(str(broken))
+            self._figures.violations.append(str(broken))
 
     def edited(self, repository: int) -> None:
         """Somebody let a repository of theirs in, and means it to stay."""
@@ -120,7 +120,9 @@ class Observer:
             self._figures.edits_lost_late += len(lost)
         elif lost:
             self._figures.edits_lost += len(lost)
-            self._figures.told.append(f"at {self._judge.now:.0f} the repositories {sorted(lost)} are let in nowhere")
+            self._figures.violations.append(
+                f"at {self._judge.now:.0f} the repositories {sorted(lost)} are let in nowhere"
+            )
         self._theirs -= lost
 
     def _let_in(self) -> set[int]:
@@ -141,16 +143,16 @@ class Observer:
         judge, now = self._judge, self._judge.now
         lasting = [one for one in judge.troubles if one.until is None]
         open_now = judge.open_clusters()
-        sick = {one.cluster for one in lasting if one.kind in SICKENING}
-        elsewhere = any(one.cluster not in open_now or one.kind in BLINDING - SICKENING for one in lasting)
+        unhealthy = {one.cluster for one in lasting if one.kind in FAILURES}
+        elsewhere = any(one.cluster not in open_now or one.kind in BLINDING - FAILURES for one in lasting)
         idle = state is not None and state.phase is not Phase.NEEDS_HUMAN and not state.fenced
         cooled = since_switch > judge.fleet.pools[self._pool].policy.cooldown
-        due = leads and not held and idle and cooled and len(open_now) == 1 and open_now <= sick and not elsewhere
+        due = leads and not held and idle and cooled and len(open_now) == 1 and open_now <= unhealthy and not elsewhere
         if not due:
             self._alone_since = None
             return
         self._alone_since = now if self._alone_since is None else self._alone_since
         if now - self._alone_since > self.bound:
             self._figures.missed += 1
-            self._figures.told.append(f"missed: {sorted(open_now)} ails with {[one.kind for one in lasting]}")
+            self._figures.violations.append(f"missed: {sorted(open_now)} ails with {[one.kind for one in lasting]}")
             self._alone_since = None

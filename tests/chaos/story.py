@@ -8,7 +8,7 @@ from typing import Any
 
 from e2e.gate_rigs import MovingRig, VariableRig
 from e2e.rig import AWAY, HOME, Rig
-from proof.beginnings import SICKENING, Broken
+from proof.beginnings import FAILURES, Broken
 from proof.eyes import GroupEyes
 from proof.house import CLUSTERS, POOL, Fate, House
 from proof.memory import Memory, OneFile
@@ -50,7 +50,7 @@ class Story:
     cut_off: set[str] = field(default_factory=set)
     slow: dict[str, float] = field(default_factory=dict)
 
-    async def tell(self) -> None:
+    async def play(self) -> None:
         """From a healthy start through each round of trouble and healing; a broken rule ends it early."""
         self.dice = random.Random(self.seed)  # noqa: S311 - dice, not secrets
         order = self.dice.choice(["make-before-break", "make-before-break", "fence-first"])
@@ -107,11 +107,11 @@ class Story:
 
     async def _healing(self) -> None:
         """Everything is well again, and somebody answers for what waits for a person: until GitHub is as desired."""
-        self._mend()
+        self._recover()
         await self._converge()
         await self._resume()
 
-    def _mend(self) -> None:
+    def _recover(self) -> None:
         house = self.house
         house.heal()
         house.fates.clear()
@@ -141,7 +141,7 @@ class Story:
                 break
         else:
             self.figures.unconverged += 1
-            self.figures.told.append(f"{self.seed}: not as desired {TIMEOUT:.0f}s after healing")
+            self.figures.violations.append(f"{self.seed}: not as desired {TIMEOUT:.0f}s after healing")
 
     async def _resume(self) -> None:
         house = self.house
@@ -178,10 +178,10 @@ class Story:
 
     # What can happen.
 
-    async def sickens(self) -> None:
+    async def cluster_fails(self) -> None:
         serving = sorted(self.house.judge.open_clusters()) or list(CLUSTERS)
         cluster = self.dice.choice([*serving, *serving, *CLUSTERS])
-        self.house.fault(self.dice.choice(sorted(SICKENING)), cluster)
+        self.house.fault(self.dice.choice(sorted(FAILURES)), cluster)
 
     async def blinds(self) -> None:
         self.house.fault("api_unreachable", self.dice.choice(CLUSTERS))
@@ -276,7 +276,7 @@ class Story:
             await self._run(STEP)
             if house.judge.open_clusters() != {home}:
                 self.figures.overruled += 1
-                self.figures.told.append(f"{self.seed}: a pool that a person had put back to {home} was moved")
+                self.figures.violations.append(f"{self.seed}: a pool that a person had put back to {home} was moved")
                 break
         house.judge.by_hand = False
 
@@ -288,7 +288,7 @@ class Story:
 
 
 EVENTS = {
-    "a cluster falls sick": (30, Story.sickens),
+    "a cluster falls sick": (30, Story.cluster_fails),
     "a cluster's API goes dark": (6, Story.blinds),
     "GitHub fails": (10, Story.github_fails),
     "all is healed": (8, Story.heals),

@@ -40,7 +40,7 @@ async def test_a_replica_without_the_store_stops_and_the_other_one_continues(tmp
     assert (switch.outcome, house.judge.open_clusters(), house.ledger.holder) == (Outcome.DONE, {AWAY}, "b")
 
 
-async def test_the_judge_knows_whose_lease_it_is(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_judge_identifies_the_lease_holder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """One that takes itself for the leader for ever writes on a fence that was opened, and is found out."""
     house = await led(tmp_path)
     await house.ask(Verb.FAILOVER, to=AWAY)
@@ -60,8 +60,8 @@ async def _leads(_self: KubernetesLease) -> bool:
 @pytest.mark.parametrize("seed", ["k-1", "k-2"])
 async def test_a_story(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: str) -> None:
     figures = Figures()
-    monkeypatch.setattr(story, "APART", {name: (200, tell) for name, (_, tell) in story.APART.items()})
-    await story.Story(tmp_path, seed, figures, rounds=1, remembers=ConfigMaps).tell()
-    assert not figures.failed, figures.told
+    monkeypatch.setattr(story, "APART", {name: (200, play) for name, (_, play) in story.APART.items()})
+    await story.Story(tmp_path, seed, figures, rounds=1, remembers=ConfigMaps).play()
+    assert not figures.failed, figures.violations
     assert sum(figures.events[name] for name in story.APART)
     assert len(figures.converged) == 1

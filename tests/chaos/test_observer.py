@@ -49,7 +49,7 @@ async def switched_over(house: House, _observer: Observer) -> None:
     await house.run(60)
 
 
-async def test_both_shut_by_our_hand(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_both_gates_closed_by_the_daemon(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert not (await watched(tmp_path, switched_over)).failed
     # The request that opens the target says that it did, and did not.
     monkeypatch.setattr(Judge, "open_clusters", lambda self: self.eyes.open() - {AWAY})
@@ -142,13 +142,13 @@ async def test_another_rule_that_is_broken(tmp_path: Path, monkeypatch: pytest.M
     assert (figures.broken, figures.other, figures.failed) == ({"S1": 1}, 1, True)
 
 
-async def test_what_does_not_come_to_rest(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_fleet_that_does_not_settle(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A whole story whose switches never get anywhere."""
     monkeypatch.setattr(story, "TIMEOUT", 200.0)
     monkeypatch.setattr(story, "EVENTS", {"a person gives a command": (1, _asked)})
     for name, unconverged in (("whole", 0), ("broken", 1)):
         figures = Figures()
-        await story.Story(made(tmp_path / name), "1", figures, rounds=1).tell()
+        await story.Story(made(tmp_path / name), "1", figures, rounds=1).play()
         assert (figures.unconverged, figures.failed) == (unconverged, bool(unconverged))
         assert len(figures.converged) == 1 - unconverged
         monkeypatch.setattr(Executor, "advance", _stands_still)

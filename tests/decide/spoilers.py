@@ -113,7 +113,7 @@ def target_fenced(scene: Scene) -> Scene:
     return scene
 
 
-def target_sick(scene: Scene) -> Scene:
+def target_failed(scene: Scene) -> Scene:
     scene.put(verdict(SubjectKind.MEMBER, SPARE, Health.FAILED))
     return scene
 
@@ -149,7 +149,7 @@ def spent(scene: Scene) -> Scene:
     return scene
 
 
-def shared_and_well(scene: Scene) -> Scene:
+def shared_and_healthy(scene: Scene) -> Scene:
     other = Scene(pools=(*scene.pools, pool("windows")))
     return other.fail()
 
@@ -270,7 +270,7 @@ SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
     (target_not_ready, BlockCode.NO_READY_TARGET),
     (target_not_known, BlockCode.NO_READY_TARGET),
     (target_fenced, BlockCode.NO_READY_TARGET),
-    (target_sick, BlockCode.NO_READY_TARGET),
+    (target_failed, BlockCode.NO_READY_TARGET),
     (last_gate, BlockCode.LAST_OPEN_GATE),
     (survivor_in_doubt, BlockCode.LAST_OPEN_GATE),
     (survivor_not_known, BlockCode.LAST_OPEN_GATE),
@@ -278,7 +278,7 @@ SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
     (running, BlockCode.SWITCH_RUNNING),
     (unwritable, BlockCode.STORE_UNWRITABLE),
     (denied, BlockCode.DENIED),
-    (shared_and_well, BlockCode.SHARED_GATE),
+    (shared_and_healthy, BlockCode.SHARED_GATE),
     (shared_and_just_failed, BlockCode.NOT_CONFIRMED),
     (shared_and_observed, BlockCode.MODE_OBSERVE),
     (shared_and_paused, BlockCode.PAUSED),

@@ -29,9 +29,7 @@ def adopted(serve: Serve, eu: GateState, us: GateState, known: PoolState | None 
         (Serve.ALL, OPEN, PARTIAL, (EU, US)),
     ],
 )
-def test_a_pool_is_taken_over_as_it_is_found(
-    serve: Serve, eu: GateState, us: GateState, found: tuple[str, ...]
-) -> None:
+def test_pool_is_adopted_as_found(serve: Serve, eu: GateState, us: GateState, found: tuple[str, ...]) -> None:
     assert adopted(serve, eu, us) == [found]
 
 
@@ -45,7 +43,7 @@ def test_a_pool_is_taken_over_as_it_is_found(
         pytest.param(Serve.ALL, 0, OPEN, SHUT, [], id="both are meant to serve"),
     ],
 )
-def test_a_pool_that_was_found_open_twice_is_taken_over_again_when_one_gate_is_shut(
+def test_pool_found_open_twice_is_adopted_again_when_one_gate_closes(
     serve: Serve, epoch: int, eu: GateState, us: GateState, found: list[tuple[str, ...]]
 ) -> None:
     assert adopted(serve, eu, us, PoolState(LINUX, epoch, (EU, US))) == found

@@ -68,7 +68,7 @@ def test_a_job_is_kept_until_it_is_seen_to_be_free() -> None:
     assert [job.freed_at for job in later.jobs] == [NOW + AGE, NOW + AGE, NOW]
 
 
-def test_so_many_are_kept_and_the_others_are_counted() -> None:
+def test_jobs_beyond_the_limit_are_only_counted() -> None:
     jobs = [replace(JOB, id=number, since=NOW - 900 + number) for number in range(MOST_JOBS + 7)]
     behind = after_search(ended(), jobs, (), [], NOW)
     assert (behind.jobs, behind.more, behind.unlisted) == (tuple(jobs[:MOST_JOBS]), 7, 7)

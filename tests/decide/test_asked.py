@@ -42,7 +42,7 @@ def ready(value: bool | None) -> Callable[[Scene], None]:
     return lambda scene: scene.ready.update({f"{LINUX}@{US}": value})
 
 
-def sick(kind: SubjectKind, name: str, health: Health = Health.DEGRADED) -> Callable[[Scene], None]:
+def unhealthy(kind: SubjectKind, name: str, health: Health = Health.DEGRADED) -> Callable[[Scene], None]:
     return lambda scene: scene.put(verdict(kind, name, health))
 
 
@@ -74,11 +74,11 @@ def finding(scene: Scene) -> None:
         (policy(order=Order.FENCE_FIRST), "fence-first"),
         (ready(False), "unwell"),
         (ready(None), "unwell"),
-        (sick(SubjectKind.MEMBER, f"{LINUX}@{EU}"), "unwell"),
-        (sick(SubjectKind.MEMBER, f"{LINUX}@{US}"), "unwell"),
-        (sick(SubjectKind.CLUSTER, EU), "unwell"),
-        (sick(SubjectKind.GITHUB, "acme"), "unwell"),
-        (sick(SubjectKind.OBSERVER, "arc-monitor", Health.BLIND), "unwell"),
+        (unhealthy(SubjectKind.MEMBER, f"{LINUX}@{EU}"), "unwell"),
+        (unhealthy(SubjectKind.MEMBER, f"{LINUX}@{US}"), "unwell"),
+        (unhealthy(SubjectKind.CLUSTER, EU), "unwell"),
+        (unhealthy(SubjectKind.GITHUB, "acme"), "unwell"),
+        (unhealthy(SubjectKind.OBSERVER, "arc-monitor", Health.BLIND), "unwell"),
         (finding, "unwell"),
         (gate_is(US, GateState.PARTIAL), "unwell"),
         (gate_is(EU, GateState.PARTIAL), "unwell"),
@@ -90,7 +90,7 @@ def finding(scene: Scene) -> None:
         (situation(intents=(replace(intent(created_at=NOW, outcome=None), pools=("other",)),)), "switch-running"),
     ],
 )
-def test_a_drill_is_refused_as_soon_as_anything_is_unwell(spoil: Callable[[Scene], None], code: str) -> None:
+def test_drill_is_refused_if_anything_is_unhealthy(spoil: Callable[[Scene], None], code: str) -> None:
     scene = Scene()
     spoil(scene)
     with pytest.raises(Refused) as refused:
@@ -98,7 +98,7 @@ def test_a_drill_is_refused_as_soon_as_anything_is_unwell(spoil: Callable[[Scene
     assert refused.value.code == code
 
 
-def test_a_drill_refused_for_a_verdict_that_is_still_held_does_not_call_it_healthy() -> None:
+def test_drill_refusal_reports_a_recent_recovery() -> None:
     scene = Scene()
     scene.put(verdict(SubjectKind.POOL, LINUX, Health.DEGRADED, seen=Health.HEALTHY))
     with pytest.raises(Refused, match="pool linux was degraded and has not been healthy for long enough"):
@@ -122,14 +122,14 @@ def test_a_drill_refused_for_a_verdict_that_is_still_held_does_not_call_it_healt
         ({"drill_every": 24 * HOUR, "drill_window": "06:00-22:00"}, NOW - 7 * HOUR, False),
     ],
 )
-def test_a_scheduled_drill_comes_round(changes: dict[str, object], drilled_at: float | None, begins: bool) -> None:
+def test_scheduled_drill_starts_when_due(changes: dict[str, object], drilled_at: float | None, begins: bool) -> None:
     scene = Scene()
     policy(**changes)(scene)
     scene.states[LINUX] = replace(scene.states[LINUX], drilled_at=drilled_at)
     assert (due(scene.fleet, scene.assessment, scene.with_states(), NOW) is not None) is begins
 
 
-def test_no_drill_begins_for_one_pool_where_another_must_not_be_moved() -> None:
+def test_drill_is_not_scheduled_if_a_sharing_pool_is_not_in_auto_mode() -> None:
     """It would wait for ever, and keep every failover waiting."""
     drilled = Policy(mode=Mode.AUTO, drill_every=HOUR)
     scene = Scene(pools=(pool(policy=drilled), pool("windows", Policy(mode=Mode.PROPOSE))))
@@ -148,7 +148,7 @@ def left(**changes: object) -> Scene:
     return scene
 
 
-def test_a_pool_goes_back_when_the_member_was_well_for_long_enough() -> None:
+def test_pool_fails_back_once_the_member_has_been_healthy_long_enough() -> None:
     decision = decide(*_of(left()), NOW)[LINUX]
     assert (decision.kind, decision.code, decision.source, decision.target, decision.returns) == (
         DecisionKind.SWITCH, "Failback", (US,), (EU,), "s-1",
@@ -169,11 +169,11 @@ def _of(scene: Scene) -> tuple[Fleet, Assessment, Situation]:
         (lambda scene: scene.ready.update({f"{LINUX}@{EU}": None}), DecisionKind.NONE),
         (situation(stopped="no"), DecisionKind.HOLD),
         (situation(pauses=(Pause("", "ann", "x", NOW - 1, NOW + 60),)), DecisionKind.HOLD),
-        (sick(SubjectKind.GITHUB, "acme", Health.FAILED), DecisionKind.HOLD),
+        (unhealthy(SubjectKind.GITHUB, "acme", Health.FAILED), DecisionKind.HOLD),
         (situation(intents=(intent(created_at=NOW - 60),)), DecisionKind.PROPOSE),
     ],
 )
-def test_nothing_goes_back_before_its_time_or_past_a_guard(spoil: Callable[[Scene], None], kind: DecisionKind) -> None:
+def test_failback_waits_for_its_time_and_its_guards(spoil: Callable[[Scene], None], kind: DecisionKind) -> None:
     scene = left()
     spoil(scene)
     assert decide(*_of(scene), NOW)[LINUX].kind is kind
@@ -188,7 +188,7 @@ def drained_until(until: float | None) -> Scene:
 
 
 @pytest.mark.parametrize(("until", "ends"), [(NOW - 1, True), (NOW + 1, False), (None, False)])
-def test_a_drain_ends_when_its_time_is_over(until: float | None, ends: bool) -> None:
+def test_drain_ends_when_it_expires(until: float | None, ends: bool) -> None:
     assert [item.automatic for item in rejoins(*_of(drained_until(until)), NOW)] == ([False] if ends else [])
 
 
@@ -200,18 +200,18 @@ def test_a_drain_ends_when_its_time_is_over(until: float | None, ends: bool) -> 
         situation(stopped="no"),
         situation(store_writable=False),
         situation(pauses=(Pause(LINUX, "ann", "x", NOW - 1, NOW + 60),)),
-        sick(SubjectKind.GITHUB, "acme", Health.FAILED),
-        sick(SubjectKind.OBSERVER, "arc-monitor", Health.BLIND),
+        unhealthy(SubjectKind.GITHUB, "acme", Health.FAILED),
+        unhealthy(SubjectKind.OBSERVER, "arc-monitor", Health.BLIND),
     ],
 )
-def test_a_drain_goes_on_while_it_can_not_end_well(spoil: Callable[[Scene], None]) -> None:
+def test_expired_drain_continues_while_resuming_is_unsafe(spoil: Callable[[Scene], None]) -> None:
     scene = drained_until(NOW - 1)
     spoil(scene)
     assert rejoins(*_of(scene), NOW) == ()
 
 
 @pytest.mark.parametrize(("ago", "again"), [(600.0, False), (3700.0, True)])
-def test_what_github_has_refused_is_not_tried_in_every_cycle(ago: float, *, again: bool) -> None:
+def test_rejected_resume_is_not_retried_every_cycle(ago: float, *, again: bool) -> None:
     scene = drained_until(NOW - 7200)
     rolled_back = replace(
         intent(created_at=NOW - ago, automatic=False),
@@ -225,7 +225,7 @@ def test_what_github_has_refused_is_not_tried_in_every_cycle(ago: float, *, agai
     assert bool(rejoins(*_of(scene), NOW)) is again
 
 
-def test_a_member_of_an_active_active_pool_comes_back_by_itself_where_the_policy_says_so() -> None:
+def test_active_active_member_rejoins_with_automatic_failback() -> None:
     scene = left(serve=Serve.ALL)
     (item,) = rejoins(*_of(scene), NOW)
     assert (item.cluster, item.automatic) == (EU, True)
@@ -260,9 +260,9 @@ def test_a_forced_failover_names_what_it_overrules() -> None:
     with pytest.raises(Refused, match="no target is ready"):
         forced(scene.fleet, pools[LINUX], "", scene.assessment, scene.with_states())
     wanted = forced(scene.fleet, pools[LINUX], "us", scene.assessment, scene.with_states())
-    told = "; ".join(overruled(scene.fleet, wanted, scene.assessment, scene.with_states(), NOW))
+    warnings = "; ".join(overruled(scene.fleet, wanted, scene.assessment, scene.with_states(), NOW))
     for words in ("linux@eu-west is healthy", "known to be ready: no listener", "the mode is observe", "move too: gpu"):
-        assert words in told
+        assert words in warnings
 
 
 @pytest.mark.parametrize(
@@ -274,7 +274,7 @@ def test_a_forced_failover_names_what_it_overrules() -> None:
         (f"{LINUX}@{US}", [f"{LINUX}@{US}"]),
     ],
 )
-def test_a_name_means_members(name: str, members: list[str]) -> None:
+def test_name_resolves_to_members(name: str, members: list[str]) -> None:
     assert [member.name for member in members_named(Scene().fleet, name)] == members
     with pytest.raises(Refused, match="not a configured pool, member"):
         members_named(Scene().fleet, "mars")
@@ -309,14 +309,14 @@ def test_resume_opens_a_gate_only_if_it_was_open_and_not_replaced(
     assert reopens(scene.fleet, (LINUX,), EU, None, scene.with_states()) is False
 
 
-def test_what_was_not_recorded_is_not_undone() -> None:
+def test_incompletely_recorded_switch_cannot_be_undone() -> None:
     scene = Scene()
     with pytest.raises(Refused) as refused:
         undoing(intent(created_at=NOW), {}, scene.assessment, scene.with_states(), force=False)
     assert refused.value.code == "not-recorded"
 
 
-def test_a_drill_stands_in_the_way_of_no_failover() -> None:
+def test_drill_does_not_delay_a_failover() -> None:
     scene = Scene().fail()
     drill = replace(intent(created_at=NOW - 60), kind=SwitchKind.DRILL)
     scene.situation = replace(scene.situation, intents=(drill, drill, drill))

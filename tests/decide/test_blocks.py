@@ -9,7 +9,7 @@ from decide.spoilers import (
     another_region_left,
     asks_first,
     cooling,
-    shared_and_well,
+    shared_and_healthy,
     spent,
     survivor_in_doubt,
 )
@@ -26,7 +26,7 @@ def test_each_missing_condition_blocks_alone(spoil: Callable[[Scene], Scene], co
     assert decision.blocks[0].sentence
 
 
-def test_who_may_not_take_more_jobs_is_named() -> None:
+def test_block_names_the_member_that_cannot_take_more_jobs() -> None:
     (block,) = decided(survivor_in_doubt(Scene().fail())).blocks
     assert block.sentence == (
         f"no other member is open, healthy and fit for more jobs ({US}: no listener); this gate stays open"
@@ -39,7 +39,7 @@ def test_every_block_has_a_case() -> None:
 
 
 @pytest.mark.parametrize(
-    "spoil", [cooling, spent, shared_and_well, another_region_left, asks_first], ids=lambda item: item.__name__
+    "spoil", [cooling, spent, shared_and_healthy, another_region_left, asks_first], ids=lambda item: item.__name__
 )
 def test_soft_blocks_leave_a_proposal(spoil: Callable[[Scene], Scene]) -> None:
     decision = decided(spoil(Scene().fail()))

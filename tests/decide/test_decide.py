@@ -36,7 +36,7 @@ def test_a_confirmed_fault_with_a_ready_target_begins_a_switch() -> None:
     assert "linux from eu-west to us-east" in decision.sentence
 
 
-def test_all_well_is_steady() -> None:
+def test_healthy_pool_is_steady() -> None:
     decision = decided(Scene())
     assert (decision.kind, decision.code) == (DecisionKind.NONE, "Steady")
 
@@ -50,18 +50,18 @@ def test_mode_propose_proposes_and_mode_observe_alerts() -> None:
     ("mode", "kind"),
     [(Mode.AUTO, DecisionKind.PROPOSE), (Mode.PROPOSE, DecisionKind.PROPOSE), (Mode.OBSERVE, DecisionKind.ALERT)],
 )
-def test_a_fault_that_asks_first_never_moves_by_itself(mode: Mode, kind: DecisionKind) -> None:
+def test_finding_that_needs_approval_never_fails_over_automatically(mode: Mode, kind: DecisionKind) -> None:
     assert decided(asks_first(with_policy(mode=mode)(Scene()))).kind is kind
 
 
-def test_what_a_person_denied_stays_denied_when_another_fault_leads() -> None:
+def test_denial_holds_when_another_finding_leads() -> None:
     scene = denied(Scene().fail())
     held = scene.assessment.member(SICK)
     scene.put(replace(held, findings=(replace(held.findings[0], code="ControllerDown"), *held.findings)))
     assert [block.code for block in decided(scene).blocks] == [BlockCode.DENIED]
 
 
-def test_a_no_to_a_question_says_nothing_of_a_fault_that_needs_nobodys_word() -> None:
+def test_denied_proposal_does_not_block_a_failover_that_needs_no_approval() -> None:
     scene = asks_first(Scene())
     asked = proposal_id("linux", EU, US, asks=True)
     proposal = Proposal(asked, "linux", (EU,), (US,), "JobsNotScaled", "", NOW - 5, NOW + 60, "ann")
@@ -70,7 +70,7 @@ def test_a_no_to_a_question_says_nothing_of_a_fault_that_needs_nobodys_word() ->
     assert decided(scene.fail()).kind is DecisionKind.SWITCH
 
 
-def test_a_pool_that_is_only_proposed_for_is_not_moved_with_another() -> None:
+def test_pool_in_propose_mode_is_not_moved_with_another() -> None:
     scene = Scene(pools=(pool(), pool("windows", Policy(mode=Mode.PROPOSE)))).fail().fail(f"windows@{EU}")
     assert decided(scene).kind is DecisionKind.PROPOSE
 
@@ -85,7 +85,7 @@ def test_a_member_that_has_just_recovered_is_not_left_alone_at_once(readings: in
     assert [one.code for one in decision.blocks] == ([] if moves else [BlockCode.LAST_OPEN_GATE])
 
 
-def test_a_lesser_trouble_keeps_no_ready_target_from_serving() -> None:
+def test_degraded_but_ready_target_is_used() -> None:
     scene = Scene().fail()
     scene.put(verdict(SubjectKind.MEMBER, SPARE, Health.DEGRADED))
     assert decided(scene).kind is DecisionKind.SWITCH
@@ -98,7 +98,7 @@ def test_a_healthy_target_is_preferred_to_a_troubled_one() -> None:
     assert decided(scene).target == (AP,)
 
 
-def test_a_fault_that_asks_first_needs_the_same_proof_before_it_asks() -> None:
+def test_proposal_needs_the_same_evidence_as_a_failover() -> None:
     for spoil in (only_suspected, one_path, no_impact, github_failing, target_not_ready):
         scene = spoil(Scene().fail())
         held = scene.assessment.member(SICK)
@@ -107,7 +107,7 @@ def test_a_fault_that_asks_first_needs_the_same_proof_before_it_asks() -> None:
         assert decided(scene).kind is DecisionKind.HOLD, spoil.__name__
 
 
-def test_a_fault_that_moves_by_itself_does_not_wait_for_one_that_asks() -> None:
+def test_automatic_failover_does_not_wait_for_a_finding_that_needs_approval() -> None:
     scene = Scene().fail()
     held = scene.assessment.member(SICK)
     first = replace(held.findings[0], code="JobsNotScaled", reaction=Reaction.PROPOSE)
@@ -116,7 +116,7 @@ def test_a_fault_that_moves_by_itself_does_not_wait_for_one_that_asks() -> None:
     assert (decision.kind, decision.code) == (DecisionKind.SWITCH, "RunnersPending")
 
 
-def test_without_a_target_it_would_leave_and_not_shut() -> None:
+def test_decision_without_a_target_is_worded_as_a_failover() -> None:
     assert decided(target_not_ready(Scene().fail())).sentence.startswith("would move linux away from eu-west, but ")
     assert decided(last_gate(Scene().fail())).sentence.startswith("would shut linux in eu-west, but ")
 
@@ -126,19 +126,19 @@ def test_propose_does_not_propose_what_cannot_work() -> None:
     assert (decision.kind, decision.proposal) == (DecisionKind.HOLD, "")
 
 
-def test_a_shut_member_that_fails_moves_nothing() -> None:
+def test_failing_standby_triggers_no_failover() -> None:
     decision = decided(Scene().fail(SPARE))
     assert decision.kind is not DecisionKind.SWITCH
     assert not decision.wanted
 
 
-def test_a_fault_that_is_over_moves_nothing() -> None:
+def test_resolved_outage_triggers_no_failover() -> None:
     scene = Scene().fail()
     scene.put(replace(scene.assessment.member(SICK), seen=Health.HEALTHY))
     assert not decided(scene).wanted
 
 
-def test_pools_that_share_the_gate_move_together_when_both_are_sick() -> None:
+def test_pools_that_share_a_gate_move_together_when_both_fail() -> None:
     scene = Scene(pools=(pool(), pool("windows"))).fail().fail(f"windows@{EU}")
     decision = decided(scene)
     assert decision.kind is DecisionKind.SWITCH
@@ -157,7 +157,7 @@ def test_pools_with_gates_of_their_own_do_not_move() -> None:
     assert (decision.kind, decision.scope) == (DecisionKind.SWITCH, ())
 
 
-def test_active_active_shuts_the_sick_member_only() -> None:
+def test_active_active_closes_only_the_failed_member() -> None:
     scene = Scene(pools=(pool(policy=Policy(mode=Mode.AUTO, serve=Serve.ALL)),)).fail()
     scene.states["linux"] = PoolState("linux", 0, (EU, US))
     scene.gates[SPARE] = GateState.OPEN
@@ -165,7 +165,7 @@ def test_active_active_shuts_the_sick_member_only() -> None:
     assert (decision.kind, decision.source, decision.target) == (DecisionKind.SWITCH, (EU,), ())
 
 
-def test_what_holds_one_open_member_does_not_hold_another() -> None:
+def test_block_on_one_open_member_does_not_block_another() -> None:
     three = pool(policy=Policy(mode=Mode.AUTO, serve=Serve.ALL), groups=("eu", "us", "ap"), clusters=(EU, US, AP))
     scene = Scene(pools=(three,), states={"linux": PoolState("linux", 0, (EU, US, AP))}).fail(SPARE)
     scene.gates = dict.fromkeys(scene.gates, GateState.OPEN)
@@ -221,7 +221,7 @@ def test_the_order_of_the_configuration_decides_nothing() -> None:
     assert sorted(kind is DecisionKind.SWITCH for kind, _ in answers[0].values()) == [False, True]
 
 
-def test_a_proposal_keeps_its_name() -> None:
+def test_proposal_id_is_stable() -> None:
     scene = cooling(Scene().fail())
     assert decided(scene).proposal == decided(scene).proposal == proposal_id("linux", EU, US)
 
@@ -235,9 +235,7 @@ def test_a_proposal_keeps_its_name() -> None:
         (Health.FAILED, 40.0, None),
     ],
 )
-def test_a_standby_that_failed_lately_is_awaited_with_a_time(
-    seen: Health, since: float, clears_in: float | None
-) -> None:
+def test_recently_failed_standby_blocks_until_a_known_time(seen: Health, since: float, clears_in: float | None) -> None:
     scene = Scene().fail()
     scene.put(verdict(SubjectKind.MEMBER, SPARE, Health.FAILED, seen=seen, seen_since=NOW - since))
     (block,) = decided(scene).blocks

@@ -24,9 +24,7 @@ def scene_with(*groups: str, clusters: tuple[str, ...] = (AP,), policy: Policy |
 
 
 @pytest.mark.parametrize(("lasted", "impact", "moves"), [(130, True, True), (15, True, False), (130, False, False)])
-def test_a_pool_whose_users_wait_does_not_speak_for_the_cluster_that_another_one_leaves(
-    lasted: float, impact: bool, moves: bool
-) -> None:
+def test_sharing_pool_with_queued_jobs_does_not_block_the_failover(lasted: float, impact: bool, moves: bool) -> None:
     scene = Scene(pools=(pool(), pool("windows"))).fail()
     slow = replace(fault(f"windows@{EU}", impact=impact, reaction=Reaction.ALERT), health=Health.DEGRADED)
     since = {"since": NOW - lasted, "seen_since": NOW - lasted, "confirm_after": 120.0}
@@ -44,7 +42,7 @@ def test_a_healthy_pool_of_another_cluster_is_not_cut_off(mode: Mode) -> None:
     assert (decision.loses, decision.cut_off) == ((BUILDS,), (BUILDS,))
 
 
-def test_it_moves_along_where_it_has_a_ready_member() -> None:
+def test_sharing_pool_moves_along_to_its_ready_member() -> None:
     """The member is behind the gate that opens anyway, though in a cluster of its own."""
     scene = scene_with("arc-eu", "arc-us", clusters=(AP, "us-2"))
     decision = decided(scene)
@@ -56,7 +54,7 @@ def test_it_moves_along_where_it_has_a_ready_member() -> None:
     assert [block.code for block in decided(scene).blocks] == [BlockCode.NO_READY_TARGET]
 
 
-def test_it_moves_to_a_ready_member_with_a_gate_of_its_own() -> None:
+def test_sharing_pool_moves_to_a_ready_member_with_its_own_gate() -> None:
     scene = scene_with("arc-eu", "arc-ap", clusters=(AP, "ap-2"))
     decision = decided(scene)
     assert (decision.kind, decision.gets, decision.cut_off) == (DecisionKind.SWITCH, ("builds@ap-2",), ())
@@ -75,14 +73,14 @@ def test_a_failing_pool_is_not_left_with_another_failing_member(other: Health) -
     assert decided(scene).cut_off == (() if other is Health.HEALTHY else (BUILDS,))
 
 
-def test_the_cluster_that_is_left_is_no_place_to_go() -> None:
+def test_source_cluster_is_not_a_target() -> None:
     """Its standby there is behind the gate that opens, and idle, so that its own fault can't be seen."""
     scene = scene_with("arc-eu", "arc-us", clusters=(AP, EU))
     scene.gates[f"builds@{EU}"] = GateState.SHUT
     assert decided(scene).cut_off == (BUILDS,)
 
 
-def test_what_was_desired_says_nothing_of_a_gate() -> None:
+def test_effect_follows_the_actual_gates_and_not_the_desired_state() -> None:
     """The pool should be served elsewhere, and is served here alone."""
     scene = scene_with("arc-eu", "arc-ap", clusters=(AP, "ap-2"))
     scene.states["builds"] = PoolState("builds", 3, ("ap-2",))
@@ -92,7 +90,7 @@ def test_what_was_desired_says_nothing_of_a_gate() -> None:
     assert (decided(scene).kind, decided(scene).cut_off) == (DecisionKind.SWITCH, ())
 
 
-def test_a_failing_member_is_no_place_to_go() -> None:
+def test_failing_member_is_not_a_target() -> None:
     both = Policy(mode=Mode.AUTO, serve=Serve.ALL)
     scene = scene_with("arc-eu", "arc-ap", clusters=(AP, "ap-2"), policy=both)
     scene.states["builds"] = PoolState("builds", 0, (AP, "ap-2"))
@@ -131,7 +129,7 @@ def test_a_variable_takes_the_jobs_from_the_member_that_it_named() -> None:
     assert (found.loses, found.gets, found.cut_off) == ((f"linux@{EU}",), (f"linux@{US}",), ())
 
 
-def test_an_operator_is_told_the_name() -> None:
+def test_refusal_names_the_member_that_is_cut_off() -> None:
     scene = scene_with()
     wanted = plan_move(scene.fleet, scene.states, scene.pools[0], EU, US)
     assert "is healthy and would get no more jobs" in losses(scene.fleet, wanted, scene.assessment)[BUILDS]
@@ -152,7 +150,7 @@ def test_shutting_one_gate_shuts_no_other_one() -> None:
     assert (wanted.pools, [gate.group for gate in wanted.shuts]) == (("builds", "linux"), ["arc-us"])
 
 
-def test_active_active_keeps_a_gate_that_another_pool_lives_on() -> None:
+def test_active_active_keeps_a_gate_that_another_pool_needs() -> None:
     scene = scene_with()
     policy = Policy(mode=Mode.AUTO, serve=Serve.ALL)
     scene.pools = (replace(scene.pools[0], policy=policy), scene.pools[1])

@@ -47,7 +47,7 @@ CASES: dict[str, tuple[tuple[Pool, ...], dict[str, str]]] = {
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_what_the_configuration_alone_rules_out(name: str) -> None:
+def test_obstacles_follow_from_the_configuration(name: str) -> None:
     pools, expected = CASES[name]
     found = obstacles(fleet(*pools))
     assert found.keys() == expected.keys()
@@ -56,7 +56,7 @@ def test_what_the_configuration_alone_rules_out(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_it_is_what_is_decided_once_the_cluster_fails(name: str) -> None:
+def test_forecast_matches_the_decision_when_the_cluster_fails(name: str) -> None:
     pools, _ = CASES[name]
     scene = Scene(pools=pools)
     for one in pools:
@@ -81,7 +81,7 @@ def test_a_scale_set_of_no_pool_counts_where_it_would_lose_its_jobs() -> None:
     assert "builds in us-east" in obstacles(fleet(), None, {GROUP: (beside,)})["linux"].sentence
 
 
-def test_the_present_cluster_counts() -> None:
+def test_forecast_uses_the_active_cluster() -> None:
     two = fleet(pool(), lone())
     states = {"linux": PoolState("linux", 1, (EU,)), "tools": PoolState("tools", 1, (EU,))}
     assert obstacles(two, states).keys() == {"linux"}

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 from decide.scene import EU, NOW, US, Scene, decided, fleet, hold, intent, verdict
-from decide.test_asked import policy, ready, sick, situation
+from decide.test_asked import policy, ready, situation, unhealthy
 
 from monitor.decide.forecast import obstacles
 from monitor.decide.manual import FORCED
@@ -88,9 +88,9 @@ LEAVING: dict[str, tuple[Change, DecisionKind, str, list[str]]] = {
         ["observer-blind"],
     ),
     "the daemon is late": (both(DOWN, unreadable()), HOLD, HOSTED, ["observer-blind"]),
-    "GitHub has trouble": (both(DOWN, sick(SubjectKind.GITHUB, "acme")), HOLD, HOSTED, ["github-unwell"]),
+    "GitHub has trouble": (both(DOWN, unhealthy(SubjectKind.GITHUB, "acme")), HOLD, HOSTED, ["github-unwell"]),
     "GitHub has failed": (
-        both(DOWN, sick(SubjectKind.GITHUB, "acme", Health.FAILED)),
+        both(DOWN, unhealthy(SubjectKind.GITHUB, "acme", Health.FAILED)),
         HOLD,
         "",
         ["github-unwell", "no-ready-target"],
@@ -113,7 +113,7 @@ LEAVING: dict[str, tuple[Change, DecisionKind, str, list[str]]] = {
 
 
 @pytest.mark.parametrize("name", LEAVING)
-def test_it_is_used_only_if_no_member_can_serve(name: str) -> None:
+def test_last_resort_is_used_only_if_no_member_can_run_jobs(name: str) -> None:
     change, kind, target, blocks = LEAVING[name]
     given = scene().fail()
     change(given)
@@ -123,7 +123,7 @@ def test_it_is_used_only_if_no_member_can_serve(name: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("change", "told"),
+    ("change", "expected"),
     [
         (DOWN, "GitHub-hosted runners (ubuntu-latest, $0.006 a minute) can run the jobs: `arc-monitor failover linux`"),
         (ready(True), f"{US} can run the jobs: `arc-monitor failover linux`"),
@@ -131,10 +131,10 @@ def test_it_is_used_only_if_no_member_can_serve(name: str) -> None:
     ],
     ids=["nothing else", "a standby", "a region that was left"],
 )
-def test_in_mode_observe_the_cheapest_way_out_is_named(change: Change, told: str) -> None:
+def test_remedy_in_observe_mode_names_the_cheapest_target(change: Change, expected: str) -> None:
     given = scene().fail()
     both(policy(mode=Mode.OBSERVE), change)(given)
-    assert decided(given).remedy == told
+    assert decided(given).remedy == expected
 
 
 def recovered(cluster: str, ago: float) -> Change:
@@ -154,14 +154,14 @@ DAY = 24 * HOUR
 RETURNING: dict[str, tuple[Change, DecisionKind, str, list[str]]] = {
     "the region that was left is well": (resting(fence(EU)), SWITCH, EU, []),
     "only the standby is well": (
-        both(resting(fence(EU)), sick(SubjectKind.MEMBER, f"linux@{EU}", Health.FAILED)),
+        both(resting(fence(EU)), unhealthy(SubjectKind.MEMBER, f"linux@{EU}", Health.FAILED)),
         SWITCH,
         US,
         [],
     ),
     "no region is well": (both(resting(fence(EU)), DOWN, lambda one: one.fail()), ALERT, "", []),
     "it runs jobs, though not all is well": (
-        both(resting(), DOWN, sick(SubjectKind.MEMBER, f"linux@{EU}")),
+        both(resting(), DOWN, unhealthy(SubjectKind.MEMBER, f"linux@{EU}")),
         SWITCH,
         EU,
         [],
@@ -198,7 +198,7 @@ RETURNING: dict[str, tuple[Change, DecisionKind, str, list[str]]] = {
         [],
     ),
     "GitHub has trouble": (
-        both(resting(fence(EU)), sick(SubjectKind.GITHUB, "acme")),
+        both(resting(fence(EU)), unhealthy(SubjectKind.GITHUB, "acme")),
         HOLD,
         EU,
         ["github-unwell"],
@@ -215,7 +215,7 @@ RETURNING: dict[str, tuple[Change, DecisionKind, str, list[str]]] = {
 
 
 @pytest.mark.parametrize("name", RETURNING)
-def test_it_is_left_as_soon_as_a_member_can_serve(name: str) -> None:
+def test_pool_leaves_the_last_resort_once_a_member_can_run_jobs(name: str) -> None:
     change, kind, target, blocks = RETURNING[name]
     given = scene()
     change(given)
@@ -226,7 +226,7 @@ def test_it_is_left_as_soon_as_a_member_can_serve(name: str) -> None:
         assert found.hints == (f"arc-monitor switchover linux --to {EU}",)
 
 
-def test_a_pool_without_a_standby_can_switch_to_it() -> None:
+def test_pool_without_a_standby_can_switch_to_the_last_resort() -> None:
     (own,) = scene().pools
     alone = replace(own, members=own.members[:1])
     assert obstacles(fleet(alone)) == {}

@@ -82,7 +82,7 @@ def test_healthy_pool_needs_no_step():
         (spoilers.target_gate_unread, BlockCode.GATE_UNKNOWN),
         (spoilers.target_not_ready, BlockCode.NO_READY_TARGET),
         (spoilers.target_not_known, BlockCode.NO_READY_TARGET),
-        (spoilers.target_sick, BlockCode.NO_READY_TARGET),
+        (spoilers.target_failed, BlockCode.NO_READY_TARGET),
         (spoilers.running, BlockCode.SWITCH_RUNNING),
         (spoilers.unwritable, BlockCode.STORE_UNWRITABLE),
         (spoilers.stopped, BlockCode.KILL_SWITCH),

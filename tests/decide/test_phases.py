@@ -36,23 +36,23 @@ def test_every_event_and_course_is_used_and_explained() -> None:
     assert all(row.why for row in TABLE)
 
 
-def test_an_unknown_move_is_a_fault_of_the_caller() -> None:
+def test_unknown_transition_raises() -> None:
     with pytest.raises(ValueError, match="no move from stable on shut"):
         move(Phase.STABLE, Event.SHUT, course_of(Order.MAKE_BEFORE_BREAK))
 
 
 def test_the_page_has_every_row() -> None:
     lines = [[cell.strip() for cell in line.split("|")] for line in markdown().splitlines()[2:]]
-    told = {
+    documented = {
         (phase, cells[2], course, cells[4])
         for cells in lines
         for phase in cells[1].split(", ")
         for course in cells[3].split(", ")
     }
-    assert told == {(row.phase, row.event, row.guard or "any", row.next) for row in TABLE}
+    assert documented == {(row.phase, row.event, row.guard or "any", row.next) for row in TABLE}
 
 
-def test_the_page_in_the_repository_is_made_of_the_table() -> None:
+def test_phases_page_matches_the_table() -> None:
     page = (Path(__file__).parents[2] / "docs/development/phases.md").read_text(encoding="utf-8")
-    told = page.partition("<!-- phases -->\n")[2].partition("\n<!-- /phases -->")[0]
-    assert told == markdown()
+    documented = page.partition("<!-- phases -->\n")[2].partition("\n<!-- /phases -->")[0]
+    assert documented == markdown()

@@ -23,14 +23,14 @@ def after_a_failover(scene: Scene, *failing: str) -> Assessment:
     return replace(scene.assessment, readiness={member: Readiness(member, checks)})
 
 
-def test_a_fence_does_not_keep_a_person_from_going_back() -> None:
+def test_fence_does_not_block_a_planned_switchover() -> None:
     scene = Scene()
     assessment = after_a_failover(scene, FENCE)
     wanted = planned(scene.fleet, scene.pools[0], EU, assessment, scene.with_states())
     assert (wanted.source, wanted.target) == ((US,), (EU,))
 
 
-def test_a_pool_that_only_shares_the_targets_gate_says_nothing_against_a_forced_failover() -> None:
+def test_forced_failover_does_not_warn_about_a_pool_that_only_shares_the_target_gate() -> None:
     """It has no member in the cluster that is left."""
     elsewhere = pool("windows", groups=("arc-ap", "arc-us"), clusters=(AP, US))
     scene = Scene(pools=(pool(), elsewhere), states={"windows": PoolState("windows", 0, (AP,))}).fail()
@@ -40,7 +40,7 @@ def test_a_pool_that_only_shares_the_targets_gate_says_nothing_against_a_forced_
 
 
 @pytest.mark.parametrize("failing", [("listener",), ("listener", FENCE)])
-def test_anything_else_that_is_missing_does(failing: tuple[str, ...]) -> None:
+def test_other_failed_checks_block_a_planned_switchover(failing: tuple[str, ...]) -> None:
     scene = Scene()
     assessment = after_a_failover(scene, *failing)
     with pytest.raises(Refused, match="the listener") as refused:

@@ -14,7 +14,7 @@ from monitor.model.github import QueuedJobs, Visibility
 from monitor.model.switch import Access, Intent, Phase, PoolState
 
 
-def test_waiting_users_show_in_the_queue_and_in_pending_runners() -> None:
+def test_impact_counts_queued_jobs_and_pending_runners() -> None:
     one = values.scale_set("east")
     stuck = values.cluster_obs("east", NOW, runner_sets=(values.runner_set(one, pending=3),))
     queue = {"linux": QueuedJobs("linux", 4, NOW - 60), "other": QueuedJobs("other", 9, NOW)}
@@ -22,7 +22,7 @@ def test_waiting_users_show_in_the_queue_and_in_pending_runners() -> None:
     assert impacts(values.fleet(), seen) == {"linux": (7, 60 - NOW)}
 
 
-def test_an_unknown_queue_is_no_waiting_job() -> None:
+def test_unknown_queue_has_no_impact() -> None:
     seen = values.snapshot(NOW, github=values.github_obs(NOW, queue=None))
     assert impacts(values.fleet(), seen) == {"linux": (0, float("-inf"))}
 

@@ -67,10 +67,10 @@ CASES: dict[str, tuple[Change, str]] = {
 
 @pytest.mark.parametrize("name", CASES)
 def test_the_remedy_is_a_command_that_works_now(name: str) -> None:
-    change, told = CASES[name]
+    change, expected = CASES[name]
     scene = Scene().fail()
     change(scene)
-    assert decided(scene).remedy == told
+    assert decided(scene).remedy == expected
 
 
 def test_a_suspected_fault_has_no_remedy_yet() -> None:
@@ -89,7 +89,7 @@ def test_a_pool_that_is_open_in_several_clusters_leaves_the_failed_one() -> None
 
 
 @pytest.mark.parametrize(
-    ("groups", "others", "told"),
+    ("groups", "others", "expected"),
     [
         (("arc-eu", "arc-us"), (), FAILOVER),  # they share their gates, and move together
         (("gpu-eu", "gpu-us"), (), f"{US} can run the jobs: `arc-monitor failover {EU}`"),
@@ -97,11 +97,11 @@ def test_a_pool_that_is_open_in_several_clusters_leaves_the_failed_one() -> None
     ],
 )
 def test_one_command_moves_all_pools_that_wait_and_no_other(
-    groups: tuple[str, str], others: tuple[str, ...], told: str
+    groups: tuple[str, str], others: tuple[str, ...], expected: str
 ) -> None:
     watched = Policy(mode=Mode.OBSERVE)
     beside = (pool(name, watched, (f"{name}-eu", f"{name}-us")) for name in others)
     scene = Scene((pool(policy=watched), pool("gpu", watched, groups), *beside)).fail().fail(f"gpu@{EU}")
     scene.started[f"gpu@{EU}"] = NOW - 7200.0
     found = decide(scene.fleet, scene.assessment, scene.with_states(), NOW)
-    assert joint_remedy(scene.fleet, scene.states, found.values()) == told
+    assert joint_remedy(scene.fleet, scene.states, found.values()) == expected

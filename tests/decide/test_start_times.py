@@ -42,7 +42,7 @@ def test_slow_starts_are_judged_once_one_was_seen(codes, started, starts, kind):
     assert [block.code for block in decision.blocks] == [BlockCode.ASK_FIRST] * (kind is DecisionKind.PROPOSE)
 
 
-def test_a_job_that_ran_before_monitoring_began_says_nothing_about_starts():
+def test_job_from_before_monitoring_is_no_evidence_of_start_times():
     scene = Scene()
     pending = replace(fault(HOME), traits=TRAITS["RunnersPending"], since=NOW - 600.0)
     scene.put(verdict(SubjectKind.MEMBER, HOME, Health.FAILED, findings=(pending,)))

@@ -41,7 +41,7 @@ def moved(kind=SwitchKind.FAILBACK, ago=300.0, **changes):
         pytest.param((LEFT, moved(ago=0.5 * HOUR, source=(AP,))), [], id="to another member than it came from"),
     ],
 )
-def test_what_limits_the_next_failover(switches, blocks):
+def test_which_switches_limit_the_next_failover(switches, blocks):
     scene = Scene().fail()
     situation = replace(scene.with_states(), intents=switches)
     served = replace(scene.assessment, last_job_at={SICK: NOW - 100.0})

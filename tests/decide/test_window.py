@@ -22,13 +22,13 @@ def at(text: str) -> float:
         ("mon 10:00-11:00", ["2026-03-02T10:30"], ["2026-03-03T10:30"]),
     ],
 )
-def test_a_window_holds_its_hours(window: str, inside: list[str], outside: list[str]) -> None:
+def test_window_contains_its_hours(window: str, inside: list[str], outside: list[str]) -> None:
     parsed = Window.parse(window)
     assert [parsed.contains(at(text)) for text in inside] == [True] * len(inside)
     assert [parsed.contains(at(text)) for text in outside] == [False] * len(outside)
 
 
-def test_no_window_is_any_time() -> None:
+def test_empty_window_is_always_open() -> None:
     assert within("", 0.0)
 
 

@@ -25,7 +25,7 @@ ROUTINE_PER_HOUR = 24
 UNWELL = frozenset({"github_errors", "github_slow", "github_unreachable", "status_incident"})
 EVERYWHERE = frozenset({"conflict_everywhere"})
 BLINDING = frozenset({"region_dark", "api_unreachable"})
-SICKENING = frozenset(
+FAILURES = frozenset(
     {"region_dark", "runners_pending", "runners_failing", "controller_down", "listener_hang", "listener_missing"}
 )
 """Faults of one cluster that two independent paths show; only these may lead to an automatic failover."""
@@ -200,11 +200,11 @@ def _sight(it: Beginning) -> None:
 
 
 def _same_everywhere(it: Beginning) -> None:
-    sick: dict[str, set[str]] = {}
+    unhealthy: dict[str, set[str]] = {}
     for one in it.troubles:
-        if one.kind in SICKENING - IN_JOBS and one.lasts(it.now):
-            sick.setdefault(one.kind, set()).add(one.cluster)
-    alike = [kind for kind, clusters in sick.items() if clusters >= it.clusters]
+        if one.kind in FAILURES - IN_JOBS and one.lasts(it.now):
+            unhealthy.setdefault(one.kind, set()).add(one.cluster)
+    alike = [kind for kind, clusters in unhealthy.items() if clusters >= it.clusters]
     alike += [one.kind for one in it.troubles if one.kind in EVERYWHERE and one.lasts(it.now)]
     if alike:
         raise Broken("S13", f"began by itself with {alike[0]} everywhere")
@@ -225,7 +225,7 @@ def _evidence(it: Beginning) -> None:
     for cluster in it.intent.source[:1]:  # the others are left for the shared gate
         reached = it.now - it.policy.confirm_after
         for trouble in it.troubles:
-            if trouble.kind in SICKENING and trouble.cluster == cluster and trouble.since <= reached:
+            if trouble.kind in FAILURES and trouble.cluster == cluster and trouble.since <= reached:
                 reached = max(reached, _over(it, trouble))
         if reached < it.now:
             raise Broken("S11", f"{cluster} was left though nothing ailed it for {it.policy.confirm_after:.0f}s")
@@ -273,4 +273,4 @@ def _way_back(it: Beginning) -> None:
 
 def _of(troubles: Iterable[Trouble], cluster: str) -> Iterable[Trouble]:
     """The faults of a cluster where no job goes, as far as anybody can see them."""
-    return (one for one in troubles if one.kind in (SICKENING | BLINDING) - IN_JOBS and one.cluster == cluster)
+    return (one for one in troubles if one.kind in (FAILURES | BLINDING) - IN_JOBS and one.cluster == cluster)

@@ -84,7 +84,7 @@ def drops_others(image: Any, access: Any) -> Any:
     return _open_calls(replace(image, repositories=()), access)
 
 
-async def told_twice(self: SqliteStore, intent: Any, states: Any, entry: HistoryEntry) -> None:
+async def recorded_twice(self: SqliteStore, intent: Any, states: Any, entry: HistoryEntry) -> None:
     await _finish(self, intent, states, entry)
     await self.record(entry)
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from hypothesis import strategies as st
 from hypothesis.stateful import initialize, rule
-from proof.beginnings import SICKENING
+from proof.beginnings import FAILURES
 from proof.holds import HOLDS
 from proof.house import CLUSTERS, POOL, Fate
 from proof.stories import TIMEOUT, Story
@@ -80,8 +80,8 @@ AT_GITHUB: dict[str, dict[str, Any]] = {
 class Mishaps(Story):
     """Faults of clusters, of GitHub and of requests; other people's hands."""
 
-    @rule(kind=st.sampled_from(sorted(SICKENING | {"api_unreachable"})), cluster=CLUSTER)
-    def falls_sick(self, kind: str, cluster: str) -> None:
+    @rule(kind=st.sampled_from(sorted(FAILURES | {"api_unreachable"})), cluster=CLUSTER)
+    def fails(self, kind: str, cluster: str) -> None:
         self.it.fault(kind, cluster)
 
     @rule(kind=st.sampled_from(sorted(AT_GITHUB)))
@@ -112,11 +112,11 @@ class Mishaps(Story):
 class Failovers(Story):
     """The story that everything is for: what serves falls sick, and is left."""
 
-    @rule(kind=st.sampled_from(sorted(SICKENING)), fates=FATES, doom=DOOM)
+    @rule(kind=st.sampled_from(sorted(FAILURES)), fates=FATES, doom=DOOM)
     def what_serves_is_left(self, kind: str, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
         self.do(self.leave(kind, fates, doom))
 
-    @rule(kind=st.sampled_from(sorted(SICKENING)))
+    @rule(kind=st.sampled_from(sorted(FAILURES)))
     def what_serves_is_left_in_time(self, kind: str) -> None:
         self.do(self.leave(kind, [], None))
 
@@ -134,7 +134,7 @@ class Failovers(Story):
     def a_fault_is_over_soon(self, seconds: float) -> None:
         """L5: a fault shorter than the confirmation moves nothing."""
 
-        async def told() -> None:
+        async def scenario() -> None:
             if not await self.calm():
                 return
             known = len(await self.it.switches())
@@ -145,7 +145,7 @@ class Failovers(Story):
             assert len(await self.it.switches()) == known, "L5: a fault that was over soon moved something"
             self.it.tally["a fault was over soon"] += 1
 
-        self.do(told())
+        self.do(scenario())
 
     async def leave(self, kind: str, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
         house = self.it
@@ -162,7 +162,7 @@ class Failovers(Story):
         # Whoever leads newly looks first, and so does a process that had begun just before; and people may hold it.
         led = leader is not None and leader is house.leader
         undisturbed = led and free and not fates and doom is None
-        if not begun and target in house.judge.open_clusters() and self.nobody_waits_unnoticed(source):
+        if not begun and target in house.judge.open_clusters() and self.no_job_waits_unnoticed(source):
             # The overflow gets every new job, so a second source may never show that the first region has failed.
             house.tally["served by an overflow alone"] += 1
             house.store.doomed = None
@@ -175,7 +175,7 @@ class Failovers(Story):
             assert house.judge.open_clusters() == {target}, "L1: the switch did not bring the jobs over"
             house.tally["left in time"] += 1
 
-    def nobody_waits_unnoticed(self, cluster: str) -> bool:
+    def no_job_waits_unnoticed(self, cluster: str) -> bool:
         """Return whether no job is stuck in the cluster, or a finding about the cluster pages."""
         status = self.it.leader.status if self.it.leader else None
         findings = status.assessment.cluster(cluster).findings if status else ()
@@ -231,7 +231,7 @@ class Overflowing(Failovers):
         if self.cause:
             self.do(self.overflows(self.cause, [], self.doom))
 
-    @rule(cause=st.sampled_from(sorted(SICKENING)), fates=FATES, doom=DOOM)
+    @rule(cause=st.sampled_from(sorted(FAILURES)), fates=FATES, doom=DOOM)
     def the_standby_opens(self, cause: str, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
         self.do(self.overflows(cause, fates, doom))
 
@@ -245,7 +245,7 @@ class Overflowing(Failovers):
         house.fault(cause, active, **LOAD.get(cause, {}))
 
         async def relieved() -> bool:
-            await self.somebody_lives()
+            await self.a_process_runs()
             opened = house.judge.open_clusters()
             return opened == {standby} if cause in LOAD else standby in opened
 
@@ -268,7 +268,7 @@ class People(Story):
     def and_changes_their_mind(self, doom: Phase | None, seconds: float) -> None:
         """Taken back while it runs."""
 
-        async def told() -> None:
+        async def scenario() -> None:
             if not await self.calm():
                 return
             known = len(await self.it.switches())
@@ -279,13 +279,13 @@ class People(Story):
             if len(switches) > known and switches[-1].running:
                 await self.answered(Verb.UNDO, switches[-1].id)
 
-        self.do(told())
+        self.do(scenario())
 
     @rule(fates=FATES, doom=DOOM)
     def drains_what_serves_beside_another(self, fates: list[tuple[Fate, float]], doom: Phase | None) -> None:
         """The spare one is opened by hand first, so that a drain has a gate to shut."""
 
-        async def told() -> None:
+        async def scenario() -> None:
             if not await self.calm():
                 return
             cluster = self.spare()
@@ -293,7 +293,7 @@ class People(Story):
             await self.answered(Verb.DRAIN, f"{POOL}@{cluster}", reason="a test")
             await self.answered(Verb.RESUME, f"{POOL}@{cluster}")
 
-        self.do(told())
+        self.do(scenario())
 
     @rule(doom=DOOM)
     def drains_the_last_gate(self, doom: Phase | None) -> None:
@@ -367,12 +367,12 @@ class People(Story):
         """Asked for, and waited for until there is an answer for good."""
         name = await self.it.ask(verb, target, dry_run=False, **arguments)
 
-        async def told() -> bool:
-            await self.somebody_lives()
+        async def scenario() -> bool:
+            await self.a_process_runs()
             found = await self.it.answered(name)
             return found.state in {RequestState.DONE, RequestState.REFUSED}
 
-        await self.it.run_until(told, TIMEOUT)
+        await self.it.run_until(scenario, TIMEOUT)
         self.it.store.doomed = None
         found = await self.it.answered(name)
         self.it.tally[f"asked: {verb} {found.code or 'no answer'}"] += 1
@@ -436,7 +436,7 @@ class Returning(Story):
         super().begins()
         self.do(self.there_and_back("region_dark", None))
 
-    @rule(kind=st.sampled_from(sorted(SICKENING)), doom=DOOM)
+    @rule(kind=st.sampled_from(sorted(FAILURES)), doom=DOOM)
     def it_is_left_and_gone_back_to(self, kind: str, doom: Phase | None) -> None:
         self.do(self.there_and_back(kind, doom))
 

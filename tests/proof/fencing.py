@@ -143,9 +143,9 @@ def _with(world: World, index: int, replica: Replica) -> World:
 
 
 def _story(came_from: dict[World, tuple[World, str] | None], world: World) -> tuple[str, ...]:
-    told: list[str] = []
+    steps_taken: list[str] = []
     step = came_from[world]
     while step is not None:
-        told.append(step[1])
+        steps_taken.append(step[1])
         step = came_from[step[0]]
-    return tuple(reversed(told))
+    return tuple(reversed(steps_taken))

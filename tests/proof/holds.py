@@ -31,7 +31,7 @@ class Hold:
     house: Mapping[str, Any] = field(default_factory=dict)
 
 
-def _sick(kind: str = "runners_pending", cluster: str = HOME) -> Way:
+def _failing(kind: str = "runners_pending", cluster: str = HOME) -> Way:
     async def bring(house: House) -> None:
         house.fault(kind, cluster)
 
@@ -154,22 +154,22 @@ class ManyRig(MovingRig):
 
 HOLDS: Mapping[BlockCode, Hold] = {
     BlockCode.KILL_SWITCH: Hold(_kill_switch),
-    BlockCode.MODE_OBSERVE: Hold(_sick(), {"mode": "observe"}),
+    BlockCode.MODE_OBSERVE: Hold(_failing(), {"mode": "observe"}),
     BlockCode.PAUSED: Hold(_paused),
     BlockCode.OBSERVER_BLIND: Hold(_blind),
     BlockCode.QUIET_START: Hold(_led_anew),
     BlockCode.GITHUB_UNWELL: Hold(_with(("status_incident", ""))),
     BlockCode.CORRELATED: Hold(_the_same),
-    BlockCode.NOT_CONFIRMED: Hold(_sick("region_dark")),
-    BlockCode.ONE_PATH_ONLY: Hold(_sick("listener_missing")),
-    BlockCode.NO_USER_IMPACT: Hold(_sick("listener_missing")),
+    BlockCode.NOT_CONFIRMED: Hold(_failing("region_dark")),
+    BlockCode.ONE_PATH_ONLY: Hold(_failing("listener_missing")),
+    BlockCode.NO_USER_IMPACT: Hold(_failing("listener_missing")),
     BlockCode.GATE_UNKNOWN: Hold(_unread),
     BlockCode.NO_READY_TARGET: Hold(_with(("api_unreachable", AWAY))),
     BlockCode.LAST_OPEN_GATE: Hold(_last_gate, {"serve": "all"}, {"options": {"layout": Layout.ACTIVE_ACTIVE}}),
     BlockCode.SWITCH_RUNNING: Hold(_running),
     BlockCode.STORE_UNWRITABLE: Hold(_full),
     BlockCode.DENIED: Hold(_denied, {"mode": "propose"}),
-    BlockCode.SHARED_GATE: Hold(_sick("listener_hang"), house={"options": {"pools": (POOL, "gpu")}}),
+    BlockCode.SHARED_GATE: Hold(_failing("listener_hang"), house={"options": {"pools": (POOL, "gpu")}}),
     BlockCode.COOL_DOWN: Hold(_one_after_the_other, {"cooldown": "1h"}),
     BlockCode.OTHER_REGION: Hold(_one_after_the_other, {"cooldown": "1m"}, {"region_gap": "1h"}),
     BlockCode.MANY_AT_ONCE: Hold(

@@ -237,7 +237,7 @@ class Judge:
         if before and not self.open_clusters() and not gap and not self.forced:
             raise Broken("S4", f"nothing is open after the write to {sent.clusters}")
         if not gap:
-            self._cuts_off_nobody(sent)
+            self._cuts_off_no_pool(sent)
 
     def _reached(self) -> frozenset[str]:
         """Names of all scale sets, of any pool or none, that run jobs and that a group lets jobs of users reach."""
@@ -247,12 +247,12 @@ class Judge:
         served = (one.name for one in github.scale_sets.values() if any(map(github.group_of(one).serves, users)))
         return run.intersection(served)
 
-    def _cuts_off_nobody(self, sent: Sent) -> None:
+    def _cuts_off_no_pool(self, sent: Sent) -> None:
         """Whoever ran jobs has an open gate left, unless an operator was told the name."""
-        told = " ".join(sent.intent.overrides) if sent.intent is not None and not sent.intent.automatic else ""
+        warnings = " ".join(sent.intent.overrides) if sent.intent is not None and not sent.intent.automatic else ""
         own = {member.scale_set for member in self.fleet.pools[self.pool].members}
         for name in self.reached - self._reached() - own:
-            if f"{name}@" not in told:
+            if f"{name}@" not in warnings:
                 raise Broken("S23", f"{name} ran jobs, and gets none after the write to {sent.clusters}")
             self.tally["cut off with an operator's word"] += 1
 

@@ -226,13 +226,13 @@ REUSE = 1.0
 class WatchedApi(ManagementApi):
     """Tells of each Lease that is written."""
 
-    def __init__(self, told: Callable[[Mapping[str, Any]], None]) -> None:
+    def __init__(self, on_change: Callable[[Mapping[str, Any]], None]) -> None:
         super().__init__(MANAGEMENT.namespace)
-        self._told = told
+        self._on_change = on_change
 
     def answer(self, method: str, path: str, params: Mapping[str, str], body: bytes, accept: str) -> KubeAnswer:
         answer = super().answer(method, path, params, body, accept)
         if method in {"POST", "PUT"} and "/leases" in path and answer.status < 300:
             (lease,) = [one for (plural, _, _), one in self.objects.items() if plural == "leases"]
-            self._told(lease)
+            self._on_change(lease)
         return answer

@@ -76,13 +76,13 @@ def _plain(test: Callable[..., None], *args: object) -> Notices:
     return notices
 
 
-def _told(policy: Mapping[str, object], tell: Callable[[House], Awaitable[None]], **house: object) -> Notices:
+def _played(policy: Mapping[str, object], play: Callable[[House], Awaitable[None]], **house: object) -> Notices:
     async def notices(folder: Path) -> None:
-        told = House(folder, dict(policy), **house)  # type: ignore[arg-type]
-        told.start()
-        await told.run(130)
-        await tell(told)
-        await told.judge.look(told.store)
+        running = House(folder, dict(policy), **house)  # type: ignore[arg-type]
+        running.start()
+        await running.run(130)
+        await play(running)
+        await running.judge.look(running.store)
 
     return notices
 
@@ -91,11 +91,11 @@ def _held(code: BlockCode) -> Notices:
     """The story of that block, and some time more."""
     hold = HOLDS[code]
 
-    async def tell(house: House) -> None:
+    async def play(house: House) -> None:
         await hold.bring(house)
         await house.run(300)
 
-    return _told(hold.policy, tell, **hold.house)
+    return _played(hold.policy, play, **hold.house)
 
 
 async def _a_short_fault(house: House) -> None:
@@ -130,7 +130,7 @@ async def _a_return_that_fails(house: House) -> None:
         await house.run(900)
 
 
-async def _a_fault_with_a_sick_standby(house: House) -> None:
+async def _outage_with_an_unhealthy_standby(house: House) -> None:
     house.fault("api_unreachable", AWAY)
     await house.run(130)
     house.fault("runners_pending", HOME)
@@ -148,7 +148,7 @@ async def _a_fault_beside_others(house: House) -> None:
     await house.run(300)
 
 
-async def _a_target_that_somebody_shuts_again(house: House) -> None:
+async def _target_closed_externally(house: House) -> None:
     house.fault("runners_pending", HOME)
     assert await house.shut_on_the_way(AWAY, 600)
     await house.run(200)
@@ -242,19 +242,19 @@ _DRIVE = "monitor.act.gate_writer.write_gate"
 _WAITS = "monitor.act.executor.Executor._waits"
 MUTANTS = (
     Mutant("a rollback within its switch's epoch", "S1", broken.SAME_EPOCH,
-           _told({}, _a_switch_that_is_taken_back), _M),
+           _played({}, _a_switch_that_is_taken_back), _M),
     Mutant("an epoch that falls (the plan and the store's rule)", "S2", broken.FALLING_EPOCH,
-           _told({}, _a_switch_that_is_taken_back), _M),
+           _played({}, _a_switch_that_is_taken_back), _M),
     Mutant("intent written after the first request", "S3",
            put("monitor.act.starter.SwitchStarter.begin", broken.acts_first),
-           _told({}, _a_fault_alone), _M),
+           _played({}, _a_fault_alone), _M),
     Mutant("fence before open", "S4", put("monitor.act.plan.course_of", broken.fence_first),
            _staged(switches.test_the_target_opens_before_the_source_shuts), _E),
     Mutant("a fence put back before the last open gate", "S4", put("monitor.act.enforce._other_open", lambda *_: True),
            _plain(fences.test_the_last_open_gate_is_never_shut, GateState.SHUT), _F),
     Mutant("a source shut without another look at its target", "S4",
            put("monitor.act.gate_writer.GateReader.require_other_open_gate", broken.looks_at_nothing),
-           _told({}, _a_target_that_somebody_shuts_again), _M),
+           _played({}, _target_closed_externally), _M),
     Mutant("a fence put back by the last reading alone", "S4",
            put("monitor.act.enforce.Enforcer._another_open", broken.sees_another),
            _staged(fences.test_a_fence_is_left_open_when_all_gates_were_put_back_at_once, reopened=True), _F),
@@ -263,7 +263,7 @@ MUTANTS = (
     Mutant("a list that was read once", "S5", put("monitor.act.gate_writer.write_gate", broken.read_once),
            _staged(switches.test_an_edit_between_the_two_readings_is_kept), _E),
     Mutant("two switches at once (block, record, phase, store, refusal)", "S6", broken.TWO_AT_ONCE,
-           _told({}, _a_switch_back_and_forth), _M),
+           _played({}, _a_switch_back_and_forth), _M),
     Mutant("no lease guard", "S7", put("monitor.act.gate_writer.LEASE_MARGIN", -1e9),
            _staged(switches.test_without_a_lease_that_outlives_the_request_nothing_is_sent), _E),
     Mutant("epoch not checked before the request", "S8", put("monitor.act.gate_writer.Guard.epochs", broken.no_epochs),
@@ -279,32 +279,32 @@ MUTANTS = (
                                                           broken.padded),
            _plain(BLINDED, {"cycle_late": 7.5}), _K),
     Mutant("no confirmation", "S11", without(blocks.not_confirmed),
-           _told({"confirm_after": "10m"}, _a_short_fault), _M),
+           _played({"confirm_after": "10m"}, _a_short_fault), _M),
     Mutant("unknown counts as bad", "S11", put("monitor.assess.verdicts._unseen", broken.unknown_is_bad),
            _plain(runs.test_unknown_between_readings_neither_counts_nor_breaks), _H),
     Mutant("a pause confirms", "S11", put("monitor.assess.verdicts._count", broken.unbroken),
            _plain(runs.test_a_long_gap_starts_a_new_run_of_readings), _H),
-    Mutant("counts survive a restart", "S11", broken.remembers, _told({}, _a_process_that_begins_anew), _M),
+    Mutant("counts survive a restart", "S11", broken.remembers, _played({}, _a_process_that_begins_anew), _M),
     Mutant("unknown counts as ready", "S12", put("monitor.act.executor.failing", lambda *_: ()),
-           _staged(switches.test_a_target_that_is_not_known_to_be_ready_yet_is_waited_for), _E),
+           _staged(switches.test_switch_waits_for_a_target_whose_readiness_is_unknown), _E),
     Mutant("readiness not proven again", "S12", put("monitor.act.executor.lost", lambda *_: None),
-           _staged(switches.test_a_target_that_is_lost_before_it_opened_turns_the_switch_round), _E),
+           _staged(switches.test_switch_rolls_back_if_the_target_is_lost_before_it_opens), _E),
     Mutant("target not proven (choice, blocks, second look)", "S12", broken.UNPROVEN_TARGET,
-           _told({}, _a_fault_with_a_sick_standby), _M),
+           _played({}, _outage_with_an_unhealthy_standby), _M),
     Mutant("another region was left just before", "S13", without(blocks.other_region),
            _held(BlockCode.OTHER_REGION), _M),
     Mutant("cool-down not asked", "S14", without(blocks.cool_down, blocks.other_region),
-           _told({"cooldown": "2h"}, _a_fault_in_each_in_turn), _M),
+           _played({"cooldown": "2h"}, _a_fault_in_each_in_turn), _M),
     Mutant("budget not counted", "S14", without(blocks.budget_spent, blocks.other_region),
-           _told({"cooldown": "1m", "max_switches_per_day": 1}, _a_fault_in_each_in_turn), _M),
+           _played({"cooldown": "1m", "max_switches_per_day": 1}, _a_fault_in_each_in_turn), _M),
     Mutant("cool-down in memory only", "S14", put("monitor.cycle.read_situation", broken.forgets_what_ended),
-           _told({"cooldown": "2h"}, _a_fault_in_each_in_turn), _M),
+           _played({"cooldown": "2h"}, _a_fault_in_each_in_turn), _M),
     Mutant("all pools that fail at once are moved at once", "S14", without(blocks.many_at_once),
            _held(BlockCode.MANY_AT_ONCE), _M),
     Mutant("goes back though nobody asked for it", "S15", broken.GOES_BACK,
-           _told({"cooldown": "1m", "failback_after": "3m"}, _a_fault_that_is_over), _M),
+           _played({"cooldown": "1m", "failback_after": "3m"}, _a_fault_that_is_over), _M),
     Mutant("a return that failed is tried again", "S15", broken.GOES_BACK,
-           _told({"cooldown": "1m", "failback": "auto", "failback_after": "3m", "max_switches_per_day": 9},
+           _played({"cooldown": "1m", "failback": "auto", "failback_after": "3m", "max_switches_per_day": 9},
                  _a_return_that_fails), _M),
     Mutant("pause ignored", "S16", put(_WAITS, broken.never_waits),
            switches.test_a_pause_stops_an_automatic_switch_and_not_a_persons, _E),
@@ -312,7 +312,7 @@ MUTANTS = (
            courses.test_the_kill_switch_stops_a_running_switch_of_anybody, _C),
     Mutant("a switch begins over a person's (block, record, phase, store, refusal)", "S17", broken.TWO_AT_ONCE,
            _held(BlockCode.SWITCH_RUNNING), _M),
-    Mutant("history written twice", "S18", put("monitor.store.sqlite.SqliteStore.finish", broken.told_twice),
+    Mutant("history written twice", "S18", put("monitor.store.sqlite.SqliteStore.finish", broken.recorded_twice),
            switches.test_killed_anywhere_the_next_process_goes_on_rightly, _E),
     Mutant("a dry run sends", "S19", put("monitor.act.starter.SwitchStarter.rehearse", broken.sends),
            _staged(switches.test_a_rehearsal_sends_nothing_and_shows_what_is_sent), _E),
@@ -321,22 +321,22 @@ MUTANTS = (
     Mutant("fences not kept", "S21", put("monitor.act.enforce.broken", lambda *_: ()),
            _staged(fences.test_a_broken_fence_is_shut_again_and_counted, reopened=True), _F),
     Mutant("what is open is adopted with every start", "S22", broken.ADOPTS_ANEW,
-           _told({}, _a_start_after_an_edit), _M),
+           _played({}, _a_start_after_an_edit), _M),
     Mutant("nobody asks who else is behind the gate", "S23", broken.BLIND_TO_OTHERS,
-           _told({}, _a_fault_beside_others, kind=SharedRig), _M),
+           _played({}, _a_fault_beside_others, kind=SharedRig), _M),
     Mutant("an operator is not told who is cut off", "S23", put("monitor.act.command_plans.losses", lambda *_: {}),
-           _told({}, _a_switch_without_force, kind=SharedRig), _M),
+           _played({}, _a_switch_without_force, kind=SharedRig), _M),
     Mutant("a fence put back before the last gate of another pool", "S23",
            put("monitor.act.enforce.effect", lambda *_: Effect()),
-           _plain(fences.test_a_fence_that_another_pool_lives_behind_stays_open), _F),
+           _plain(fences.test_fenced_gate_that_another_pool_needs_stays_open), _F),
     Mutant("an overflow to a standby that is down", "S12", broken.ANY_STANDBY,
-           _told(_OVERFLOW, _a_fault_with_a_sick_standby), _M),
+           _played(_OVERFLOW, _outage_with_an_unhealthy_standby), _M),
     Mutant("an overflow for a pool that must run in one cluster", "S24", broken.NEVER_EXCLUSIVE,
-           _told({**_OVERFLOW, "order": "fence-first"}, _a_fault_that_is_over), _M),
+           _played({**_OVERFLOW, "order": "fence-first"}, _a_fault_that_is_over), _M),
     Mutant("an overflow becomes the active member", "S24", broken.FORGETS_ROLES,
-           _told(_OVERFLOW, _a_fault_that_is_over), _M),
+           _played(_OVERFLOW, _a_fault_that_is_over), _M),
     Mutant("a fight without end", "L4", put("monitor.act.enforce.MAX_REVERTS", 99),
-           _staged(fences.test_after_a_few_reverts_it_is_handed_to_a_person, reopened=True), _F),
+           _staged(fences.test_repeated_reverts_need_an_operator, reopened=True), _F),
     *(
         Mutant(f"not asked: {code}", RULE_OF[code], _unasked(code),
                _plain(conditions.test_each_missing_condition_blocks_alone, *_in_turn(code)), _B)

@@ -69,12 +69,12 @@ class Story(RuleBasedStateMachine):
         status = leader.status
         assert answers(status, forwards=True) == answers(status, forwards=False), "S20: the order of inputs matters"
         for decision in status.decisions.values():
-            told = decision.blocks or decision.kind in {DecisionKind.SWITCH, DecisionKind.PROPOSE}
-            assert told or not decision.wanted, f"L7: {decision.sentence} is held back and nobody says why"
+            explained = decision.blocks or decision.kind in {DecisionKind.SWITCH, DecisionKind.PROPOSE}
+            assert explained or not decision.wanted, f"L7: {decision.sentence} is held back and nobody says why"
 
     # What chapters stand on.
 
-    async def somebody_lives(self) -> None:
+    async def a_process_runs(self) -> None:
         """A process that died is started again, as every supervisor does; one that was frozen thaws."""
         if not self.it.processes:
             self.it.start("a")
@@ -89,7 +89,7 @@ class Story(RuleBasedStateMachine):
         house.fates, house.store.doomed, house.store.full = [], None, False
 
         async def quiet() -> bool:
-            await self.somebody_lives()
+            await self.a_process_runs()
             state = (await house.store.pools()).get(POOL)
             if state is None or await house.store.running() or await house.open_requests():
                 return False
@@ -119,12 +119,12 @@ class Story(RuleBasedStateMachine):
 
     async def begins_another(self, known: int) -> bool:
         """Whether another switch has begun."""
-        await self.somebody_lives()
+        await self.a_process_runs()
         return len(await self.it.switches()) > known
 
     async def is_over(self) -> bool:
         """Whether nothing runs, or what runs waits for a person."""
-        await self.somebody_lives()
+        await self.a_process_runs()
         return all(one.phase is Phase.NEEDS_HUMAN for one in await self.it.store.running())
 
     def serving(self) -> str:
@@ -151,7 +151,7 @@ class Story(RuleBasedStateMachine):
         house.fates, house.under_way, house.store.doomed, house.store.full = [], [], None, False
 
         async def at_rest() -> bool:
-            await self.somebody_lives()
+            await self.a_process_runs()
             leader = house.leader
             return await self.is_over() and leader is not None and leader.status is not None and (
                 leader.status.assessment.observer.seen is Health.HEALTHY

@@ -21,7 +21,7 @@ WAITED: dict[str, tuple[float | None, bool]] = {
 
 
 @pytest.mark.parametrize("name", WAITED)
-async def test_what_a_fault_has_done_lasts_for_as_long_as_jobs_wait_in_vain(tmp_path: Path, name: str) -> None:
+async def test_outage_lasts_while_jobs_are_stuck(tmp_path: Path, name: str) -> None:
     since, right = WAITED[name]
     begun = await beginning(tmp_path)
     healed = begun.now - HEALED_FOR

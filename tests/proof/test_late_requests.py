@@ -51,8 +51,8 @@ async def test_a_gate_that_our_own_late_request_shut_is_opened_again(tmp_path: P
     state = (await house.store.pools())[POOL]
     assert (state.open, state.reverts, state.phase) == ((HOME,), 1, Phase.STABLE)
     assert [one.outcome for one in await house.switches()] == [Outcome.DONE, Outcome.DONE]
-    told = [entry.what for entry in await house.store.history(limit=50)]
-    assert "gate opened again" in told
+    events = [entry.what for entry in await house.store.history(limit=50)]
+    assert "gate opened again" in events
 
 
 async def test_a_gate_shut_by_others_needs_an_operator(tmp_path: Path) -> None:
@@ -67,7 +67,7 @@ async def test_a_gate_shut_by_others_needs_an_operator(tmp_path: Path) -> None:
     assert (house.judge.open_clusters(), house.landed) == (set(), written)
 
 
-async def test_after_a_few_times_it_is_a_person_who_says_to_go_on(tmp_path: Path) -> None:
+async def test_repeated_late_requests_need_an_operator(tmp_path: Path) -> None:
     house = await there_and_back(tmp_path)
     await landed(house)
     for _ in range(MAX_REVERTS + 1):
@@ -113,7 +113,7 @@ async def test_a_gate_that_a_late_fence_of_ours_shut_is_opened_again(tmp_path: P
     assert "gate opened again" in [entry.what for entry in await house.store.history(limit=50)]
 
 
-async def test_long_after_an_unanswered_fence_what_is_shut_was_shut_by_others(tmp_path: Path) -> None:
+async def test_gate_closed_long_after_an_unanswered_fence_counts_as_external(tmp_path: Path) -> None:
     house = await fenced_late(tmp_path)
     house.under_way.clear()
     house.clock.advance(PUT_RIGHT_WITHIN)

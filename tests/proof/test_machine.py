@@ -151,7 +151,7 @@ def test_every_block_has_its_story() -> None:
     assert not {*HOLDS} & {*ELSEWHERE}
 
 
-def test_the_floors_hold_what_the_proof_stands_on() -> None:
+def test_coverage_floors_include_the_essential_cases() -> None:
     """Told every day: automatic switches, every kind of a person's, a death in every phase, every fate of a request."""
     floors = sum((Counter(kind.floor) for kind in KINDS.values()), Counter())
     assert floors["automatic: failover"] >= 15

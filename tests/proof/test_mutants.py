@@ -35,7 +35,7 @@ def test_the_tests_that_the_page_names_exist() -> None:
         assert not name or f"def {name}(" in (ROOT / file).read_text(encoding="utf-8"), word
 
 
-def test_every_promise_names_what_holds_it() -> None:
+def test_every_invariant_names_its_test() -> None:
     """A promise that nothing holds is a wish."""
     page = (ROOT / PAGE).read_text(encoding="utf-8").partition("## Guarantees")[2].partition("##")[0]
     rows = [line.strip("|").split("|") for line in page.splitlines() if line.startswith("| ")][1:]

@@ -11,7 +11,7 @@ OF_POOLS = {Event.FAULT_SEEN, Event.FAULT_CONFIRMED, Event.PROPOSED, Event.REVER
 
 
 @pytest.mark.parametrize("course", list(Course))
-def test_no_state_is_dark_and_each_has_an_end(course: Course) -> None:
+def test_every_state_has_an_open_gate_and_reaches_an_end(course: Course) -> None:
     found = walk(course, both_open=course is Course.SHUT_ONLY)
     assert len(found.states) >= 10
     assert not found.stuck
@@ -19,7 +19,7 @@ def test_no_state_is_dark_and_each_has_an_end(course: Course) -> None:
 
 
 @pytest.mark.parametrize("course", [Course.OPEN_ONLY, Course.MAKE_BEFORE_BREAK])
-def test_a_target_that_starts_no_job_to_be_seen_waits_for_none(course: Course) -> None:
+def test_unobservable_target_skips_verification(course: Course) -> None:
     """A standby that is put back, or GitHub-hosted runners."""
     found = walk(course, standby=True)
     assert not found.stuck

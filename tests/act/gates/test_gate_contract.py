@@ -67,7 +67,7 @@ async def test_a_switch_costs_two_writes_at_most(bench: Bench) -> None:
     assert len(bench.door.writes) == (1 if one else 2), bench.door.writes
 
 
-async def test_what_a_call_says_is_what_is_sent(bench: Bench) -> None:
+async def test_planned_calls_match_the_requests_sent(bench: Bench) -> None:
     (call,) = bench.gate.open_calls(await bench.read(US), bench.access)
     await bench.gate.send(bench.refs[US], call)
     (written,) = bench.door.writes
@@ -101,7 +101,7 @@ async def test_a_switch_that_stops_anywhere_is_taken_back_by_its_before_images(b
     assert (bench.serves(EU), bench.serves(US)) == (True, False)
 
 
-async def test_what_an_administrator_changed_meanwhile_stays(bench: Bench) -> None:
+async def test_concurrent_change_by_an_administrator_is_kept(bench: Bench) -> None:
     before = await bench.read(EU)
     bench.disturb()
     await bench.open(US)

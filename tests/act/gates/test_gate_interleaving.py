@@ -168,7 +168,7 @@ def _assessment(bench: Bench) -> Assessment:
     cause=st.sampled_from([PLANNED, AUTOMATIC]),
 )
 @settings(max_examples=50, deadline=None, suppress_health_check=[HealthCheck.too_slow])
-def test_nobody_else_s_edit_is_lost_and_the_switch_ends_right_or_asks_a_person(edits: list[Edit], cause: Cause) -> None:
+def test_external_edits_are_kept_and_the_switch_completes_or_needs_an_operator(edits: list[Edit], cause: Cause) -> None:
     with tempfile.TemporaryDirectory() as folder:
         run = asyncio.run(switch(Path(folder), edits, cause))
     admin, intent = run.admin, run.intent
@@ -203,7 +203,7 @@ def test_nobody_else_s_edit_is_lost_and_the_switch_ends_right_or_asks_a_person(e
 
 
 @pytest.mark.anyio
-async def test_each_write_is_made_of_what_was_read_directly_before(tmp_path: Path) -> None:
+async def test_each_write_is_based_on_the_preceding_read(tmp_path: Path) -> None:
     run = await switch(tmp_path, [], PLANNED)
     assert run.intent.outcome is Outcome.DONE
     writes = [index for index, method in enumerate(run.methods) if method != "GET"]

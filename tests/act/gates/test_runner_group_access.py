@@ -186,7 +186,7 @@ def test_an_open_group_needs_no_call(shown: GateImage, access: Access) -> None:
     assert open_calls(shown, access) == ()
 
 
-def test_shutting_takes_out_what_the_pool_serves_and_nothing_else() -> None:
+def test_closing_removes_only_the_repositories_of_the_pool() -> None:
     (call,) = shut_calls(image(SELECTED, 1, 2, 3, 8), Access(SELECTED, some(1, 2)), canaries(8))
     assert call.body == {"selected_repository_ids": [3, 8]}
     assert call.why == "shut arc-eu: remove 2 repositories, keep 2"
@@ -278,7 +278,7 @@ def test_opening_a_group_keeps_its_repositories(
 
 
 @given(all_images(), all_accesses, canary_sets, ids)
-def test_a_shut_group_is_shut_and_never_lets_in_more_on_the_way(
+def test_closing_a_group_never_grants_extra_access(
     shown: GateImage, access: Access, canary: frozenset[str], hidden: frozenset[int]
 ) -> None:
     states = run(Group.of(shown, hidden), shut_calls(shown, access, canary))
@@ -310,7 +310,7 @@ def test_shutting_keeps_canaries_and_repositories_out_of_scope(
 
 
 @given(all_images(), all_accesses, canary_sets, ids, st.integers(0, 1))
-def test_a_shut_that_is_killed_half_way_goes_on_from_what_it_reads(
+def test_interrupted_close_resumes_from_the_current_state(
     shown: GateImage, access: Access, canary: frozenset[str], hidden: frozenset[int], done: int
 ) -> None:
     half = run(Group.of(shown, hidden), shut_calls(shown, access, canary)[:done])[-1]
@@ -320,7 +320,7 @@ def test_a_shut_that_is_killed_half_way_goes_on_from_what_it_reads(
 
 
 @given(all_images(), all_accesses, canary_sets, ids)
-def test_opening_what_was_shut_lets_the_same_ones_in(
+def test_reopening_grants_the_same_access(
     shown: GateImage, access: Access, canary: frozenset[str], hidden: frozenset[int]
 ) -> None:
     shut = run(Group.of(shown, hidden), shut_calls(shown, access, canary))[-1]
@@ -362,9 +362,7 @@ PUBLIC_ALLOWED = replace(image(SELECTED), allows_public_repositories=True)
 
 @example(replace(PUBLIC_ALLOWED, visibility=PRIVATELY), PUBLIC_ALLOWED, frozenset({6}))
 @given(all_images(), all_images(), ids)
-def test_no_state_on_the_way_back_lets_in_who_was_let_in_neither_before_nor_after(
-    shown: GateImage, before: GateImage, hidden: frozenset[int]
-) -> None:
+def test_rollback_never_grants_extra_access(shown: GateImage, before: GateImage, hidden: frozenset[int]) -> None:
     states = run(Group.of(shown, hidden), restore_calls(shown, before))
     nothing_in_common = (
         shown.restricted_to_workflows
@@ -419,7 +417,7 @@ async def test_a_group_without_a_list_has_none_read(scene: Bench) -> None:
 
 
 @pytest.mark.anyio
-async def test_a_group_that_was_made_anew_is_found_by_its_name(scene: Bench) -> None:
+async def test_recreated_group_is_found_by_name(scene: Bench) -> None:
     scene.github.on(f"GET {GROUPS}", reply(groups(group(7, "arc-eu", "all"))), reply(groups(group(9, "arc-eu", "all"))))
     gate = gate_of(scene)
     assert [(await gate.read(GATE)).group_id for _ in range(2)] == [7, 9]
@@ -435,7 +433,7 @@ async def test_a_group_that_was_made_anew_is_found_by_its_name(scene: Bench) -> 
         (groups(group(7, "arc-eu", "somehow")), "gate-unknown"),
     ],
 )
-async def test_a_group_that_is_no_gate_is_refused(scene: Bench, told: dict[str, object], code: str) -> None:
+async def test_unusable_group_is_refused(scene: Bench, told: dict[str, object], code: str) -> None:
     scene.github.on(f"GET {GROUPS}", reply(told))
     with pytest.raises(Refused) as caught:
         await gate_of(scene).read(GATE)
@@ -444,14 +442,14 @@ async def test_a_group_that_is_no_gate_is_refused(scene: Bench, told: dict[str, 
 
 
 @pytest.mark.anyio
-async def test_the_organisations_own_group_goes_before_the_enterprises_namesake(scene: Bench) -> None:
+async def test_own_group_takes_precedence_over_an_enterprise_group_of_the_same_name(scene: Bench) -> None:
     told = groups(group(5, "arc-eu", "all", inherited=True), group(7, "arc-eu", "all"))
     scene.github.on(f"GET {GROUPS}", reply(told))
     assert (await gate_of(scene).read(GATE)).group_id == 7
 
 
 @pytest.mark.anyio
-async def test_half_a_list_of_repositories_is_no_image(scene: Bench) -> None:
+async def test_incomplete_access_list_is_an_error(scene: Bench) -> None:
     scene.github.on(f"GET {GROUPS}", reply(groups(group(7, "arc-eu"))))
     whole = paged("repositories", repositories(*range(250)), linked=False)
     scene.github.on(f"GET {GROUPS}/7/repositories", whole, reply({}, 500))
@@ -460,7 +458,7 @@ async def test_half_a_list_of_repositories_is_no_image(scene: Bench) -> None:
 
 
 @pytest.mark.anyio
-async def test_repositories_that_we_may_not_see_are_not_dropped_unseen(scene: Bench) -> None:
+async def test_invisible_repositories_are_not_dropped(scene: Bench) -> None:
     scene.github.on(f"GET {GROUPS}", reply(groups(group(7, "arc-eu"))))
     hidden = paged("repositories", repositories(1, 2), linked=False, total=3)
     scene.github.on(f"GET {GROUPS}/7/repositories", hidden)
@@ -469,7 +467,7 @@ async def test_repositories_that_we_may_not_see_are_not_dropped_unseen(scene: Be
 
 
 @pytest.mark.anyio
-async def test_what_is_sent_is_the_call_to_the_letter(scene: Bench) -> None:
+async def test_request_is_sent_exactly_as_planned(scene: Bench) -> None:
     scene.github.on("PUT /orgs/acme/actions/runner-groups/7/repositories", reply(None, 204))
     (call,) = open_calls(image(SELECTED), Access(SELECTED, some(1)))
     assert await gate_of(scene).send(GATE, call) == "REQ:1"
