@@ -13,7 +13,7 @@ UNDONE = ", undone by somebody"
 
 UNRELIABLE_DATA = "arc-monitor's monitoring data is unreliable right now."
 
-_KINDS = {
+_KINDS: dict[str, str] = {
     SwitchKind.OVERFLOW_END: "End of overflow",
     SwitchKind.SHED: "Load shedding",
     SwitchKind.SHED_END: "End of load shedding",
@@ -51,7 +51,7 @@ def agreeing(names: Sequence[str], singular: str, plural: str) -> str:
     return f"{listed([*names])} {singular if len(names) == 1 else plural}"
 
 
-def kind_name(kind: SwitchKind) -> str:
+def kind_name(kind: str) -> str:
     """Return the kind of a switch as the start of a sentence."""
     return _KINDS.get(kind, kind.capitalize())
 

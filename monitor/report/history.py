@@ -13,6 +13,7 @@ from monitor.model.flow import NO_LEDGER, FlowState, Ledger, StartTimes
 from monitor.model.status import Service, Status, Stretch, SwitchEnd, SwitchTotals
 from monitor.model.switch import HistoryEntry, Intent, Outcome, PoolState
 from monitor.model.verdict import Assessment, Block, DecisionKind, Finding, Health, Subject, SubjectKind, Verdict
+from monitor.report.wording import health_name
 
 
 def with_ended(before: SwitchTotals, intents: Iterable[Intent], started_at: float) -> SwitchTotals:
@@ -108,11 +109,11 @@ def _verdict_entry(status: Status, subject: Subject, was: Health | None) -> Hist
     verdict = status.assessment.verdicts[subject]
     why = ""
     if verdict.finding and verdict.health is not Health.HEALTHY:
-        outranked = f" (it outranks {', '.join(verdict.outranked)})" if verdict.outranked else ""
-        why = f": {verdict.finding.code}: {verdict.finding.sentence}{outranked}"
+        outranked = f" Also detected: {', '.join(verdict.outranked)}." if verdict.outranked else ""
+        why = f" {verdict.finding.code}: {verdict.finding.sentence}{outranked}"
     pool = subject.name.partition("@")[0] if "@" in subject.name else ""
-    before = "not known" if was is None else was.word
-    return HistoryEntry(status.at, pool, f"{subject} {verdict.health.word}", f"was {before}{why}")
+    before = "unknown" if was is None else health_name(was.word)
+    return HistoryEntry(status.at, pool, f"{subject} {verdict.health.word}", f"Previously {before}.{why}")
 
 
 LastDay = Mapping[str, tuple[Stretch, ...]]

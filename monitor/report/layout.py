@@ -17,7 +17,6 @@ from monitor.model.text import plain
 
 NARROWEST = 40
 """Columns below which nothing is wrapped."""
-_UNIT = re.compile(r"(\d) (s|min|h|d)\b")
 _PROMPT = re.compile(r" +(?=\$ )")
 """Spaces before a dollar sign. Wrapping there would make quoted text look like one of our commands."""
 DEEPEST = 24
@@ -58,7 +57,7 @@ def _broken(text: str, lead: int, line: Line, width: int | None) -> str:
     if width is None or line.whole or width < NARROWEST:
         return text
     later = " " * (lead if lead <= DEEPEST else line.indent + 2)
-    glued = _PROMPT.sub("\N{NO-BREAK SPACE}", _UNIT.sub("\\1\N{NO-BREAK SPACE}\\2", text))
+    glued = _PROMPT.sub("\N{NO-BREAK SPACE}", text)
     filled = textwrap.fill(
         glued,
         width,

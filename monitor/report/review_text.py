@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from monitor.model.text import HOUR, count, name_list, span
 from monitor.report.incident.report import prose
 from monitor.report.records.schema import IncidentDoc, PoolReviewDoc, ReviewDoc
+from monitor.report.wording import kind_name
 
 WIDTH = 80
 _WATCHED = 0.98
@@ -15,7 +16,7 @@ _WATCHED = 0.98
 
 def review_text(review: ReviewDoc) -> str:
     """Return the review."""
-    title = f"# Runners from {_time(review.since)} to {_time(review.until)} UTC"
+    title = f"# Runner report: {_time(review.since)} to {_time(review.until)} UTC"
     return "\n\n".join([title, *_summary(review), *_objectives(review), *_incidents(review), *_usage(review)]) + "\n"
 
 
@@ -23,17 +24,19 @@ def _summary(review: ReviewDoc) -> Iterator[str]:
     judged = [pool for pool in review.pools if pool.objective.met is not None]
     met = sum(bool(pool.objective.met) for pool in judged)
     minutes = round(sum(incident.impact.job_minutes for incident in review.incidents))
-    switches = ", ".join(f"{number} {prose(kind)}" for kind, number in review.switches.items())
+    switches = ", ".join(f"{number} {prose(kind_name(kind))}" for kind, number in review.switches.items())
     lines = [
-        f"Objective met by {met} of {count(len(judged), 'pool')} with jobs." if judged else "No job was seen to start.",
-        f"{count(len(review.incidents), 'incident')}, at least {count(minutes, 'job-minute')} of waiting."
+        f"{met} of {count(len(judged), 'pool')} with jobs met the objective."
+        if judged
+        else "No job starts were recorded.",
+        f"{count(len(review.incidents), 'incident')}, at least {count(minutes, 'job-minute')} of queue time."
         if review.incidents
         else "No incidents.",
         f"Switches: {switches or 'none'}. Overflow: {review.overflow_hours:,.1f} hours.",
     ]
     watched = HOUR * max((pool.watched_hours for pool in review.pools), default=0.0)
     if watched < _WATCHED * (review.until - review.since):
-        lines.append(f"Only {span(watched)} of this period were recorded.")
+        lines.append(f"Data covers only {span(watched)} of this period.")
     yield "\n".join(_wrapped(line, "- ") for line in lines)
 
 
@@ -42,14 +45,14 @@ def _objectives(review: ReviewDoc) -> Iterator[str]:
     pools = sorted(review.pools, key=lambda pool: (pool.objective.met is not False, pool.name))
     yield _table(("Pool", "Jobs", "p95", "Objective", "Achieved"), [_objective_row(pool) for pool in pools])
     if any(pool.estimated for pool in pools):
-        yield _wrapped("Values with ~ are estimated from the queue. Webhooks or sentinel repositories give exact ones.")
+        yield _wrapped("~ marks estimates. For exact values, set up webhooks or sentinel repositories.")
 
 
 def _objective_row(pool: PoolReviewDoc) -> tuple[str, ...]:
     objective, about = pool.objective, "~" if pool.estimated else ""
-    result = f"{about}{objective.achieved:g} %{'' if objective.met else ' missed'}" if objective.jobs else "-"
+    result = f"{about}{objective.achieved:g}%{'' if objective.met else ' missed'}" if objective.jobs else "-"
     p95 = "-" if pool.p95 is None else about + span(pool.p95)
-    return prose(pool.name), f"{objective.jobs:,}", p95, f"{objective.percent:g} % in {span(objective.within)}", result
+    return prose(pool.name), f"{objective.jobs:,}", p95, f"{objective.percent:g}% in {span(objective.within)}", result
 
 
 def _incidents(review: ReviewDoc) -> Iterator[str]:
@@ -78,9 +81,9 @@ def _usage(review: ReviewDoc) -> Iterator[str]:
     yield "## Runner hours"
     yield _table(columns, [row[: len(columns)] for row in rows])
     if not priced:
-        yield "Set `runner_hour_price` for an estimate of the cost."
+        yield "Set `runner_hour_price` to get a cost estimate."
     elif review.unpriced:
-        yield _wrapped(f"Not in the cost, for lack of a `runner_hour_price`: {prose(name_list(review.unpriced))}.")
+        yield _wrapped(f"Excluded from the cost (no `runner_hour_price`): {prose(name_list(review.unpriced))}.")
 
 
 def _cost(cost: float | None) -> str:

@@ -1,6 +1,6 @@
 """Tables of ``status`` (in short, and with every member) and ``history``.
 
-Marks: ``!`` differs from what is wanted, ``?`` is not known; never shown as healthy or zero.
+Marks: ``!`` differs from the desired state; ``?`` is unknown, and never shown as healthy or zero.
 """
 
 from collections.abc import Iterator, Sequence
@@ -11,14 +11,16 @@ from rich.table import Table
 from rich.text import Text
 
 from monitor.model.text import ago, count, duration, name_list, plain, span
+from monitor.report.document.outlook import route, timed_outlook
 from monitor.report.document.schema import FindingDoc, HistoryDoc, MemberDoc, PoolDoc, StatusDocument, VerdictDoc
 from monitor.report.layout import GAP, ROOM, Line, Listing, clock, date, page, rule
 from monitor.report.problems import checklist_lines, incident_lines
 from monitor.report.records.schema import OverviewDoc, PoolRowDoc
+from monitor.report.wording import decision_name, event_name, gate_name, health_name, kind_name, policy_name, role_name
 
-MORE = "Every cluster: arc-monitor status --long   Evidence: arc-monitor explain POOL"
-LEGEND = "! = not as desired   ? = unknown, never shown as healthy or as zero"
-_ALL = "Every pool and next step: arc-monitor status --all"
+MORE = "All clusters: arc-monitor status --long   Evidence: arc-monitor explain POOL"
+LEGEND = "! = differs from the desired state   ? = no data"
+_ALL = "All pools and next steps: arc-monitor status --all"
 _SMALL = 8
 """Pools that are always all listed."""
 _BEHIND = frozenset({"full", "slow", "stalled", "down"})
@@ -27,9 +29,9 @@ _LOWEST = 24
 _WIDEST = 500
 """Columns beyond which the output is no screen but a pipe, in which ``grep`` should find every pool."""
 _ANSWERS = 3
-"""Different answers to what happens if a region fails now that the short table has beneath it."""
+"""Maximum number of distinct failure forecasts below the short table."""
 _FEW = 3
-"""Pools of which the short table says how their jobs run even if they are well."""
+"""Up to this many pools, the short table shows job statistics for healthy pools too."""
 _BESIDES = 3
 """Findings of a pool that are shown in addition to the one behind its decision."""
 
@@ -44,25 +46,25 @@ _STYLES = {
     "bad": "bold red",
 }
 _BY_URGENCY = ("failed", "degraded", "blind", "healthy")
-_WELL = (True, _BY_URGENCY.index("healthy"))
-_WHEN = {"now": " Needs attention now.", "working hours": " Can wait for working hours."}
+_HEALTHY = (True, _BY_URGENCY.index("healthy"))
+_WHEN = {"now": " Needs attention now.", "working hours": " Not urgent."}
 _SIGNAL_STYLES = {"ok": "green", "bad": "bold red", "unreachable": "bold red", "unknown": "magenta"}
 
 
-def overview(document: StatusDocument, doubt: str = "", *, every: bool = False) -> RenderableType:
-    """Return problems first, then one line for each pool; ``doubt`` as in `status_table`.
+def overview(document: StatusDocument, stale: str = "", *, every: bool = False) -> RenderableType:
+    """Return problems first, then one line for each pool; ``stale`` as in `status_table`.
 
     Unless ``every`` is set, a large fleet is shortened to one screen.
     """
-    return _Screen(document, doubt, every=every)
+    return _Screen(document, stale, every=every)
 
 
 class _Screen:
     """The short status, with as much detail as the terminal has room for."""
 
-    def __init__(self, document: StatusDocument, doubt: str, *, every: bool) -> None:
+    def __init__(self, document: StatusDocument, stale: str, *, every: bool) -> None:
         self._document = document
-        self._doubt = doubt
+        self._stale = stale
         self._every = every
         self._problems = document.overview or OverviewDoc()
         self._rows = {row.name: row for row in self._problems.pools}
@@ -74,7 +76,7 @@ class _Screen:
             # The headline has the only incident's command already.
             detail = 0 if document.headline.remedy and len(self._problems.incidents) == 1 else 2
             problems = self._problem_lines(width, detail=detail, chores=None if self._every else _CHORES)
-            yield Group(*_headline(document, self._doubt), *problems, self._table(pools), Text())
+            yield Group(*_headline(document, self._stale), *problems, self._table(pools), Text())
             yield Group(*_ahead(document), *_footer(document), Text(MORE, style="dim"))
             return
         room = max(console.height, _LOWEST) - 1  # the shell's prompt follows
@@ -87,13 +89,16 @@ class _Screen:
         """Yield ever shorter screens: first with fewer pools, then with less about each problem."""
         document, incidents = self._document, self._problems.incidents
         inside = {name for incident in incidents for name in incident.pools}
-        head = _headline(document, self._doubt)
-        if incidents and not self._doubt:
+        head = _headline(document, self._stale)
+        if incidents and not self._stale:
             head = [
-                Text(f"{count(len(incidents), 'open incident')}, {len(inside)} of {len(pools)} pools", style="bold")
+                Text(
+                    f"{count(len(incidents), 'open incident')}, {len(inside)} of {len(pools)} pools affected",
+                    style="bold",
+                )
             ]
-        unwell = sum(_urgency(pool) < _WELL and pool.name not in inside for pool in pools)
-        others = f"{count(unwell, 'other pool')} to look at" if unwell else "the others are healthy"
+        unwell = sum(_urgency(pool) < _HEALTHY and pool.name not in inside for pool in pools)
+        others = f"{unwell} with other problems" if unwell else "the rest healthy"
         end = [*_footer(document, brief=True), Text(_ALL, style="dim")]
         for rows in range(min(len(pools), room), _FEW - 1, -1):
             more = [Text(f"... and {count(len(pools) - rows, 'more pool')}")] if rows < len(pools) else []
@@ -106,7 +111,7 @@ class _Screen:
             yield Group(*head, *self._problem_lines(width, detail=0, chores=1, most=most), rest, *end)
 
     def _problem_lines(self, width: int, *, detail: int, chores: int | None, most: int | None = None) -> list[Text]:
-        if self._doubt:
+        if self._stale:
             return []
         incidents = self._problems.incidents
         lines = [line for incident in incidents[:most] for line in incident_lines(incident, detail)]
@@ -120,7 +125,7 @@ class _Screen:
         if not pools:
             return Text("No pools are configured.")
         # A larger fleet fits on one screen if only pools that need a look have a second line.
-        jobs = [_jobs(pool) if len(document.pools) <= _FEW or _urgency(pool) < _WELL else "" for pool in pools]
+        jobs = [_jobs(pool) if len(document.pools) <= _FEW or _urgency(pool) < _HEALTHY else "" for pool in pools]
         return _Pools([_summary(pool, self._rows.get(pool.name), document) for pool in pools], jobs)
 
 
@@ -130,12 +135,12 @@ def _unwrapped(text: Text) -> Text:
     return text
 
 
-def status_table(document: StatusDocument, doubt: str = "") -> RenderableType:
+def status_table(document: StatusDocument, stale: str = "") -> RenderableType:
     """Return the whole fleet: headline, a table for each pool, and what blocks automation.
 
-    ``doubt`` is the reason why the status is out of date; it replaces the headline.
+    ``stale`` is the reason why the status is out of date; it replaces the headline.
     """
-    parts = _headline(document, doubt)
+    parts = _headline(document, stale)
     for pool in document.pools:
         parts += [_pool(pool, document.at), *_beneath(pool, document), Text()]
     if not document.pools:
@@ -147,7 +152,7 @@ def status_table(document: StatusDocument, doubt: str = "") -> RenderableType:
 def history_table(entries: Sequence[HistoryDoc]) -> RenderableType:
     """Return history entries as a table, in the given order."""
     if not entries:
-        return Text("Nothing has happened yet.")
+        return Text("No events yet.")
     return _History(entries)
 
 
@@ -158,9 +163,9 @@ class _History:
         self._entries = entries
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        columns = ("When", "Pool", "What", "By", "Switch", "In words")
+        columns = ("Time", "Pool", "Event", "By", "Switch", "Details")
         rows = [
-            (date(entry.at), entry.pool or "every pool", entry.what, entry.by, entry.intent, entry.sentence)
+            (date(entry.at), entry.pool or "all pools", event_name(entry.what), entry.by, entry.intent, entry.sentence)
             for entry in self._entries
         ]
         short = sum(max(map(len, column)) + len(GAP) for column in list(zip(columns, *rows, strict=True))[:-1])
@@ -171,20 +176,20 @@ class _History:
             yield listing
             return
         table = Table(box=box.SIMPLE_HEAD, show_edge=False, padding=(0, 1, 0, 0), pad_edge=False, header_style="dim")
-        table.add_column("When", no_wrap=True)
+        table.add_column("Time", no_wrap=True)
         table.add_column("Pool", overflow="fold", max_width=options.max_width // 4)
-        table.add_column("What", overflow="fold")
+        table.add_column("Event", overflow="fold")
         for entry, (when, pool, *_) in zip(self._entries, rows, strict=True):
             source = ", ".join(filter(None, (entry.by and f"by {entry.by}", entry.intent)))
-            what = f"{entry.what}: {entry.sentence}" + (f" ({source})" if source else "")
+            what = f"{event_name(entry.what)}: {entry.sentence}" + (f" ({source})" if source else "")
             table.add_row(Text(when.replace(" / ", "\n")), _cell(pool), _cell(what))
         yield table
 
 
-def _headline(document: StatusDocument, doubt: str) -> list[RenderableType]:
+def _headline(document: StatusDocument, stale: str) -> list[RenderableType]:
     head = document.headline
-    if doubt:
-        return [Text.assemble(("Not up to date", _STYLES["bad"]), f"  {plain(doubt)}"), Text()]
+    if stale:
+        return [Text.assemble(("Out of date", _STYLES["bad"]), f"  {plain(stale)}"), Text()]
     title, sentence = (plain(head.title), _STYLES.get(head.level, "")), plain(head.sentence)
     when = _WHEN.get(head.attention, "")
     if head.remedy:
@@ -200,7 +205,7 @@ class _Pools:
         self._jobs = ("", *jobs)
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        head = [Text(name, style="dim") for name in ("Pool", "Health", "Open in", "Standby", "Queue", "Now")]
+        head = [Text(name, style="dim") for name in ("Pool", "Health", "Open in", "Standby", "Queue", "Status")]
         rows = [head, *self._rows]
         widths = [max(cell.cell_len for cell in column) for column in zip(*rows, strict=True)]
         whole = sum(widths) + len(GAP) * (len(widths) - 1)
@@ -231,7 +236,9 @@ def _worst(pool: PoolDoc) -> VerdictDoc:
 
 def _summary(pool: PoolDoc, row: PoolRowDoc | None, document: StatusDocument) -> Sequence[Text]:
     worst = _worst(pool)
-    health = Text(("? " if worst.health == "blind" else "") + worst.health, style=_STYLES.get(worst.health, ""))
+    health = Text(
+        ("? " if worst.health == "blind" else "") + health_name(worst.health), style=_STYLES.get(worst.health, "")
+    )
     queue = _waiting(pool, document.at)
     if row is not None and row.queued is not None:
         queue = Text(f"{row.queued}, {span(row.oldest)}" if row.queued and row.oldest else str(row.queued))
@@ -241,17 +248,17 @@ def _summary(pool: PoolDoc, row: PoolRowDoc | None, document: StatusDocument) ->
 
 
 def _jobs(pool: PoolDoc) -> str:
-    """Return how the pool's jobs run; empty for a daemon that does not say it."""
+    """Return how the pool's jobs run; empty for an older daemon."""
     return pool.flow.sentence if pool.flow else ""
 
 
 def _open_in(pool: PoolDoc) -> Text:
-    """Return the clusters whose gate is open, partly open or unknown, each marked if it is not as desired."""
+    """Return the clusters whose gate is open, partly open or unknown, marking any that differ from desired."""
     text = Text()
     for member in pool.members:
         if member.actual == "shut" and not member.differs:
             continue
-        name = member.cluster if member.actual == "open" else f"{member.cluster} {member.actual}"
+        name = member.cluster if member.actual == "open" else f"{member.cluster} {gate_name(member.actual)}"
         mark = "? " if member.actual == "unknown" else "! " if member.differs else ""
         text.append(", " if text else "").append(plain(mark + name), style="bold red" if member.differs else "")
     if pool.last_resort is not None and pool.last_resort.used:
@@ -296,7 +303,7 @@ def _standby(pool: PoolDoc) -> Text:
     ready = [member.ready for member in pool.members if member.role == "standby"]
     if not ready:
         fenced = any(member.role == "fenced" for member in pool.members)
-        return Text("fenced", style="yellow") if fenced else Text("-")
+        return Text("disabled", style="yellow") if fenced else Text("-")
     if any(ready):
         return Text("ready", style="green")
     return Text("? unknown") if None in ready else Text("not ready", style="bold red")
@@ -313,9 +320,9 @@ def _now(pool: PoolDoc, document: StatusDocument) -> Text:
     for switch in document.running:
         if pool.name in switch.pools:
             done = sum(step.state == "done" for step in switch.steps)
-            return Text(f"{switch.kind}, {done}/{len(switch.steps)} steps", style="bold blue")
+            return Text(f"{kind_name(switch.kind)}, {done}/{len(switch.steps)} steps", style="bold blue")
     if pool.decision is not None and pool.decision.kind != "none":
-        kind = "" if pool.decision.kind == "alert" else f"{pool.decision.kind} "
+        kind = "" if pool.decision.kind == "alert" else f"{decision_name(pool.decision.kind)}: "
         return _cell(kind + pool.decision.code)
     return _cell(next((finding.code for finding in _findings(pool)), ""))
 
@@ -363,16 +370,15 @@ def _packed(facts: Sequence[Text], width: int) -> Iterator[Text]:
 
 
 def _pool(pool: PoolDoc, now: float) -> _Members:
-    epoch = "none yet" if pool.epoch is None else str(pool.epoch)
-    columns = ("Cluster", "Role", "Health", "Wanted", "Actual", "Ready", "Signals", "Queue", "Last job")
-    facts = f"{pool.organization}, mode {pool.mode}, serves {pool.serve}, epoch {epoch}"
+    columns = ("Cluster", "Role", "Health", "Desired", "Actual", "Ready", "Signals", "Queue", "Last job")
+    facts = f"{pool.organization}, {policy_name(pool.mode, pool.serve)}"
     title = Text.assemble((f"Pool {plain(pool.name)}", "bold"), (f"  {plain(facts)}", "dim"))
     rows = [
         (
             _cell(member.cluster),
-            _cell(member.role),
+            _cell(role_name(member.role)),
             _health(member.verdict),
-            _cell("? not set" if member.wanted is None else member.wanted),
+            _cell("? not set" if member.wanted is None else gate_name(member.wanted)),
             _gate(member),
             _ready(member),
             _signals(member.verdict),
@@ -389,26 +395,23 @@ def _beneath(pool: PoolDoc, document: StatusDocument) -> list[Text]:
     lines = []
     decision = pool.decision
     if decision is not None and decision.kind != "none":
-        lines.append(
-            Text.assemble((f" {decision.kind}", "bold"), f" {plain(decision.code)}: {plain(decision.sentence)}")
-        )
+        label = (f" {decision_name(decision.kind).capitalize()}", "bold")
+        lines.append(Text.assemble(label, f" ({plain(decision.code)}): {plain(decision.sentence)}"))
         if decision.remedy:
             lines.append(Text(plain(f" {decision.remedy}"), style="bold"))
     lines += _besides(pool)
     for switch in document.running:
         if pool.name in switch.pools:
             done = sum(step.state == "done" for step in switch.steps)
-            began = f"began {clock(switch.created_at)} by {switch.by}"
-            why = f" (auto: {switch.code})" if switch.automatic else ""
-            move = f"{', '.join(switch.source)} -> {', '.join(switch.target) or 'nowhere'}"
-            text = f" {switch.kind} {switch.id} {move}, {done}/{len(switch.steps)} steps done, {began}{why}"
+            by = f"automatically ({switch.code})" if switch.automatic else f"by {switch.by}"
+            name = f"{kind_name(switch.kind).capitalize()} {switch.id} {route(switch.source, switch.target)}"
+            text = f" {name}: {done}/{len(switch.steps)} steps done. Started {by} at {clock(switch.created_at)}."
             lines.append(Text(plain(text), style="bold blue"))
-    when = "" if pool.outlook.at is None else f" ({clock(pool.outlook.at)}, {ago(pool.outlook.at, document.at)})"
-    lines.append(Text(plain(f" Next: {pool.outlook.sentence}{when}")))
+    lines.append(Text(plain(f" Next: {timed_outlook(pool.outlook, document.at)}")))
     if pool.takeover is not None and pool.takeover.sentence != pool.outlook.sentence:
         lines.append(Text(plain(f" {pool.takeover.sentence}"), style="bold" if pool.takeover.outcome == "none" else ""))
     if decision is not None:
-        lines += [Text(plain(f"  blocked by {block.code}: {block.sentence}")) for block in decision.blocks]
+        lines += [Text(plain(f"  Blocked by {block.code}: {block.sentence}")) for block in decision.blocks]
     for member in pool.members:
         if member.fence is not None and member.fence.until is not None:
             fence = member.fence
@@ -416,8 +419,8 @@ def _beneath(pool: PoolDoc, document: StatusDocument) -> list[Text]:
                 Text(plain(f" {member.cluster}: {fence.kind} by {fence.by} ends {ago(fence.until, document.at)}"))
             )
     if pool.cooldown_until is not None:
-        used = f"{pool.switches_today} of {pool.switches_allowed} automatic switches in 24h"
-        lines.append(Text(f" Cool-down until {clock(pool.cooldown_until)} ({used})"))
+        used = f"{pool.switches_today} of {pool.switches_allowed} automatic switches used in the last 24h"
+        lines.append(Text(f" Cooldown until {clock(pool.cooldown_until)} ({used})"))
     return lines
 
 
@@ -426,9 +429,9 @@ def _besides(pool: PoolDoc) -> Iterator[Text]:
     decided = pool.decision.code if pool.decision else ""
     found = [finding for finding in _findings(pool) if finding.code != decided]
     for finding in found[:_BESIDES]:
-        yield Text(plain(f" also {finding.code}: {finding.sentence}"))
+        yield Text(plain(f" Also {finding.code}: {finding.sentence}"))
     if len(found) > _BESIDES:
-        yield Text(plain(f" and {len(found) - _BESIDES} more findings: arc-monitor explain {pool.name}"))
+        yield Text(plain(f" {count(len(found) - _BESIDES, 'more finding')}: arc-monitor explain {pool.name}"))
 
 
 def _findings(pool: PoolDoc) -> list[FindingDoc]:
@@ -446,7 +449,7 @@ def _findings(pool: PoolDoc) -> list[FindingDoc]:
 def _footer(document: StatusDocument, *, brief: bool = False) -> list[RenderableType]:
     """Return what concerns the whole fleet; ``brief`` leaves out the legend and what incidents say already."""
     paused = [
-        f"{pause.pool or 'every pool'} by {pause.owner} until {clock(pause.until)} ({pause.reason})"
+        f"{pause.pool or 'all pools'} by {pause.owner} until {clock(pause.until)} ({pause.reason})"
         for pause in document.pauses
         if pause.active
     ]
@@ -461,30 +464,30 @@ def _footer(document: StatusDocument, *, brief: bool = False) -> list[Renderable
             for approval in document.overview.approvals
             if not (brief and approval.incident)
         ]
-    github = ", ".join(f"{item.name} {item.verdict.health}" for item in document.github) or "none"
-    observer = document.observer.verdict.health
+    github = ", ".join(f"{item.name} {health_name(item.verdict.health)}" for item in document.github) or "none"
+    observer = health_name(document.observer.verdict.health)
     quiet = document.observer.quiet_until
     role = "leader" if document.leader else "follower"
     lines = [
-        f"Paused: {'; '.join(paused) or 'no'} | Observer: {observer} | GitHub: {github}",
-        f"Written by the {role} at {clock(document.at)}",
+        f"Paused: {'; '.join(paused) or 'no'} | Daemon: {observer} | GitHub: {github}",
+        f"Updated {clock(document.at)} ({role})",
     ]
     if brief:
         lines = [f"{lines[0]} | {clock(document.at)}"]
     if document.stopped:
-        lines.insert(0, f"The kill switch is on, nothing acts: {document.stopped}")
-    lines += [f"Needs an operator: {item}" for item in waiting]
+        lines.insert(0, f"The kill switch is on, so all actions are blocked: {document.stopped}")
+    lines += [f"Approval needed: {item}" for item in waiting]
     lines += [
-        f"Scheduled: {item.verb} of {item.target or 'the fleet'} by {item.by}, {date(item.due_at)} "
-        f"({ago(item.due_at, document.at)}); arc-monitor deny {item.id} withdraws it"
+        f"Scheduled: {kind_name(item.verb)} of {item.target or 'all pools'} by {item.by}, {date(item.due_at)} "
+        f"({ago(item.due_at, document.at)}). To cancel: arc-monitor deny {item.id}"
         for item in document.scheduled
     ]
     if quiet is not None:
-        lines.append(f"Quiet until {clock(quiet)}: no switch begins before")
+        lines.append(f"Warming up: no automatic failover until {clock(quiet)}")
     if not document.observer.store_writable:
         lines.append(f"The daemon can't write to its store: {document.observer.store_reason}")
     if document.observer.config_refused:
-        lines.append(f"A new configuration is not in force: {document.observer.config_refused}")
+        lines.append(f"The new configuration was rejected: {document.observer.config_refused}")
     if document.observer.config_differs:
         lines.append(f"The replicas' configurations differ: {name_list(document.observer.config_differs)}")
     return [*(Text(plain(line)) for line in lines), *([] if brief else [Text(LEGEND, style="dim")])]
@@ -504,16 +507,18 @@ def _cell(text: str) -> Text:
 
 
 def _health(verdict: VerdictDoc) -> Text:
-    text = Text(("? " if verdict.health == "blind" else "") + verdict.health, style=_STYLES.get(verdict.health, ""))
+    mark = "? " if verdict.health == "blind" else ""
+    text = Text(mark + health_name(verdict.health), style=_STYLES.get(verdict.health, ""))
     if verdict.run is not None:
-        text.append(f" (seen {verdict.seen}, {verdict.run.readings}/{verdict.run.needed})", style="yellow")
+        text.append(f" (-> {health_name(verdict.seen)}, {verdict.run.readings}/{verdict.run.needed})", style="yellow")
     return text
 
 
 def _gate(member: MemberDoc) -> Text:
     if member.actual == "unknown":
         return Text("? unknown", style="magenta")
-    return Text(f"! {member.actual}" if member.differs else member.actual, style="bold red" if member.differs else "")
+    state = gate_name(member.actual)
+    return Text(f"! {state}", style="bold red") if member.differs else Text(state)
 
 
 def _ready(member: MemberDoc) -> Text:

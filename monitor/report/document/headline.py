@@ -1,4 +1,4 @@
-"""The headline: whether jobs run, where the fault is, and when an operator is needed."""
+"""The headline: whether jobs are running, where the problem is, and when an operator is needed."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
@@ -9,12 +9,13 @@ from msgspec import structs
 from monitor.assess import RULES
 from monitor.decide.manual import joint_remedy
 from monitor.decide.moves import candidates
+from monitor.decide.wording import full_stop
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.flow import FlowState
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
-from monitor.model.text import name_list, span
+from monitor.model.text import count, name_list, span
 from monitor.model.verdict import (
     Decision,
     DecisionKind,
@@ -27,10 +28,11 @@ from monitor.model.verdict import (
     Verdict,
 )
 from monitor.report.alerts import LOUDNESS
-from monitor.report.document.outlook import current_step, route, stopped_because
+from monitor.report.document.outlook import progress, stopped_because
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.document.stranded import with_stranded_jobs
 from monitor.report.records.checklist import SOURCE_LOST, UNTESTED
+from monitor.report.wording import kind_name
 
 T = TypeVar("T")
 
@@ -41,20 +43,27 @@ OURSELVES = "observer"
 
 
 NOW, WORKING_HOURS, NO_ATTENTION = "now", "working hours", "none"
-_WAIT = "new jobs wait"
+_RUNNING, _SOME_QUEUING, _QUEUING = "jobs are running", "some jobs are queuing", "new jobs are queuing"
+_CAN_RUN = "jobs can run"
+_DECIDED = {
+    DecisionKind.ALERT: "Action needed",
+    DecisionKind.HOLD: "Switch on hold",
+    DecisionKind.PROPOSE: "Approval needed",
+    DecisionKind.SWITCH: "Switch starting",
+}
 _TITLES = {rule.code: rule.title for rule in RULES}
 _ATTENTION = {"ok": NO_ATTENTION, "busy": NO_ATTENTION, "warn": WORKING_HOURS, "blind": WORKING_HOURS, "bad": NOW}
 
 
 def headline(status: Status) -> HeadlineDoc:
-    """Return the most important message: whether jobs run, where the fault is, and when an operator is needed."""
+    """Return the most important message of a cycle, including stranded jobs."""
     return with_stranded_jobs(_general(status), status)
 
 
 def _general(status: Status) -> HeadlineDoc:
     found = _first(status)
     remedy = _remedy(status)
-    if remedy or any(_abandoned(status, decision) for decision in status.decisions.values()):
+    if remedy or any(_queued_until_operator_acts(status, decision) for decision in status.decisions.values()):
         return structs.replace(found, attention=NOW, remedy=remedy)
     return found if found.attention else structs.replace(found, attention=_ATTENTION[found.level])
 
@@ -64,15 +73,14 @@ def _remedy(status: Status) -> str:
     found = [decision for decision in status.decisions.values() if decision.remedy]
     if not found:
         return ""
-    others = (
-        f"{found[0].pool}: {found[0].remedy}. For {_count(len(found) - 1, 'other pool')}: `arc-monitor status --long`"
-    )
-    return joint_remedy(status.fleet, status.pools, found) or others
+    first = f"{found[0].pool}: {full_stop(found[0].remedy)}"
+    others = f"For {count(len(found) - 1, 'other pool')}, see `arc-monitor status --long`"
+    return joint_remedy(status.fleet, status.pools, found) or f"{first} {others}"
 
 
-def _abandoned(status: Status, decision: Decision) -> bool:
-    """Return whether a pool's jobs wait, and will for long unless an operator acts, confirmed or not."""
-    return decision.needs_operator and jobs_of(status, [decision.pool]) == _WAIT
+def _queued_until_operator_acts(status: Status, decision: Decision) -> bool:
+    """Return whether a pool's jobs will stay queued until an operator acts, even before that is confirmed."""
+    return decision.needs_operator and jobs_of(status, [decision.pool]) == _QUEUING
 
 
 def _first(status: Status) -> HeadlineDoc:
@@ -97,7 +105,7 @@ def _first(status: Status) -> HeadlineDoc:
         or _decided(status)
         or _remarks(status)
         or _barred(status)
-        or HeadlineDoc("ok", NOBODY, "All is well", _all_well(status))
+        or HeadlineDoc("ok", NOBODY, "All healthy", _healthy_summary(status))
     )
 
 
@@ -105,9 +113,9 @@ def _observer(status: Status) -> HeadlineDoc | None:
     verdict = status.assessment.observer
     if verdict.health is Health.HEALTHY:
         return None
-    why = verdict.finding.sentence if verdict.finding else "arc-monitor can't rely on its own readings."
+    why = verdict.finding.sentence if verdict.finding else "arc-monitor's own data is unreliable."
     if verdict.health is Health.DEGRADED:
-        return HeadlineDoc("warn", OURSELVES, "arc-monitor itself has a fault", why)
+        return HeadlineDoc("warn", OURSELVES, "arc-monitor is degraded", why)
     away = [
         pool
         for pool in status.fleet.pools.values()
@@ -115,21 +123,19 @@ def _observer(status: Status) -> HeadlineDoc | None:
         if status.assessment.github(pool.connection).seen is Health.HEALTHY
     ]
     if away:  # with every cluster down, none can be read
-        title = f"{name_list([pool.name for pool in away])} moved to {away[0].hosted}; new jobs go there"
+        title = f"{name_list([pool.name for pool in away])} failed over to {away[0].hosted}"
         return HeadlineDoc("warn", US, title, why)
-    return HeadlineDoc("blind", OURSELVES, "arc-monitor can't read enough", why)
+    return HeadlineDoc("blind", OURSELVES, "arc-monitor has lost visibility", why)
 
 
 def _running(status: Status) -> HeadlineDoc | None:
     if not status.running:
         return None
     intent = status.running[0]
-    done = len([step for step in intent.steps if step.name in intent.finished])
-    more = f" {len(status.running) - 1} more run beside it." if len(status.running) > 1 else ""
-    title = f"{intent.kind.capitalize()} of {name_list(intent.pools)} is running"
-    move = route(intent.source, intent.target)
-    sentence = f"{move[0].upper()}{move[1:]}, {done} of {len(intent.steps)} steps done; {current_step(intent)}.{more}"
-    return HeadlineDoc("busy", US, title, sentence)
+    title = f"{kind_name(intent.kind).capitalize()} in progress: {name_list(intent.pools)}"
+    others = len(status.running) - 1
+    more = f" {count(others, 'other switch is', 'other switches are')} also in progress." if others else ""
+    return HeadlineDoc("busy", US, title, progress(intent) + more)
 
 
 def _github(status: Status) -> HeadlineDoc | None:
@@ -139,14 +145,15 @@ def _github(status: Status) -> HeadlineDoc | None:
         return None
     worst = max(sick, key=lambda verdict: verdict.health)
     if all(verdict.seen is Health.HEALTHY for verdict in sick):
-        title = f"GitHub works again{_and(jobs_of(status, status.fleet.pools, ''))}"
-        return HeadlineDoc("warn", GITHUB, title, f"{_lasted(status, sick)} No switch begins before.", NO_ATTENTION)
-    back = f"GitHub behind {worst.subject.name} answers again; that has to last before it counts."
+        title = f"GitHub is recovering{_and(jobs_of(status, status.fleet.pools, ''))}"
+        why = f"{_lasted(status, sick)} Automatic failover is on hold until then."
+        return HeadlineDoc("warn", GITHUB, title, why, NO_ATTENTION)
+    back = f"GitHub ({worst.subject.name}) is responding again. Waiting to confirm that it is stable."
     why = worst.finding.sentence if worst.finding else back
     if worst.health is Health.BLIND:
-        return HeadlineDoc("blind", OURSELVES, "GitHub's state is unknown", why)
+        return HeadlineDoc("blind", OURSELVES, "No data from GitHub", why)
     level = "bad" if worst.health is Health.FAILED else "warn"
-    return HeadlineDoc(level, GITHUB, "The fault is at GitHub", why, WORKING_HOURS)
+    return HeadlineDoc(level, GITHUB, "GitHub is having problems", why, WORKING_HOURS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,9 +192,9 @@ def _recovering(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc | None
         return None
     since = max(one.verdict.seen_since for one in failed)
     needed = max(one.pool.policy.clear_after for one in failed)
-    lasted = f"Jobs can run there again; healthy for {span(status.at - since)} of {span(needed)}."
+    lasted = f"Jobs can run there again. {_stable_for(status.at - since, needed)}"
     clusters = name_list(_distinct(one.cluster for one in failed))
-    return HeadlineDoc("warn", US, f"{clusters} is coming back", lasted, NO_ATTENTION)
+    return HeadlineDoc("warn", US, f"Recovering: {clusters}", lasted, NO_ATTENTION)
 
 
 def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]) -> HeadlineDoc:
@@ -200,10 +207,12 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
         saved = all(status.fleet.pools[name].last_resort and _leaves_by_itself(status, name) for name in pools)
         flows = (status.assessment.flows.get(f"{one.pool.name}@{one.cluster}") for one in serving)
         some = any(flow is not None and flow.running for flow in flows)
-        title = f"{name_list(nowhere)}: no cluster can run {'all ' if some else ''}jobs"
+        names = name_list(nowhere)
+        title = f"No cluster can keep up with {names} jobs" if some else f"No cluster can run {names} jobs"
         return HeadlineDoc("bad", US, title, why, NO_ATTENTION if saved else "")
     leaving = all(_leaves_by_itself(status, name) for name in pools)
-    title = f"{_trouble(finding, [one.verdict.subject for one in serving])}; {jobs_of(status, pools, _WAIT)}"
+    jobs = jobs_of(status, pools, "new jobs will queue")
+    title = f"{_trouble(finding, [one.verdict.subject for one in serving])}; {jobs}"
     return HeadlineDoc("bad", US, title, why, NO_ATTENTION if leaving else NOW)
 
 
@@ -230,20 +239,20 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
     why = finding.sentence if finding else ""
     gates = status.assessment.gates
     if any(gates.get(f"{state.pool}@{cluster}") is GateState.SHUT for state in states for cluster in state.open):
-        return HeadlineDoc("warn", US, f"The gates of {name_list(pools)} are not as desired", why)
+        return HeadlineDoc("warn", US, f"A gate is unexpectedly closed: {name_list(pools)}", why)
     moved = any(fence.kind is SwitchKind.FAILOVER for state in states for fence in state.fences)
     hosted = any(HOSTED in state.open for state in states)
     if moved and not hosted and all(one.verdict.seen is Health.HEALTHY for one in failed):
         left = name_list(_distinct(one.cluster for one in failed))
-        why = f"{left} looks healthy again; it gets no new jobs until an operator switches back."
+        why = f"Health checks are passing again in {left}. No new jobs go there until you fail back."
     if moved:
         jobs = jobs_of(status, pools)
-        where = f"{name_list(pools)} moved to {serving}"
-        if jobs == "jobs run":
-            return HeadlineDoc("warn", US, f"{where}; new jobs {'go' if hosted else 'run'} there", why)
-        return HeadlineDoc("bad", US, f"{where}, and {jobs} there", why)
+        moved_to = f"{name_list(pools)} failed over to {serving}"
+        if jobs in {_RUNNING, _CAN_RUN}:
+            return HeadlineDoc("warn", US, moved_to if hosted else f"{moved_to}; {jobs} there", why)
+        return HeadlineDoc("bad", US, f"{moved_to}, but {jobs} there", why)
     trouble = _trouble(finding, [one.verdict.subject for one in failed])
-    return HeadlineDoc("warn", US, f"{trouble}; jobs run in {serving}", why)
+    return HeadlineDoc("warn", US, f"{trouble}; jobs are going to {serving}", why)
 
 
 def _needs_person(status: Status) -> HeadlineDoc | None:
@@ -253,7 +262,7 @@ def _needs_person(status: Status) -> HeadlineDoc | None:
     if not stuck:
         return None
     why = stopped_because(status.pools[stuck[0]])
-    return HeadlineDoc("warn", US, f"{name_list(stuck)}: automation has stopped", why, NOW)
+    return HeadlineDoc("warn", US, f"Automation has stopped for {name_list(stuck)}", why, NOW)
 
 
 def _distinct(names: Iterable[T]) -> list[T]:
@@ -280,7 +289,7 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
     if found := _ours(status, explained, Health.DEGRADED, "warn") or _suspects(explained):
         return found
     jobs, oldest = max(one.waiting or 0 for one in stalled.values()), max(one.oldest or 0.0 for one in stalled.values())
-    why = f"At least {_count(jobs, 'job')} queued, the oldest for {span(oldest)}. No cause is known yet."
+    why = f"At least {count(jobs, 'job')} queued, oldest {span(oldest)}. The cause is still unknown."
     title = f"Jobs aren't starting: {_places([verdict.subject for verdict in verdicts])}"
     return HeadlineDoc("warn", US, title, why, NO_ATTENTION)
 
@@ -320,22 +329,25 @@ def _settling(status: Status, sick: Sequence[Verdict]) -> HeadlineDoc:
     jobs = jobs_of(status, _distinct(one.name.partition("@")[0] for one in subjects), "")
     if all(verdict.seen is Health.HEALTHY for verdict in sick):
         before = _ended_fault(status, sick)
-        why = f"{f'Before: {before}. ' if before else ''}{_lasted(status, sick)}"
+        why = f"{f'Earlier problem: {before}. ' if before else ''}{_lasted(status, sick)}"
         return HeadlineDoc("warn", US, f"Recovering: {name_list(places)}{_and(jobs)}", why, NO_ATTENTION)
-    why = "The fault is not seen any more, but not everything could be read since."
-    return HeadlineDoc("warn", US, f"Not known to be healthy again: {name_list(places)}{_and(jobs)}", why)
+    why = "The problem is no longer visible, but some data is still missing."
+    return HeadlineDoc("warn", US, f"Recovery not confirmed: {name_list(places)}{_and(jobs)}", why)
 
 
 def _and(jobs: str) -> str:
-    """Return what ``jobs_of`` says as the end of a title; empty if it is unknown."""
+    """Return the result of ``jobs_of`` as the end of a title; empty if it is unknown."""
     return f"; {jobs}" if jobs else ""
 
 
 def _lasted(status: Status, sick: Iterable[Verdict]) -> str:
     """Return for how long subjects have looked healthy, and how long that takes before they count as healthy."""
     needed = max((pool.policy.clear_after for pool in status.fleet.pools.values()), default=0.0)
-    lasted = span(status.at - max(verdict.seen_since for verdict in sick))
-    return f"No fault is left; that has lasted for {lasted} of {span(needed)}."
+    return _stable_for(status.at - max(verdict.seen_since for verdict in sick), needed)
+
+
+def _stable_for(seconds: float, needed: float) -> str:
+    return f"Stable for {span(seconds)}; recovery is confirmed after {span(needed)}."
 
 
 def _ended_fault(status: Status, sick: Sequence[Verdict]) -> str:
@@ -345,7 +357,7 @@ def _ended_fault(status: Status, sick: Sequence[Verdict]) -> str:
     ours = tuple(f"{verdict.subject} {verdict.health.word}" for verdict in sick)
     for subjects in (github, ours):
         told = [entry.sentence for entry in status.history if entry.at >= since and entry.what.startswith(subjects)]
-        if codes := [code for text in told for code in _TITLES if f": {code}: " in text]:
+        if codes := [code for text in told for code in _TITLES if f" {code}: " in text]:
             return _TITLES[codes[0]]
     return ""
 
@@ -355,8 +367,8 @@ def _code(verdict: Verdict) -> str:
 
 
 def _trouble(finding: Finding | None, subjects: Sequence[Subject]) -> str:
-    """Return what is wrong and where, such as ``Runners do not start: linux, gpu in eu-west``."""
-    title = _TITLES.get(finding.code, finding.code) if finding else "Not healthy"
+    """Return what is wrong and where, such as ``Runners aren't starting: linux, gpu in eu-west``."""
+    title = _TITLES.get(finding.code, finding.code) if finding else "Unhealthy"
     return f"{title[:1].upper()}{title[1:]}: {_places(subjects)}"
 
 
@@ -383,18 +395,29 @@ def _blind(status: Status) -> HeadlineDoc | None:
     window = status.fleet.thresholds.serving_window
     new = any(status.at - item.seen_since < item.confirm_after + window for item in blind)
     attention = NO_ATTENTION if new else ""
-    why = first.finding.sentence if first.finding else "An unknown state is never treated as a fault."
+    why = first.finding.sentence if first.finding else "Missing data alone never triggers a failover."
     if not first.finding and first.unknown:
-        why = f"{_begun(first.unknown[0])}. {why}"
-    what = "not known" if any(item.health is Health.BLIND for item in blind) else "no fresh readings"
+        why = f"{full_stop(_capitalized(first.unknown[0]))} {why}"
+    what = "No data" if any(item.health is Health.BLIND for item in blind) else "No recent data"
     if standbys := _only_standbys(status, blind):
         pools = _distinct(subject.name.partition("@")[0] for subject in standbys)
         serving = name_list(_distinct(cluster for pool in pools for cluster in status.pools[pool].open))
         jobs = jobs_of(status, pools, "")
-        title = f"Standby {what}: {_places(standbys)}{f'; {jobs} in {serving}' if jobs else ''}"
-        return HeadlineDoc("blind", OURSELVES, title, f"{why} Until it is known, no switch goes there.", attention)
-    title = f"{name_list([_subject(item.subject) for item in blind])}: {what}"
+        title = f"{what} from the standby: {_places(standbys)}{f'; {jobs} in {serving}' if jobs else ''}"
+        why += " The standby won't be used for failover until it can be checked."
+        return HeadlineDoc("blind", OURSELVES, title, why, attention)
+    title = f"{what} from {name_list([_subject(item.subject) for item in _outermost(blind)])}"
     return HeadlineDoc("blind", OURSELVES, title, why, attention)
+
+
+def _outermost(verdicts: Sequence[Verdict]) -> list[Verdict]:
+    """Return the verdicts without those of members whose cluster is among them."""
+    clusters = {verdict.subject.name for verdict in verdicts if verdict.subject.kind is SubjectKind.CLUSTER}
+    return [
+        verdict
+        for verdict in verdicts
+        if verdict.subject.kind is not SubjectKind.MEMBER or verdict.subject.name.rpartition("@")[2] not in clusters
+    ]
 
 
 def _only_standbys(status: Status, blind: Iterable[Verdict]) -> list[Subject]:
@@ -419,19 +442,19 @@ def _suspects(verdicts: Iterable[Verdict]) -> HeadlineDoc | None:
         return None
     why = suspects[0].finding.sentence if suspects[0].finding else ""
     same = [item.subject for item in suspects if _code(item) == _code(suspects[0])]
-    title = f"{_trouble(suspects[0].finding, same)}; not confirmed yet"
-    return HeadlineDoc("warn", US, title, f"{why} It has not lasted long enough yet.".strip(), NO_ATTENTION)
+    title = f"{_trouble(suspects[0].finding, same)} (unconfirmed)"
+    return HeadlineDoc("warn", US, title, f"{why} Waiting to see if the problem persists.".strip(), NO_ATTENTION)
 
 
 def _stopped(status: Status) -> HeadlineDoc | None:
     if not status.stopped:
         return None
-    return HeadlineDoc("warn", US, "The kill switch is on", f"No switch begins until it is removed: {status.stopped}")
+    return HeadlineDoc("warn", US, "The kill switch is on", f"All switches are blocked: {status.stopped}")
 
 
 def _refused(status: Status) -> HeadlineDoc | None:
     why = status.snapshot.observer.config.refused
-    return HeadlineDoc("warn", OURSELVES, "A new configuration is not in force", why) if why else None
+    return HeadlineDoc("warn", OURSELVES, "The new configuration was rejected", why) if why else None
 
 
 def _unconfigured(status: Status) -> HeadlineDoc | None:
@@ -441,9 +464,9 @@ def _unconfigured(status: Status) -> HeadlineDoc | None:
     return HeadlineDoc(
         "warn",
         OURSELVES,
-        f"A switch of {pool} waits for a replica that knows the pool",
-        f"This replica's configuration lacks the pool. Restart it with the other replicas' configuration, or give the"
-        f" switch up: arc-monitor undo {switch}",
+        f"A switch for {pool} is stuck: the pool is not configured",
+        "The pool is missing from this replica's configuration. Restart it with the same configuration as the other"
+        f" replicas, or cancel the switch: arc-monitor undo {switch}",
     )
 
 
@@ -461,7 +484,7 @@ def _decided(status: Status) -> HeadlineDoc | None:
     loudest = max(decisions, key=lambda item: item.kind)
     same = name_list([item.pool for item in decisions if item.code == loudest.code])
     if loudest.code not in _TITLES:
-        return HeadlineDoc("warn", US, f"{same}: {loudest.kind.word}", loudest.sentence)
+        return HeadlineDoc("warn", US, f"{_DECIDED[loudest.kind]}: {same}", loudest.sentence)
     jobs = jobs_of(status, [item.pool for item in decisions if item.code == loudest.code])
     return HeadlineDoc("warn", US, f"{_TITLES[loudest.code]}: {same}; {jobs}", loudest.sentence)
 
@@ -483,11 +506,11 @@ def _barred(status: Status) -> HeadlineDoc | None:
     barred = {name: one for name, one in status.takeovers.items() if one.barred}
     if not barred:
         return None
-    title = f"{name_list(tuple(barred))} can't fail over now"
+    title = f"{name_list(tuple(barred))} can't fail over right now"
     return HeadlineDoc("warn", US, title, next(iter(barred.values())).sentence)
 
 
-def jobs_of(status: Status, pools: Iterable[str], unknown: str = "jobs run") -> str:
+def jobs_of(status: Status, pools: Iterable[str], unknown: str = _CAN_RUN) -> str:
     """Return whether jobs of these pools run where they should; ``unknown`` if there are none or no source shows it."""
     states = {
         flow.state
@@ -499,19 +522,23 @@ def jobs_of(status: Status, pools: Iterable[str], unknown: str = "jobs run") -> 
     if not states:
         return unknown
     if states == {FlowState.SERVES}:
-        return "jobs run"
-    return _WAIT if states == {FlowState.STOPPED} else "some jobs wait"
+        return _RUNNING
+    return _QUEUING if states == {FlowState.STOPPED} else _SOME_QUEUING
 
 
-def _all_well(status: Status) -> str:
+def _healthy_summary(status: Status) -> str:
     pools, clusters = len(status.fleet.pools), len(status.fleet.clusters)
-    fleet = f"{_count(pools, 'pool')} in {_count(clusters, 'cluster')}; GitHub answers; "
     chores = sum(chore.severity is not Severity.INFO for chore in status.records.checklist)
-    fleet += f"{_count(chores, 'item')} on the checklist." if chores else "nothing to do."
+    sentences = [
+        f"{count(pools, 'pool')} in {count(clusters, 'cluster')}.",
+        "GitHub is reachable.",
+        f"{count(chores, 'item')} on the checklist." if chores else "No action needed.",
+    ]
     if not status.leader:
-        fleet += " Another process leads; this one only watches." if status.follows else " No process is known to lead."
-    unproven = [pool.name for pool in status.fleet.pools.values() if _standby_unproven(status, pool)]
-    return f"{fleet} Not known yet: whether {name_list(unproven)} could move to a standby." if unproven else fleet
+        sentences.append("This replica is a follower." if status.follows else "The leader is unknown.")
+    if unproven := [pool.name for pool in status.fleet.pools.values() if _standby_unproven(status, pool)]:
+        sentences.append(f"Standby readiness is not confirmed yet for {name_list(unproven)}.")
+    return " ".join(sentences)
 
 
 def _standby_unproven(status: Status, pool: Pool) -> bool:
@@ -533,11 +560,7 @@ def _subject(subject: Subject) -> str:
     return f"GitHub ({subject.name})" if subject.kind is SubjectKind.GITHUB else subject.name
 
 
-def _begun(text: str) -> str:
+def _capitalized(text: str) -> str:
     """Return a fact as the beginning of a sentence; names in it keep their case."""
     words = f"GitHub {text.removeprefix('github ')}" if text.startswith("github ") else text
     return words[:1].upper() + words[1:]
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"

@@ -13,7 +13,7 @@ from monitor.model.github import RunnerCounts, ServiceStatistics
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerTrouble
 from monitor.model.status import Status, Takeover
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, StepAction
-from monitor.model.text import span
+from monitor.model.text import count, span
 from monitor.model.verdict import Assessment, Check, Decision, GateState, Readiness, Subject, SubjectKind, Verdict
 from monitor.report.document.outlook import outlook
 from monitor.report.document.schema import (
@@ -47,11 +47,11 @@ _OVERDUE = 300.0
 """Seconds of a queued job's wait from which the times of those that have started would mislead."""
 
 _LONG = 60.0
-"""Seconds for which jobs seldom wait, where it is not known how long they usually do."""
+"""Queue time in seconds that counts as long when the usual one is unknown."""
 
 
 def flow_doc(flow: Flow | None, now: float) -> FlowDoc | None:
-    """Return what comes of a member's jobs; None before the first assessment."""
+    """Return the job flow of a member; None before the first assessment."""
     if flow is None:
         return None
     ledger = flow.ledger(now)
@@ -71,12 +71,12 @@ def flow_doc(flow: Flow | None, now: float) -> FlowDoc | None:
 
 
 def pool_flow_doc(assessment: Assessment, pool: Pool, state: PoolState | None) -> PoolFlowDoc | None:
-    """Return what comes of a pool's jobs in all clusters, as they may just have moved; None before any assessment."""
+    """Return a pool's job flow across all clusters, as its jobs may just have moved; None before any assessment."""
     flows = {one.name: flow for one in pool.members if (flow := assessment.flows.get(one.name)) is not None}
     if not flows:
         return None
     counted = [flow.ended for flow in flows.values() if flow.ended is not None]
-    lately, queues = sum(counted, JobCounts()), pool_queues(assessment, pool, state)
+    recent, queues = sum(counted, JobCounts()), pool_queues(assessment, pool, state)
     waiting = [flow.waiting for flow in queues]
     of, within, usual = _start_times(assessment, flows)
     made = PoolFlowDoc(
@@ -86,16 +86,15 @@ def pool_flow_doc(assessment: Assessment, pool: Pool, state: PoolState | None) -
         waiting=None if not waiting or None in waiting else sum(filter(None, waiting)),
         oldest=max((flow.oldest for flow in queues if flow.oldest is not None), default=None),
         started_at=max((flow.started_at for flow in flows.values() if flow.started_at is not None), default=None),
-        succeeded=lately.succeeded if counted else None,
-        failed=lately.failed if counted else None,
+        succeeded=recent.succeeded if counted else None,
+        failed=recent.failed if counted else None,
         window=max((flow.window for flow in flows.values() if flow.ended is not None), default=0.0),
     )
-    said = ", ".join(_parts(made, assessment.at, asked=bool(queues)))
-    return structs.replace(made, sentence=f"{said[0].upper()}{said[1:]}." if said else "")
+    return structs.replace(made, sentence=" ".join(_flow_sentences(made, assessment.at, is_open=bool(queues))))
 
 
 def _start_times(assessment: Assessment, flows: Mapping[str, Flow]) -> tuple[str, int | None, int | None]:
-    """Return what is known to start, jobs or runners, and the seconds that most of them took, lately and usually.
+    """Return what is known to start, jobs or runners, and the seconds that most of them took, recently and usually.
 
     A job's queue time runs from its creation, which only GitHub knows; it counts jobs by runner group. A listener
     measures from the assignment, which is the time that a runner takes to start.
@@ -107,10 +106,10 @@ def _start_times(assessment: Assessment, flows: Mapping[str, Flow]) -> tuple[str
         (RUNNERS, [flow.jobs for flow in every if flow.from_listener]),
     )
     for what, tallies in sources:
-        lately = sum((one.recent(now) or JobCounts() for one in tallies), JobCounts())
+        recent = sum((one.recent(now) or JobCounts() for one in tallies), JobCounts())
         usual = sum((one.usual for one in tallies), JobCounts())
         if usual.start_within is not None:
-            return what, lately.start_within, usual.start_within
+            return what, recent.start_within, usual.start_within
     known = [assessment.starts[name] for name in flows if name in assessment.starts]
     newest = [one.slowest[-1] for one in known if one.slowest and one.quarter == int(now // QUARTER)]
     within, most = max(newest, default=None), max((one.usual for one in known if one.usual is not None), default=None)
@@ -124,29 +123,28 @@ def _stalled(flow: PoolFlowDoc, now: float) -> bool:
     return now - flow.started_at >= flow.oldest > (flow.usual_within or flow.start_within or _LONG)
 
 
-def _parts(flow: PoolFlowDoc, now: float, *, asked: bool) -> Iterator[str]:
-    """Yield how soon jobs start, how many wait and how many failed.
+def _flow_sentences(flow: PoolFlowDoc, now: float, *, is_open: bool) -> Iterator[str]:
+    """Yield sentences on the queue time, the queue and failed jobs.
 
-    What is not known is left out, except how many wait where members are ``asked`` to run them.
+    Unknown values are left out, except the queue length of a pool that ``is_open`` in some cluster.
     """
     stalled = _stalled(flow, now)
     overdue = flow.starts == JOBS and (flow.oldest or 0.0) > max(flow.start_within or 0.0, _OVERDUE)
+    measure = "queue time" if flow.starts == JOBS else "runner startup time"
     if flow.start_within is not None and not stalled and not overdue:
-        usual = f" (usual {span(flow.usual_within)})" if flow.usual_within is not None else ""
-        yield f"{flow.starts} start within {span(flow.start_within)}{usual}"
+        usual = f" (usually {span(flow.usual_within)})" if flow.usual_within is not None else ""
+        yield f"{measure.capitalize()}: {span(flow.start_within)}{usual}."
     elif flow.usual_within is not None:
-        yield f"{flow.starts} usually start within {span(flow.usual_within)}"
-    before = flow.starts == JOBS and (flow.usual_within is not None or not stalled)
-    one, some, none = ("", "", "none") if before else (" job", " jobs", "no job")
+        yield f"Usual {measure}: {span(flow.usual_within)}."
     if flow.waiting:
-        oldest = f" (oldest {span(flow.oldest)})" if flow.oldest is not None else ""
-        yield f"at least 1{one} waits{oldest}" if flow.waiting == 1 else f"at least {flow.waiting}{some} wait{oldest}"
+        oldest = f", oldest {span(flow.oldest)}" if flow.oldest is not None else ""
+        yield f"At least {count(flow.waiting, 'job')} queued{oldest}."
         if stalled and flow.started_at is not None:
-            yield f"none has started for {span(now - flow.started_at)}"
-    elif asked:
-        yield f"not known how many{some} wait" if flow.waiting is None else f"{none} waits"
+            yield f"No job has started in {span(now - flow.started_at)}."
+    elif is_open:
+        yield "Queue length unknown." if flow.waiting is None else "No jobs queued."
     if flow.succeeded is not None and flow.failed is not None and (ended := flow.succeeded + flow.failed):
-        yield f"{flow.failed or 'none'} of {ended} failed in {span(flow.window)}"
+        yield f"{flow.failed} of {count(ended, 'job')} failed in the last {span(flow.window)}."
 
 
 _LEFT_AS = {StepAction.OPEN: GateState.OPEN, StepAction.SHUT: GateState.SHUT}
@@ -209,7 +207,7 @@ class Capacity:
         self._clusters = {name: _Cluster(seen) for name, seen in status.snapshot.clusters.items()}
 
     def service(self, member: Member) -> ServiceStatistics | None:
-        """Return the Actions service's counters; None if it was not asked, or did not answer for this scale set."""
+        """Return the Actions service's counters; None if they were not requested or not returned for this scale set."""
         connection = self._connections[member.pool]
         return self._statistics.get((connection, member.gate.group.casefold(), member.scale_set))
 

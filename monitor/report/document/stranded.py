@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from msgspec import structs
 
 from monitor.decide.rescue import NOT_ALLOWED
-from monitor.decide.stranded_jobs import TOO_SOON, shut_members, strands
+from monitor.decide.stranded_jobs import shut_members, strands, too_soon
 from monitor.model.status import Status
 from monitor.model.switch import Intent, StrandedJob, SwitchKind
 from monitor.model.text import count, name_list, quoted
@@ -24,7 +24,7 @@ def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
     lists = [intent.stranded for intent in switches if intent.stranded]
     jobs = list({job.id: job for left in lists for job in left.standing if _open(job, status.at)}.values())
     if not jobs:
-        return _with_doubt(headline, switches)
+        return _with_pending_search(headline, switches)
     exact = not any(left.unknown or left.undecided or left.partial for left in lists if left.standing)
     manual = [job for job in jobs if not job.automatic]
     shown = manual or jobs
@@ -40,7 +40,11 @@ def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
             "bad", "us", title, _explanation(manual, len(jobs) - len(manual)), "now", _remedy(manual, clusters)
         )
     else:
-        sentence = "A run is re-run once its other jobs have ended." if any(job.obstacle for job in jobs) else ""
+        sentence = (
+            "Each workflow run is re-run after its other jobs have finished."
+            if any(job.obstacle for job in jobs)
+            else ""
+        )
         own = HeadlineDoc("warn", "us", f"Re-running {some} stranded in {name_list(clusters)}", sentence, "none")
     return _combined(headline, own)
 
@@ -54,7 +58,7 @@ def _open(job: StrandedJob, now: float) -> bool:
 def _explanation(manual: Sequence[StrandedJob], automatic: int) -> str:
     they = "It" if len(manual) == 1 else "They"
     more = f" arc-monitor is re-running {automatic} more." if automatic else ""
-    return f"{they} will not finish without a re-run.{more}"
+    return f"{they} must be re-run.{more}"
 
 
 def _remedy(jobs: Sequence[StrandedJob], clusters: Sequence[str]) -> str:
@@ -63,13 +67,13 @@ def _remedy(jobs: Sequence[StrandedJob], clusters: Sequence[str]) -> str:
     if obstacles == {""}:
         return f"To re-run the stranded jobs: `{command} --rescue`"
     if "" in obstacles:
-        return f"To re-run those that can be re-run now: `{command} --rescue`. `{command}` lists the others"
+        return f"To re-run the eligible jobs: `{command} --rescue`. To list the rest: `{command}`"
     if NOT_ALLOWED in obstacles:
         return (
             f"To re-run the stranded jobs, add their repositories to automation.rescue_repositories and run"
-            f" `{command} --rescue`. `{command}` prints a gh command for each"
+            f" `{command} --rescue`. To get a gh command for each job instead: `{command}`"
         )
-    return f"To list the stranded jobs, each with the command that re-runs it: `{command}`"
+    return f"To list the stranded jobs and their re-run commands: `{command}`"
 
 
 def _combined(general: HeadlineDoc, own: HeadlineDoc) -> HeadlineDoc:
@@ -86,20 +90,20 @@ def _combined(general: HeadlineDoc, own: HeadlineDoc) -> HeadlineDoc:
     return structs.replace(own, sentence=f"{own.sentence} {rest}".strip(), remedy=general.remedy or own.remedy)
 
 
-def _with_doubt(headline: HeadlineDoc, switches: Sequence[Intent]) -> HeadlineDoc:
-    """Return the headline without stranded jobs, saying so if a failover may have left some that are not known yet."""
+def _with_pending_search(headline: HeadlineDoc, switches: Sequence[Intent]) -> HeadlineDoc:
+    """Return the headline without stranded jobs, with a note if a failover may have left some undetected."""
     unsure = [
         intent
         for intent in switches
         if intent.kind is SwitchKind.FAILOVER
-        and (intent.stranded is None or intent.stranded.undecided or TOO_SOON in intent.stranded.unknown)
+        and (intent.stranded is None or intent.stranded.undecided or too_soon(intent.stranded.unknown))
     ]
     if not unsure:
         return headline
     clusters = name_list(sorted({name.rpartition("@")[2] for intent in unsure for name in shut_members(intent)}))
-    doubt = f"too early to say whether jobs are stranded in {clusters}"
+    note = f"Still checking for stranded jobs in {clusters}."
     if headline.level == "ok":
-        return HeadlineDoc("warn", "us", "Looking for stranded jobs", f"It is {doubt}.", "none")
-    # Nobody should be told that it can wait while that is not known.
+        return HeadlineDoc("warn", "us", "Checking for stranded jobs", f"Jobs may be stranded in {clusters}.", "none")
+    # Don't report low urgency while stranded jobs are still possible.
     attention = "none" if headline.attention == "working hours" else headline.attention
-    return structs.replace(headline, sentence=f"{headline.sentence} It is {doubt}.".strip(), attention=attention)
+    return structs.replace(headline, sentence=f"{headline.sentence} {note}".strip(), attention=attention)

@@ -40,24 +40,36 @@ class JobAnswer(Struct, frozen=True):
     certain: bool = True
 
 
-_OPEN_RUN = "Open the run's page at GitHub"
+_OPEN_RUN = "Open the run on GitHub"
 _TEXTS = {
-    Stage.APPROVAL: ("The job is held for an approval or a protection rule.", f"{_OPEN_RUN} to see who can approve."),
-    Stage.CONCURRENCY: ("The job is held by its concurrency group.", f"{_OPEN_RUN} to see which run is ahead."),
-    Stage.CREATED: ("GitHub has not queued the job yet.", "Check https://www.githubstatus.com if this lasts."),
-    Stage.NOT_SERVED: ("No runner can take the job.", "Check its 'runs-on'. If that is right, ask the platform team."),
-    Stage.QUEUED: ("The job is queued{at}.", "Ask the platform team; nothing shows that it will start soon."),
-    Stage.BLOCKED: ("The job is waiting for runners{at}.", "Tell the platform team. The workflow is not the cause."),
+    Stage.APPROVAL: (
+        "The job is waiting for an approval or a protection rule.",
+        f"{_OPEN_RUN} to see who can approve.",
+    ),
+    Stage.CONCURRENCY: ("The job is blocked by its concurrency group.", f"{_OPEN_RUN} to see which run is ahead."),
+    Stage.CREATED: ("GitHub has not queued the job yet.", "Check https://www.githubstatus.com if this continues."),
+    Stage.NOT_SERVED: (
+        "No runner matches the job.",
+        "Check its 'runs-on'. If that is correct, contact the platform team.",
+    ),
+    Stage.QUEUED: ("The job is queued{at}.", "There is no sign that it will start soon. Contact the platform team."),
+    Stage.BLOCKED: (
+        "The job is waiting for runners{at}.",
+        "Contact the platform team. Your workflow is not the cause.",
+    ),
     Stage.STRANDED: ("The job is {likely}stranded{at} and will not start.", "Cancel the run and re-run it."),
-    Stage.RUNNING: ("The job is running{at}.", "Its runner may be lost. Re-run the job if it fails."),
-    Stage.LOST: ("The job's runner{at} is gone.", "GitHub fails the job within about 10 minutes. Then re-run it."),
+    Stage.RUNNING: ("The job is running{at}.", "Its runner may be gone. Re-run the job if it fails."),
+    Stage.LOST: (
+        "The job's runner{at} is gone.",
+        "GitHub will mark the job as failed within about 10 minutes. Re-run it then.",
+    ),
     Stage.ENDED: ("The job has finished.", f"{_OPEN_RUN} for the result."),
 }
-_ELSEWHERE = "The job is queued, but not for a scale set that this daemon can see."
+_ELSEWHERE = "The job is queued, but not for any scale set that arc-monitor can see."
 
 
 def job_answer(address: JobAddress, place: JobPlace, now: float) -> JobAnswer:
-    """Return the part of an explanation that may be shown to whoever typed ``address``."""
+    """Return the part of an explanation that may be shown to the user who typed ``address``."""
     sentence, advice = _TEXTS[place.stage]
     if place.stage is Stage.QUEUED and not place.cluster:
         sentence = _ELSEWHERE
@@ -74,7 +86,7 @@ def job_answer(address: JobAddress, place: JobPlace, now: float) -> JobAnswer:
             free_line(quoted(repository), address.run),
         ]
     elif not place.stuck and place.state in {JobState.QUEUED, JobState.ASSIGNED}:
-        step = ["Wait, and ask again if it has not started in five minutes."]
+        step = ["Wait, and check again if it hasn't started in five minutes."]
     elif not place.stuck and place.state is JobState.RUNNING:
         step = []
     return JobAnswer(

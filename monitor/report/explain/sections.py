@@ -2,7 +2,8 @@
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from monitor.model.text import ago, duration, is_command, reach
+from monitor.model.text import ago, count, duration, is_command, listed, reach
+from monitor.report.document.outlook import timed_outlook
 from monitor.report.document.schema import (
     CheckDoc,
     DecisionDoc,
@@ -11,14 +12,25 @@ from monitor.report.document.schema import (
     GapDoc,
     OutlookDoc,
     PoolDoc,
+    RunDoc,
     VerdictDoc,
 )
 from monitor.report.layout import Line, clock
+from monitor.report.wording import decision_name, health_name, policy_name
 
 STYLES = {"healthy": "green", "degraded": "yellow", "failed": "bold red", "blind": "magenta"}
 QUIET = "dim"
 HEAD = "bold"
 _MARKS = {True: ("ok", "green"), False: ("NO", "bold red"), None: (" ?", "magenta")}
+_SEVERITIES = {"page": "Critical", "ticket": "Warning", "info": "Info"}
+_REACTIONS = {
+    "none": "no action needed",
+    "alert": "alert only",
+    "hold": "puts failover on hold",
+    "propose": "failover needs approval",
+    "switch-member": "calls for a failover",
+    "switch-cluster": "calls for a failover of the whole cluster",
+}
 _MANY = 3
 _AGE = 14
 """Width of the column with the age."""
@@ -26,10 +38,16 @@ _AGE = 14
 
 def title(name: str, verdict: VerdictDoc, now: float) -> Line:
     """Return the most important line: name, health, and since when."""
-    word = verdict.health.upper() if verdict.health in {"failed", "blind"} else verdict.health
+    word = health_name(verdict.health)
+    word = word.upper() if verdict.health in {"failed", "blind"} else word
     lasted = f"for {duration(now - verdict.since)}, since {clock(verdict.since)}"
-    turning = f"; turning {verdict.run.towards}" if verdict.run else ""
+    turning = f"; {trend(verdict.run)}" if verdict.run else ""
     return Line(f"{word} {lasted}{turning}", lead=f"{name}  ", style=STYLES.get(verdict.health, ""), lead_style=HEAD)
+
+
+def trend(run: RunDoc) -> str:
+    """Return the pending change of a verdict in a word or two."""
+    return "recovering" if run.towards == "healthy" else f"possibly {health_name(run.towards)}"
 
 
 def head(text: str) -> Iterator[Line]:
@@ -56,15 +74,16 @@ def why(verdict: VerdictDoc, now: float, above: Collection[str] = (), *, brief: 
     """
     if verdict.run is not None:
         run = verdict.run
-        readings = f"{min(run.readings, run.needed)} of {run.needed} readings"
-        text = f"seen as {run.towards} since {clock(run.since)}, {readings}; held {ago(run.due_at, now)}"
+        progress = f"{min(run.readings, run.needed)} of {count(run.needed, 'check')}"
+        due = ago(run.due_at, now) if run.due_at > now else "shortly"
+        text = f"Has looked {health_name(run.towards)} since {clock(run.since)} ({progress}). Confirmation due {due}."
         yield Line(text, indent=2, style=STYLES.get(run.towards, ""))
     for number, finding in enumerate(verdict.findings):
         chosen = number == 0
         if finding.code in above:
-            yield Line(f"{'because of' if chosen else 'also'} {finding.code}, above", indent=2, style=QUIET)
+            yield Line(f"{'Cause' if chosen else 'Also'}: {finding.code} (see above)", indent=2, style=QUIET)
         elif brief and not chosen:
-            yield Line(finding.sentence, indent=2, lead=f"also {finding.code}: ", lead_style=QUIET)
+            yield Line(finding.sentence, indent=2, lead=f"Also {finding.code}: ", lead_style=QUIET)
         else:
             yield from _finding(finding, now, chosen=chosen, outranked=verdict.outranked)
 
@@ -72,7 +91,7 @@ def why(verdict: VerdictDoc, now: float, above: Collection[str] = (), *, brief: 
 def unknown(verdict: VerdictDoc) -> Iterator[Line]:
     """Return the names of missing inputs."""
     if verdict.unknown:
-        yield from head("Not known")
+        yield from head("Missing data")
     yield from (Line(item, indent=2, lead=" ?  ", lead_style="magenta") for item in verdict.unknown)
 
 
@@ -88,22 +107,23 @@ def signals(verdict: VerdictDoc, now: float) -> Iterator[Line]:
 
 
 def _finding(finding: FindingDoc, now: float, *, chosen: bool, outranked: Sequence[str]) -> Iterator[Line]:
-    yield from head(f"{('Because' if chosen else 'Also, of lower rank')}: {finding.code}")
+    yield from head(f"{'Cause' if chosen else 'Also detected'}: {finding.code}")
     yield Line(finding.sentence, indent=2)
-    since = "" if finding.since is None else f"since {clock(finding.since)} ({ago(finding.since, now)}), "
-    yield Line(f"{since}{finding.severity}, asks for: {finding.reaction}", indent=2, style=QUIET)
+    since = "" if finding.since is None else f" since {clock(finding.since)} ({ago(finding.since, now)})"
+    severity = _SEVERITIES.get(finding.severity, finding.severity)
+    yield Line(f"{severity}{since}; {_REACTIONS.get(finding.reaction, finding.reaction)}", indent=2, style=QUIET)
     for item in finding.evidence:
         text = f"{item.path}, {ago(item.at, now)}: {item.text}"
         yield Line(text, indent=2, lead=f"{clock(item.at)}  ", lead_style=QUIET)
     if chosen and outranked:
-        yield Line(", ".join(outranked), indent=2, lead="ruled out as the cause: ", lead_style=QUIET)
-    yield Line(finding.would_change, indent=2, lead="would change the verdict: ", lead_style=QUIET)
+        yield Line(", ".join(outranked), indent=2, lead="Ruled out as the root cause: ", lead_style=QUIET)
+    yield Line(finding.would_change, indent=2, lead="Clears when: ", lead_style=QUIET)
     if not chosen:
-        yield Line(f"arc-monitor explain {finding.code}", indent=2, lead="runbook: ", style=QUIET)
+        yield Line(f"arc-monitor explain {finding.code}", indent=2, lead="Runbook: ", style=QUIET)
         return
-    yield Line("what to do:", indent=2, style=QUIET)
+    yield Line("What to do:", indent=2, style=QUIET)
     yield from hints(finding.hints)
-    yield Line(f"arc-monitor explain {finding.code}", indent=4, lead="runbook: ", style=QUIET)
+    yield Line(f"arc-monitor explain {finding.code}", indent=4, lead="Runbook: ", style=QUIET)
 
 
 def hints(items: Iterable[str]) -> Iterator[Line]:
@@ -118,23 +138,22 @@ def decided(pool: PoolDoc, now: float, printed: Collection[str] = ()) -> Iterato
 
     Sentences in ``printed`` are on the page already and not repeated.
     """
-    yield from head(f"Decision for {pool.name} (mode {pool.mode}, serves {pool.serve}, {_epoch(pool)})")
+    yield from head(f"Decision for {pool.name} ({policy_name(pool.mode, pool.serve)})")
     if pool.decision is None:
-        yield Line("none yet: the first cycle has not ended", indent=2)
+        yield Line("None yet. Waiting for the first cycle.", indent=2)
     else:
         yield from _decision(pool.decision, pool, now, printed)
     if pool.relief is not None:
         yield from _decision(pool.relief, pool, now, printed)
     yield from _next(pool.outlook, now)
     if pool.takeover is not None and pool.takeover.sentence != pool.outlook.sentence:
-        lead, _, answer = pool.takeover.sentence.partition(": ")
-        yield Line(answer, indent=2, lead=f"{lead[:1].lower()}{lead[1:]}: ", lead_style=HEAD)
+        yield Line(pool.takeover.sentence, indent=2)
     if pool.cooldown_until is not None:
-        yield Line(f"{clock(pool.cooldown_until)}, {ago(pool.cooldown_until, now)}", indent=2, lead="cool-down until ")
+        yield Line(f"{clock(pool.cooldown_until)}, {ago(pool.cooldown_until, now)}", indent=2, lead="Cooldown until ")
     yield Line(
         f"{pool.switches_today} of {pool.switches_allowed}",
         indent=2,
-        lead="automatic switches in 24h: ",
+        lead="Automatic switches in the last 24h: ",
         style=QUIET,
     )
     yield from _drill(pool.drill, now)
@@ -142,12 +161,12 @@ def decided(pool: PoolDoc, now: float, printed: Collection[str] = ()) -> Iterato
 
 def in_brief(pools: Sequence[PoolDoc], now: float, printed: Collection[str] = ()) -> Iterator[Line]:
     """Return the decisions for pools and what comes next, in two lines each; pools without one are left out."""
-    stirred = [pool for pool in pools if pool.decision is not None and pool.decision.kind != "none"]
-    if stirred:
+    pending = [pool for pool in pools if pool.decision is not None and pool.decision.kind != "none"]
+    if pending:
         yield from head("Decisions")
-    for pool in stirred:
+    for pool in pending:
         if pool.decision is not None:
-            lead = f"{pool.name}: {pool.decision.kind} ({pool.decision.code}): "
+            lead = f"{pool.name}, {decision_name(pool.decision.kind)} ({pool.decision.code}): "
             yield Line(_without_repeats(pool.decision.sentence, printed), indent=2, lead=lead, lead_style=HEAD)
         yield from _next(pool.outlook, now)
 
@@ -155,54 +174,56 @@ def in_brief(pools: Sequence[PoolDoc], now: float, printed: Collection[str] = ()
 def _without_repeats(sentence: str, printed: Collection[str]) -> str:
     """Return the sentence without a finding's sentence at its end that is on the page already."""
     if sentence in printed:
-        return "see the finding of that name"
-    return next((sentence.removesuffix(f": {one}") for one in printed if sentence.endswith(f": {one}")), sentence)
-
-
-def _epoch(pool: PoolDoc) -> str:
-    return "nothing desired yet" if pool.epoch is None else f"epoch {pool.epoch}, phase {pool.phase}"
+        return "See the finding for details."
+    repeated = next((finding for finding in printed if finding and sentence.endswith(f" {finding}")), "")
+    return sentence.removesuffix(repeated).rstrip(": ")
 
 
 def _decision(decision: DecisionDoc, pool: PoolDoc, now: float, printed: Collection[str]) -> Iterator[Line]:
     style = {"switch": "bold blue", "propose": "bold yellow", "hold": "yellow"}.get(decision.kind, "")
-    lead = f"{decision.kind} ({decision.code}): "
+    lead = "" if decision.kind == "none" else f"{decision_name(decision.kind).capitalize()} ({decision.code}): "
     yield Line(_without_repeats(decision.sentence, printed), indent=2, lead=lead, lead_style=style)
     for block in decision.blocks:
         clears = "" if block.clears_at is None else f" (clears {ago(block.clears_at, now)})"
-        yield Line(f"{block.sentence}{clears}", indent=2, lead=f"blocked by {block.code}: ", lead_style="yellow")
+        yield Line(f"{block.sentence}{clears}", indent=2, lead=f"Blocked by {block.code}: ", lead_style="yellow")
     if not decision.source or (not decision.target and pool.serve == "one"):
         return
-    steps = [f"opens {', '.join(decision.target)}"] if decision.target else []
-    steps.insert(0 if pool.order == "fence-first" else len(steps), f"shuts {', '.join(decision.source)}")
+    steps = [f"open {', '.join(decision.target)}"] if decision.target else []
+    steps.insert(0 if pool.order == "fence-first" else len(steps), f"close {', '.join(decision.source)}")
     effect = ", then ".join(steps)
-    scope = f"; {', '.join(decision.scope)} would move too, behind the same gate" if decision.scope else ""
-    yield Line(effect + scope, indent=2, lead="effect: ", lead_style=QUIET)
+    scope = f" {listed(decision.scope)} would move too (same gate)." if decision.scope else ""
+    yield Line(f"{effect}.{scope}", indent=2, lead="Plan: ", lead_style=QUIET)
     for line in reach(decision.loses, decision.gets, decision.cut_off):
         yield Line(line, indent=4)
     if decision.proposal:
         yield Line(f"arc-monitor approve {decision.proposal}", indent=4, lead="$ ", lead_style=QUIET, whole=True)
         yield Line(f"arc-monitor deny {decision.proposal}", indent=4, lead="$ ", lead_style=QUIET, whole=True)
-        yield Line("arc-monitor undo ID, with the id that approve prints", indent=2, lead="undo: ", lead_style=QUIET)
+        yield Line("run arc-monitor undo with the ID that approve prints", indent=2, lead="To undo: ", lead_style=QUIET)
 
 
 def _next(outlook: OutlookDoc, now: float) -> Iterator[Line]:
-    when = "" if outlook.at is None else f" ({clock(outlook.at)}, {ago(outlook.at, now)})"
-    yield Line(f"{outlook.sentence}{when}", indent=2, lead="next: ", lead_style=HEAD)
+    yield Line(timed_outlook(outlook, now), indent=2, lead="Next: ", lead_style=HEAD)
 
 
 def _drill(drill: DrillDoc, now: float) -> Iterator[Line]:
     if drill.every is None and drill.last_at is None:
         return
-    passed = "never" if drill.passed_at is None else ago(drill.passed_at, now)
-    tried = "never" if drill.last_at is None else ago(drill.last_at, now)
-    every = "" if drill.every is None else f", one is due every {duration(drill.every)}"
-    yield Line(f"succeeded {passed}, last tried {tried}{every}", indent=2, lead="drill: ", style=QUIET)
+    if drill.last_at is None:
+        result = "No drill has run yet."
+    elif drill.passed_at is None:
+        result = f"Last drill: {ago(drill.last_at, now)}. No drill has passed yet."
+    elif drill.passed_at >= drill.last_at:
+        result = f"Last drill: passed {ago(drill.passed_at, now)}."
+    else:
+        result = f"Last drill: {ago(drill.last_at, now)}. Last success: {ago(drill.passed_at, now)}."
+    every = "" if drill.every is None else f" Drills run every {duration(drill.every)}."
+    yield Line(result + every, indent=2, style=QUIET)
 
 
 def unread(gaps: Sequence[GapDoc], source: str = "") -> Iterator[Line]:
     """Return the missing parts of an observation, one line for each reason; ``source`` is left out of their names."""
     if gaps:
-        yield from head("Could not be read")
+        yield from head("Failed to read")
     for reason in dict.fromkeys(gap.reason for gap in gaps):
         parts = [f"{gap.source} {gap.part}".removeprefix(f"{source} ") for gap in gaps if gap.reason == reason]
         yield Line(f"{', '.join(dict.fromkeys(parts))}: {reason}", indent=2, lead=" ? ", lead_style="magenta")
@@ -218,7 +239,7 @@ def checks(items: Sequence[CheckDoc], now: float, *, all_of_them: bool = True) -
         items = [check for check in items if check.passed is not None]
         names = ", ".join(check.name for check in lost)
         age = f" ({ago(lost[0].at, now)})" if lost[0].at is not None else ""
-        yield Line(f"not known: {names}{age}", indent=2, lead=" ? ", lead_style="magenta")
+        yield Line(f"{len(lost)} checks have no data: {names}{age}", indent=2, lead=" ? ", lead_style="magenta")
     order = sorted(items, key=lambda check: (check.passed is True, check.passed is None))
     width = max((len(check.name) for check in items), default=0)
     for check in order:
@@ -231,7 +252,7 @@ def checks(items: Sequence[CheckDoc], now: float, *, all_of_them: bool = True) -
 
 
 def tally(items: Sequence[CheckDoc]) -> str:
-    """Return how many checks passed, failed, and are not known."""
+    """Return how many checks passed, failed, and have no result."""
     passed = sum(check.passed is True for check in items)
     failed = sum(check.passed is False for check in items)
     counts = [f"{passed} passed", f"{failed} failed" if failed else "", _unknown(len(items) - passed - failed)]
@@ -239,4 +260,4 @@ def tally(items: Sequence[CheckDoc]) -> str:
 
 
 def _unknown(number: int) -> str:
-    return f"{number} not known" if number else ""
+    return f"{number} unknown" if number else ""

@@ -9,9 +9,10 @@ from typing import Any
 
 import msgspec
 
+from monitor.decide.wording import full_stop
 from monitor.model.errors import Permanent
 from monitor.model.job_place import JobPlace, JobReading, Option
-from monitor.model.text import ago, inline, span
+from monitor.model.text import ago, count, duration, inline, span
 from monitor.report.document.schema import (
     CheckDoc,
     ClusterDoc,
@@ -36,11 +37,13 @@ from monitor.report.explain.sections import (
     signals,
     tally,
     title,
+    trend,
     unknown,
     unread,
     why,
 )
 from monitor.report.layout import Line, clock, date
+from monitor.report.wording import gate_name, health_name, role_name
 
 OURSELVES = ("arc-monitor", "observer")
 
@@ -120,7 +123,7 @@ def answer(document: StatusDocument, name: str) -> Answer:
     if name in OURSELVES:
         return Answer(name, "daemon", document)
     known = ", ".join(dict.fromkeys([*pools, *clusters, *regions, *connections, OURSELVES[0]]))
-    raise Permanent(f"{name!r} is no pool, member (pool@cluster), cluster, region or connection; there are {known}")
+    raise Permanent(f"{name!r} is not a known pool, pool@cluster, cluster, region or connection. Valid names: {known}")
 
 
 def data(found: Answer) -> dict[str, Any]:
@@ -174,8 +177,8 @@ def _pool(pool: PoolDoc, clusters: Iterable[ClusterDoc], now: float) -> Iterator
     if pool.flow is not None and pool.flow.sentence:
         yield Line(pool.flow.sentence, indent=2, style=HEAD)
     if pool.last_resort is not None:
-        when = "new jobs go there" if pool.last_resort.used else "while no member can run jobs"
-        yield Line(f"last resort: {pool.last_resort.text}, {when}", indent=2, style=QUIET)
+        when = "currently in use" if pool.last_resort.used else "used only if no cluster can run jobs"
+        yield Line(f"Last resort: {pool.last_resort.text}, {when}", indent=2, style=QUIET)
     yield from remedies((pool,))
     yield from _overview(pool.members, now)
     verdicts = [member.verdict for member in pool.members] + ([pool.verdict] if pool.verdict else [])
@@ -183,7 +186,7 @@ def _pool(pool: PoolDoc, clusters: Iterable[ClusterDoc], now: float) -> Iterator
     above: set[str] = set()
     if pool.verdict is not None and (pool.verdict.findings or pool.verdict.run):
         yield Line()
-        yield title("what the members share", pool.verdict, now)
+        yield title("Pool-wide", pool.verdict, now)
         yield from why(pool.verdict, now)
         above = {finding.code for finding in pool.verdict.findings}
     yield from _each(pool.members, now, above)
@@ -203,15 +206,18 @@ def _pool_title(pool: PoolDoc) -> Line:
     if pool.verdict is not None:
         healths.append(pool.verdict.health)
     worst = max(healths, key=BY_WEIGHT.index, default="healthy")
-    sick = sum(member.verdict.health == worst for member in pool.members)
-    members = "all members are healthy" if worst == "healthy" else f"{sick} of {len(pool.members)} members {worst}"
-    turning = [f"{one.cluster} is turning {one.verdict.run.towards}" for one in pool.members if one.verdict.run]
+    affected = sum(member.verdict.health == worst for member in pool.members)
+    members = "all clusters healthy"
+    if worst != "healthy":
+        scope = f"in {affected} of {count(len(pool.members), 'cluster')}" if affected else "pool-wide"
+        members = f"{health_name(worst)} {scope}"
+    turning = [f"{one.cluster} {trend(one.verdict.run)}" for one in pool.members if one.verdict.run]
     closed = {one.cluster for one in pool.members if one.actual == "shut"}
     opened = dict.fromkeys((*pool.open, *(one.cluster for one in pool.members if one.actual == "open")))
     clusters = [cluster for cluster in opened if cluster not in closed]
-    served = f"open in {', '.join(clusters)}" if clusters else "not known to be open anywhere"
+    served = f"open in {', '.join(clusters)}" if clusters else "no open cluster found"
     return Line(
-        "; ".join([served, members, *turning]), lead=f"pool {pool.name}  ", style=STYLES[worst], lead_style=HEAD
+        "; ".join([served, members, *turning]), lead=f"Pool {pool.name}  ", style=STYLES[worst], lead_style=HEAD
     )
 
 
@@ -222,10 +228,10 @@ def _clusters(found: Answer) -> Iterator[Line]:
         if number:
             yield Line()
         own = [member for member in found.members if member.cluster == cluster.name]
-        yield title(f"cluster {cluster.name}", cluster.verdict, now)
+        yield title(f"Cluster {cluster.name}", cluster.verdict, now)
         yield Line(
-            f"region {cluster.region}, serves {', '.join(cluster.serves) or 'nothing'}, "
-            f"last seen {ago(cluster.observed_at, now)}",
+            f"Region: {cluster.region}. Active pools: {', '.join(cluster.serves) or 'none'}. "
+            f"Last polled: {ago(cluster.observed_at, now)}.",
             indent=2,
             style=QUIET,
         )
@@ -244,13 +250,15 @@ def _overview(members: Iterable[MemberDoc], now: float) -> Iterator[Line]:
     members = tuple(members)
     if not members:
         return
-    yield from head("Members")
+    yield from head("Scale sets")
     width = max(len(member.name) for member in members)
     for member in members:
         health = member.verdict.health
-        gate = f"gate {'! ' if member.differs else '? ' if member.actual == 'unknown' else ''}{member.actual}"
+        gate = f"gate {_marked_gate(member)}"
         ready = {True: ", ready", False: ", not ready", None: ""}[member.ready] if member.role != "active" else ""
-        text = f"{health:<9} {member.role}, {gate}{ready}, last job {ago(member.last_job_at, now)}"
+        text = (
+            f"{health_name(health):<9} {role_name(member.role)}, {gate}{ready}, last job {ago(member.last_job_at, now)}"
+        )
         yield Line(text, indent=2, lead=f"{member.name:<{width}}  ", style=STYLES.get(health, ""), lead_style=HEAD)
 
 
@@ -280,7 +288,7 @@ def _each(
 
 def _member(member: MemberDoc, now: float, above: Collection[str] = (), *, brief: bool = False) -> Iterator[Line]:
     """Return the health of one member and its reasons."""
-    yield title(f"member {member.name}", member.verdict, now)
+    yield title(member.name, member.verdict, now)
     yield from _facts(member, now)
     yield from why(member.verdict, now, above, brief=brief)
 
@@ -288,17 +296,21 @@ def _member(member: MemberDoc, now: float, above: Collection[str] = (), *, brief
 def _readiness(member: MemberDoc, now: float, *, all_of_them: bool = True) -> Iterator[Line]:
     if not member.checks:
         return
-    ready = {True: "yes", False: "no", None: "not known"}[member.ready]
-    yield from head(f"Ready to take over: {ready} ({tally(member.checks)})")
+    ready = {True: "yes", False: "no", None: "unknown"}[member.ready]
+    yield from head(f"Ready for failover: {ready} ({tally(member.checks)})")
     yield from checks(member.checks, now, all_of_them=all_of_them)
 
 
-def _facts(member: MemberDoc, now: float) -> Iterator[Line]:
-    wanted = "not set" if member.wanted is None else member.wanted
+def _marked_gate(member: MemberDoc) -> str:
     mark = "! " if member.differs else "? " if member.actual == "unknown" else ""
+    return mark + gate_name(member.actual)
+
+
+def _facts(member: MemberDoc, now: float) -> Iterator[Line]:
+    desired = "not set" if member.wanted is None else gate_name(member.wanted)
     yield Line(
-        f"{member.role} in region {member.region}; gate desired {wanted}, actual {mark}{member.actual}; last job "
-        f"started {ago(member.last_job_at, now)}",
+        f"Role: {role_name(member.role)}. Region: {member.region}. Gate: {_marked_gate(member)} (desired: {desired}). "
+        f"Last job: {ago(member.last_job_at, now)}.",
         indent=2,
         style="" if member.differs else QUIET,
     )
@@ -307,47 +319,54 @@ def _facts(member: MemberDoc, now: float) -> Iterator[Line]:
     if member.starts is not None and member.starts.usual is not None:
         yield Line(_starts(member.starts.usual, member.starts.pending_after), indent=2, style=QUIET)
     yield Line(
-        f"scale set {member.scale_set}, gate {member.gate}: {member.control} ({member.strategy})", indent=2, style=QUIET
+        f"Scale set {member.scale_set}, gate {member.gate}: {member.control} ({member.strategy})", indent=2, style=QUIET
     )
     if member.fence is not None:
         yield _fence(member.fence, now)
     if member.service is not None:
         counts = {"jobs assigned": member.service.assigned, "running": member.service.running}
         counts["runners registered"] = member.service.registered
-        numbers = ", ".join(f"{'?' if count is None else count} {name}" for name, count in counts.items())
-        yield Line(f"the Actions service counts {numbers}", indent=2, style=QUIET)
+        numbers = ", ".join(f"{name}: {'?' if number is None else number}" for name, number in counts.items())
+        yield Line(f"GitHub reports {numbers}", indent=2, style=QUIET)
     for trouble in member.troubles or ():
         reason = f"{trouble.reason or 'no reason given'}: {trouble.message}" if trouble.message else trouble.reason
-        yield Line(f"{trouble.count} runners {trouble.phase} since {ago(trouble.since, now)} ({reason})", indent=2)
+        runners = f"{count(trouble.count, 'runner')} {trouble.phase}, oldest {duration(now - trouble.since)}"
+        yield Line(f"{runners} ({reason})" if reason else runners, indent=2)
+
+
+_FLOW_STATES = {
+    "serves": "starting normally",
+    "serves less than asked": "not keeping up",
+    "does not serve": "stalled",
+    "nothing asked": "idle",
+    "not known": "no data",
+}
 
 
 def _flow(flow: FlowDoc) -> str:
     """Return whether jobs run, with the numbers that are known."""
-    parts = [f"jobs: {flow.state}"]
+    parts = [f"Jobs: {_FLOW_STATES.get(flow.state, flow.state)}"]
     if flow.waiting:
-        oldest = f", the oldest for {span(flow.oldest)}" if flow.oldest is not None else ""
-        parts.append(f"{flow.waiting} waiting{oldest}")
+        oldest = f", oldest {span(flow.oldest)}" if flow.oldest is not None else ""
+        parts.append(f"{flow.waiting} queued{oldest}")
     if flow.running:
         parts.append(f"{flow.running} running")
     if flow.succeeded is not None and flow.failed is not None:
-        parts.append(f"{flow.succeeded} succeeded and {flow.failed} failed in {span(flow.window)}")
+        parts.append(f"{flow.succeeded} succeeded and {flow.failed} failed in the last {span(flow.window)}")
     return "; ".join(parts)
 
 
 def _starts(usual: int, pending_after: float | None) -> str:
     """Return how long runners usually take to start, and the threshold that follows from it."""
-    learned = f", so they count as stuck after {span(pending_after)}" if pending_after is not None else ""
-    return f"runners usually start within {span(usual)}{learned}"
+    learned = f" and are considered stuck after {span(pending_after)}" if pending_after is not None else ""
+    return f"Runners usually start within {span(usual)}{learned}."
 
 
 def _fence(fence: FenceDoc, now: float) -> Line:
     by = f" by {fence.by}" if fence.by else ""
-    ends = (
-        "until an operator resumes it"
-        if fence.until is None
-        else f"until {date(fence.until)} ({ago(fence.until, now)})"
-    )
-    text = f"kept shut since {ago(fence.since, now)}, {fence.kind} {fence.intent}{by}, {ends}: {fence.reason}"
+    ends = "until you resume it" if fence.until is None else f"until {date(fence.until)} ({ago(fence.until, now)})"
+    text = f"Disabled {ago(fence.since, now)} ({fence.kind} {fence.intent}{by}), {ends}."
+    text += f" Reason: {fence.reason}" if fence.reason else ""
     return Line(text, indent=2, style="yellow")
 
 
@@ -366,32 +385,34 @@ def _connection(connection: ConnectionDoc, document: StatusDocument) -> Iterator
     yield from unknown(connection.verdict)
     budget = connection.budget
     yield from head("Rate limit")
-    left = "not known"
+    left = "Unknown"
     if budget is not None:
-        left = f"{budget.remaining} of {budget.limit} calls left, full again {ago(budget.reset_at, now)}"
+        left = f"{budget.remaining} of {budget.limit} requests left, resets {ago(budget.reset_at, now)}"
     yield Line(left, indent=2)
     if connection.groups:
         yield from head("Runner groups")
     for group in connection.groups:
-        repositories = "?" if group.repositories is None else str(group.repositories)
-        yield Line(f"{repositories} repositories, used by {', '.join(group.members)}", indent=2, lead=f"{group.name}: ")
+        repositories = "? repositories"
+        if group.repositories is not None:
+            repositories = count(group.repositories, "repository", "repositories")
+        yield Line(f"{repositories}, used by {', '.join(group.members)}", indent=2, lead=f"{group.name}: ")
     if document.status_page is not None:
         yield from head("Status page")
         yield from (Line(f"{one.name} {one.state}", indent=2) for one in document.status_page.components)
-        yield from (Line(name, indent=2, lead="incident: ") for name in document.status_page.incidents)
+        yield from (Line(name, indent=2, lead="Incident: ") for name in document.status_page.incidents)
     yield from signals(connection.verdict, now)
 
 
 def _observer(document: StatusDocument) -> Iterator[Line]:
     observer, now = document.observer, document.at
-    yield title("arc-monitor itself", observer.verdict, now)
-    role = "leads" if document.leader else "follows"
-    late = f"newest cycle {observer.cycle_late:.3f}s late"
-    yield Line(f"{role}, started {ago(observer.started_at, now)}; {late}", indent=2)
+    yield title("arc-monitor", observer.verdict, now)
+    role = "Leader" if document.leader else "Follower"
+    late = f" The last cycle started {span(observer.cycle_late)} late." if observer.cycle_late >= 1.0 else ""
+    yield Line(f"{role}, started {ago(observer.started_at, now)}.{late}", indent=2)
     if observer.quiet_until is not None:
-        yield Line(f"quiet until {clock(observer.quiet_until)}: no switch begins before", indent=2, style="yellow")
+        yield Line(f"Warming up: no automatic failover until {clock(observer.quiet_until)}", indent=2, style="yellow")
     if not observer.store_writable:
-        yield Line(f"the daemon can't write to its store: {observer.store_reason}", indent=2, style="bold red")
+        yield Line(f"The daemon can't write to its store: {observer.store_reason}", indent=2, style="bold red")
     yield from why(observer.verdict, now)
     yield from unknown(observer.verdict)
     yield from unread(observer.gaps)
@@ -406,7 +427,7 @@ def job_text(reading: JobReading, place: JobPlace, now: float) -> Iterator[Line]
     """Return the explanation for people, the answer first."""
     job, run = reading.job, reading.run
     name = inline(job.name) if job else f"run {run.id}"
-    yield Line(f"{place.sentence}.", lead=f"{name}: ", style="yellow" if place.stuck else "green", lead_style=HEAD)
+    yield Line(full_stop(place.sentence), lead=f"{name}: ", style="yellow" if place.stuck else "green", lead_style=HEAD)
     yield Line(f"{run.repository}, {_status(reading)}", indent=2, style=QUIET)
     yield Line(job.url if job and job.url else run.url, indent=2, style=QUIET, whole=True)
     for fact in place.facts:
@@ -417,13 +438,13 @@ def job_text(reading: JobReading, place: JobPlace, now: float) -> Iterator[Line]
     if place.following:
         yield from head("What happens next")
         yield Line(place.following, indent=4)
-    yield from _part("Runners for it", [_option(one) for one in place.options])
+    yield from _part("Candidate scale sets", [_option(one) for one in place.options])
     yield from _part(
-        "Other unfinished jobs of this run",
+        "Other unfinished jobs in this run",
         [Line(one.url, indent=4, lead=f"{inline(one.name)} ({one.status})  ", whole=True) for one in reading.others],
     )
     if place.unknown:
-        yield from head("Not known")
+        yield from head("Unknown")
         yield from (Line(item, indent=2, lead="?   ", lead_style="magenta") for item in place.unknown)
     yield Line()
     yield Line(f"As of {date(now)}.", style=QUIET)
@@ -441,8 +462,8 @@ def _part(title: str, lines: Sequence[Line]) -> Iterator[Line]:
 def _status(reading: JobReading) -> str:
     job = reading.job
     if job is None:
-        return f"the run is {reading.run.conclusion or reading.run.status} and has no job yet"
-    asked = f", asks for {inline(', '.join(job.labels))}" if job.labels else ", names only a runner group"
+        return f"the run is {reading.run.conclusion or reading.run.status} and has no jobs yet"
+    asked = f", runs-on: {inline(', '.join(job.labels))}" if job.labels else ", targets a runner group without labels"
     return f"{job.conclusion or job.status.replace('_', ' ')}{asked}"
 
 

@@ -14,6 +14,7 @@ from markdown_it import MarkdownIt
 from monitor.model.switch import Intent
 from monitor.model.text import clock, duration
 from monitor.report.incident.timeline import RecordedTimeline, Sample
+from monitor.report.wording import gate_name, health_name, kind_name
 
 T = TypeVar("T")
 
@@ -46,7 +47,7 @@ def job_starts(course: RecordedTimeline, marks: Sequence[tuple[float, str]]) -> 
         parts.append(f'<path class="start" d="{"".join(strokes)}"/>')
         summary.append(f"{region}: {_between(seen)}")
     height = len(regions) * (_ROW + _GAP)
-    return _svg("Job starts seen, by region", height, begin, end, marks, parts, "; ".join(summary))
+    return _svg("Job starts by region", height, begin, end, marks, parts, "; ".join(summary))
 
 
 def _between(seen: Sequence[float]) -> str:
@@ -66,8 +67,8 @@ def plots(course: RecordedTimeline, marks: Sequence[tuple[float, str]]) -> str:
     """
     if len(course.samples) < 2:
         return ""
-    gates = _strips("Gates", course, marks, lambda sample, name: sample.gates[name].value)
-    health = _strips("Verdicts", course, marks, lambda sample, name: sample.health[name].word)
+    gates = _strips("Gates", course, marks, lambda sample, name: gate_name(sample.gates[name].value))
+    health = _strips("Health", course, marks, lambda sample, name: health_name(sample.health[name].word))
     pools = list(dict.fromkeys(name.partition("@")[0] for name in course.members))
     return "\n".join([gates, health, *(_line(pool, course, marks) for pool in pools)])
 
@@ -103,8 +104,10 @@ def _line(pool: str, course: RecordedTimeline, marks: Sequence[tuple[float, str]
     for piece in _pieces(_thinned(points)):
         path = " ".join(f"{_x(at, begin, end):.1f},{_y(age, top):.1f}" for at, age in piece)
         parts.append(f'<polyline class="line" points="{path}"/>')
-    summary = f"at most {duration(most)}" if any(age is not None for _, age in points) else "not known"
-    return _svg(f"Oldest waiting job of {pool}, stranded ones too", _TALL, begin, end, marks, parts, summary)
+    summary = f"at most {duration(most)}" if any(age is not None for _, age in points) else "no data"
+    return _svg(
+        f"Age of the oldest queued {pool} job, including stranded jobs", _TALL, begin, end, marks, parts, summary
+    )
 
 
 def _rule(age: float, top: float) -> str:
@@ -225,9 +228,9 @@ figure { margin: 1.2rem 0; } figcaption { font-weight: 600; margin-bottom: .4rem
 svg { width: 100%; height: auto; } small { font-weight: 400; color: var(--soft); padding-left: .6rem; }
 svg.key { width: .7em; height: .7em; margin-left: .6rem; }
 svg .name { font: 11px system-ui, sans-serif; fill: var(--soft); }
-.state { fill: var(--dim); } .state.unknown, .state.blind { fill: var(--unseen); }
+.state { fill: var(--dim); } .state.unknown { fill: var(--unseen); }
 .state.open, .state.healthy { fill: var(--good); }
-.state.partial, .state.degraded { fill: var(--warn); } .state.failed { fill: var(--bad); }
+.state.partly, .state.degraded { fill: var(--warn); } .state.failed { fill: var(--bad); }
 .grid { stroke: var(--rule); } .line { fill: none; stroke: var(--blue); stroke-width: 2; }
 .lane { fill: none; stroke: var(--rule); } .start { stroke: var(--good); stroke-width: 2; }
 details { border-top: 1px solid var(--rule); } summary { cursor: pointer; padding: .45rem 0; }
@@ -247,14 +250,16 @@ def page(intent: Intent, markdown: str, course: RecordedTimeline) -> str:
         course: timeline for the plots; without samples there are none.
     """
     body = rendered(markdown)
-    marks = [(intent.created_at, "began"), *_ended(intent)]
+    marks = [(intent.created_at, "started"), *_ended(intent)]
     first, *rest = body.split("<h2>")
     if rest:
         first += f"<h2>{rest.pop(0)}"
     sections = [_folded(*section.split("</h2>", 1)) for section in rest]
     if drawn := plots(course, marks):
-        sections.insert(0, _folded("Gates, verdicts and queues over time", drawn))
-    return alone(f"{intent.kind} {intent.id}", f"{first}{job_starts(course, marks)}\n{''.join(sections)}")
+        sections.insert(0, _folded("Gates, health and queues over time", drawn))
+    return alone(
+        f"{kind_name(intent.kind).capitalize()} {intent.id}", f"{first}{job_starts(course, marks)}\n{''.join(sections)}"
+    )
 
 
 def alone(title: str, content: str) -> str:

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 
 from monitor.model.records import IncidentState, JobIncident
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, PoolState, SwitchKind, onset_of
-from monitor.model.text import clock, date, duration, quoted
+from monitor.model.text import clock, date, day, duration, quoted
 from monitor.report.incident.report import NOTHING, code, left, names, prose, remarked
 from monitor.report.incident.timeline import (
     Milestone,
@@ -86,26 +86,26 @@ def _measured(
     doc, end = incident_doc(jobs), jobs.affected_at if jobs.resolved else now
     during = [one for one in switches if {*one.pools} & {*jobs.pools} and jobs.started_at <= one.created_at <= end]
     # The notifications' own start and end follow the daemon's verdicts.
-    told = [entry for entry in history if entry.incident != incident or entry.what in _CAUSES]
+    entries = [entry for entry in history if entry.incident != incident or entry.what in _CAUSES]
     found = [
-        Milestone(jobs.started_at, Stage.ONSET, "the first job was affected"),
+        Milestone(jobs.started_at, Stage.ONSET, "First job affected"),
         *(
             one
-            for one in _milestones(incident, told, switches, during, jobs.pools, (jobs.started_at, end))
+            for one in _milestones(incident, entries, switches, during, jobs.pools, (jobs.started_at, end))
             if one.stage is not Stage.ONSET and one.at >= jobs.started_at
         ),
     ]
     if jobs.resolved:
-        found.append(Milestone(end, Stage.RECOVERY, "the last affected job started or ended"))
+        found.append(Milestone(end, Stage.RECOVERY, "Last affected job started or finished"))
     state = (
-        f"**Resolved** after {duration(doc.duration)}, at {date(end)}."
+        _resolved(jobs.started_at, end)
         if jobs.resolved
-        else f"**{_STATES[jobs.state]}**, as of {clock(jobs.updated_at)}."
+        else f"**{_STATES[jobs.state]}** as of {clock(jobs.updated_at)}. Started {date(jobs.started_at)}."
     )
     to_do = [*([remarked(jobs.next_step)] if jobs.next_step else []), *_left_by(during, pools)]
     parts = [
         f"# {prose(doc.title)}",
-        f"{state} Since {date(jobs.started_at)}. Pools: {_pools(doc.pools)}.",
+        f"{state} Pools: {_pools(doc.pools)}.",
         f"**Impact:** {prose(doc.impact.sentence)}",
         f"**Cause:** {prose(doc.cause_title)}. {prose(doc.cause)}",
         _list_to_do(to_do),
@@ -116,9 +116,9 @@ def _measured(
 
 
 _STATES = {
-    IncidentState.ONGOING: "Jobs are affected",
-    IncidentState.UNKNOWN: "It is not known whether jobs start again",
-    IncidentState.RECOVERING: "Jobs are starting again",
+    IncidentState.ONGOING: "Ongoing",
+    IncidentState.UNKNOWN: "Recovery not confirmed",
+    IncidentState.RECOVERING: "Recovering",
 }
 
 
@@ -150,19 +150,24 @@ def _left_by(during: Sequence[Intent], pools: Mapping[str, PoolState]) -> list[s
 
 
 def _list_to_do(lines: Sequence[str]) -> str:
-    return "## What is left to do\n\n" + "\n".join(f"- {line}" for line in dict.fromkeys(lines)) if lines else ""
+    return "## Next steps\n\n" + "\n".join(f"- {line}" for line in dict.fromkeys(lines)) if lines else ""
+
+
+def _resolved(start: float, end: float) -> str:
+    until = clock(end) if day(start) == day(end) else date(end)
+    return f"**Resolved.** {date(start)} to {until} ({duration(end - start)})."
 
 
 def _state(own: Sequence[HistoryEntry], onset: float, over: float | None, pools: Sequence[str], now: float) -> str:
-    since = f"Since {date(onset)}. Pools: {_pools(pools)}."
+    since = f"Started {date(onset)}. Pools: {_pools(pools)}."
     if over is not None:
-        return f"**Over** after {duration(over - onset)}, at {date(over)}. {since}"
+        return f"{_resolved(onset, over)} Pools: {_pools(pools)}."
     jobs = next((entry for entry in reversed(own) if entry.what in _OF_JOBS), None)
     if jobs is None:
-        return f"**No job is known to wait** for it, as of {clock(now)}. {since}"
+        return f"**No affected jobs seen** as of {clock(now)}. {since}"
     if jobs.what == IncidentEvent.WAITS:
-        return f"**New jobs wait**, as of {clock(now)}. {since}"
-    return f"**New jobs run again** since {clock(jobs.at)}, but not everything is as before. {since}"
+        return f"**Jobs are queuing** as of {clock(now)}. {since}"
+    return f"**Jobs started running again** at {clock(jobs.at)}, but the incident is still open. {since}"
 
 
 def _to_do(newest: HistoryEntry, during: Sequence[Intent], pools: Mapping[str, PoolState], over: float | None) -> str:
@@ -170,13 +175,13 @@ def _to_do(newest: HistoryEntry, during: Sequence[Intent], pools: Mapping[str, P
     lines = _left_by(during, pools)
     remedy = newest.sentence.partition(". ")[2]
     if remedy and over is None and not lines:
-        lines.insert(0, f"Reported at {clock(newest.at)}: {remarked(remedy)}")
+        lines.insert(0, f"Suggested at {clock(newest.at)}: {remarked(remedy)}")
     if not lines and over is None:
         command = f"explain {quoted(newest.pools[0])}" if newest.pools else "status"
-        lines = [f"What it needs now: `arc-monitor {code(command)}`, or the status page."]
+        lines = [f"Run `arc-monitor {code(command)}` or check the status page."]
     return _list_to_do(lines)
 
 
 def _table(found: Sequence[Milestone], onset: float) -> str:
     rows = [f"| {clock(one.at)} | +{duration(one.at - onset)} | {one.stage} | {remarked(one.text)} |" for one in found]
-    return "| time | after | stage | event |\n|---|---|---|---|\n" + "\n".join(rows)
+    return "| Time | Elapsed | Stage | Event |\n|---|---|---|---|\n" + "\n".join(rows)

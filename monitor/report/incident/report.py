@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 
 from monitor.decide.stranded_jobs import shut_members, strands
+from monitor.decide.wording import full_stop, step_label
 from monitor.model.fleet import HOSTED
 from monitor.model.switch import (
     Course,
@@ -31,6 +32,7 @@ from monitor.report.incident.timeline import (
     of_switch,
     ordered,
 )
+from monitor.report.wording import event_name, kind_name, outcome_name
 
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>#|!~])")
 
@@ -73,7 +75,7 @@ def names(items: Iterable[str]) -> str:
 
 
 _FENCING = frozenset({SwitchKind.FAILOVER, SwitchKind.DRAIN})
-NOTHING = "Nothing is left to do."
+NOTHING = "No action needed."
 _STANDS = frozenset({Outcome.DONE, Outcome.INCOMPLETE})
 """Outcomes after which a switch is in force: gates are as desired, and fences are set."""
 
@@ -87,7 +89,7 @@ def left(intent: Intent, pools: Mapping[str, PoolState] | None = None) -> tuple[
     """
     if intent.outcome is None:
         undo = f"`arc-monitor undo {code(intent.id)}`"
-        return (f"The switch is still running: `arc-monitor status` shows its steps, {undo} rolls it back.",)
+        return (f"The switch is still in progress. Follow it with `arc-monitor status`, or roll it back with {undo}.",)
     if intent.outcome not in _STANDS:
         return tuple(_broken_off(intent, intent.outcome))
     fenced = {
@@ -101,10 +103,11 @@ def left(intent: Intent, pools: Mapping[str, PoolState] | None = None) -> tuple[
 
 def _broken_off(intent: Intent, outcome: Outcome) -> Iterator[str]:
     if outcome is Outcome.ROLLED_BACK:
-        yield "The switch was rolled back: the gates are as they were before it."
+        yield "The switch was rolled back, and the gates were restored."
     else:
-        yield "The switch was abandoned; its gates may be in a mixed state. Check them: `arc-monitor status`."
-        yield from (f"Step not done: {prose(step.name)}." for step in intent.steps if step.name not in intent.finished)
+        yield "The switch was abandoned, so the gates may be inconsistent. Check them with `arc-monitor status`."
+        unfinished = (step_label(step.name) for step in intent.steps if step.name not in intent.finished)
+        yield from (f"Step not completed: {prose(name)}." for name in unfinished)
     if intent.note:
         yield prose(intent.note)
 
@@ -115,7 +118,7 @@ def _unproven(intent: Intent) -> Iterator[str]:
     missed = [name for record in intent.records if not record.proven for name in proofs.get(record.step, ())]
     if missed:
         look = f"`arc-monitor explain {code(missed[0])}`"
-        yield f"Check whether jobs run, as no job was seen to start at {names(missed)} in time: {look}."
+        yield f"No job was seen starting on {names(missed)} before the timeout. Check that jobs are running: {look}."
 
 
 def _fences(intent: Intent, fenced: Collection[str]) -> Iterator[str]:
@@ -125,19 +128,16 @@ def _fences(intent: Intent, fenced: Collection[str]) -> Iterator[str]:
     if _moved(intent):
         back = f"`arc-monitor switchover --back {code(intent.id)}`"
         if HOSTED in intent.target:
-            yield f"New jobs return once a cluster can run them: by themselves in mode auto, otherwise with {back}."
+            yield f"In auto mode, jobs move back once a cluster can run them. In other modes, run {back}."
             return
-        yield (
-            f"{names(intent.source)} gets no new jobs until an operator switches back. Once it is healthy again: "
-            f"{back}."
-        )
+        yield (f"No new jobs go to {names(intent.source)} until you fail back. After it has recovered, run {back}.")
         return
     for member in _fenced(intent, fenced):
         resume = f"`arc-monitor resume {code(member)}`"
         if intent.until is None:
-            yield f"{prose(member)} stays shut until an operator resumes it: {resume}."
+            yield f"{prose(member)} stays disabled until you resume it: {resume}."
         else:
-            yield f"{prose(member)} is opened again at {date(intent.until)}; to do it sooner: {resume}."
+            yield f"{prose(member)} reopens at {date(intent.until)}. To reopen it sooner: {resume}."
 
 
 def _moved(intent: Intent) -> bool:
@@ -172,33 +172,29 @@ def _bound_jobs(intent: Intent) -> Iterator[str]:
             stuck += behind.more
         if stuck:
             yield (
-                f"{count(stuck, 'job')} will not run in {prose(cluster)}: {listed} lists them with the commands that "
-                "free them."
+                f"{count(stuck, 'job is', 'jobs are')} stranded in {prose(cluster)}. For re-run commands, see {listed}."
             )
         elif intent.kind is SwitchKind.DRAIN:
-            yield f"Jobs that {prose(cluster)} had taken continue there; {listed} lists any that will not run."
+            yield f"Jobs already assigned to {prose(cluster)} continue there. To check for stranded jobs: {listed}."
         else:
-            yield (
-                f"Jobs that {prose(cluster)} had taken stay assigned to it: {listed} lists those that will not run, "
-                "with the commands that free them."
-            )
+            yield (f"Jobs already assigned to {prose(cluster)} may be stuck. To list and re-run them: {listed}.")
 
 
 def _way_back(intent: Intent) -> Iterator[str]:
     if intent.kind is SwitchKind.SWITCHOVER and _moved(intent):
-        yield f"To go back: `arc-monitor switchover --back {code(intent.id)}`."
+        yield f"To switch back: `arc-monitor switchover --back {code(intent.id)}`."
 
 
 _ENDS = {
-    Outcome.DONE: "It completed after {took}.",
-    Outcome.INCOMPLETE: "It ended after {took} without proof that jobs run there.",
-    Outcome.ROLLED_BACK: "It was rolled back after {took}: the gates are as they were before.",
-    Outcome.ABANDONED: "It was **abandoned** after {took}, and its gates may be in a mixed state.",
+    Outcome.DONE: "It completed in {took}.",
+    Outcome.INCOMPLETE: "It ended after {took}, but no job was seen starting on the target.",
+    Outcome.ROLLED_BACK: "It was rolled back after {took}, and the gates were restored.",
+    Outcome.ABANDONED: "It was **abandoned** after {took}, so the gates may be inconsistent.",
 }
 
 
 def summary(intent: Intent, course: RecordedTimeline | None = None) -> str:
-    """Return one paragraph in Markdown, of at most four sentences."""
+    """Return one short paragraph in Markdown."""
     return " ".join((*_cause(intent, course), _move(intent), _end(intent), *_waits(intent, course)))
 
 
@@ -210,7 +206,7 @@ def began(course: RecordedTimeline | None) -> float | None:
 def _cause(intent: Intent, course: RecordedTimeline | None) -> Iterator[str]:
     since = began(course)
     if intent.automatic and since is not None and not intent.kind.routine:
-        yield f"From {clock(since)} on, {_names(intent.source)} ran no new jobs of {_names(intent.pools)}."
+        yield f"{_names(intent.pools)} jobs stopped starting in {_names(intent.source)} at {clock(since)}."
 
 
 def _move(intent: Intent) -> str:
@@ -218,36 +214,36 @@ def _move(intent: Intent) -> str:
     pools, source, target = map(_names, (intent.pools, intent.source, intent.target))
     at = f"at {date(intent.created_at)}"
     if intent.kind is SwitchKind.DRILL:
-        return f"{who} began to try {target} as a standby of {pools} {at}."
+        return f"{who} started a drill of standby {target} for {pools} {at}."
     if intent.kind.routine and not source:
-        return f"{who} began to open {target} to {pools} {at}, next to the clusters that were open."
+        return f"{who} started opening {target} as extra capacity for {pools} {at}."
     if not target:
-        return f"{who} began to shut {source} to {pools} {at}."
-    return f"{who} began to move {pools} {f'from {source} ' if source else ''}to {target} {at}."
+        return f"{who} started closing {source} to {pools} jobs {at}."
+    return f"{who} started moving {pools} {f'from {source} ' if source else ''}to {target} {at}."
 
 
 def _end(intent: Intent) -> str:
     if intent.outcome is None or intent.finished_at is None:
-        return "The switch is still running."
+        return "The switch is still in progress."
     return _ENDS[intent.outcome].format(took=duration(intent.finished_at - intent.created_at))
 
 
 def _waits(intent: Intent, course: RecordedTimeline | None) -> Iterator[str]:
-    """Return how long new jobs waited: for the target, or in the old place until they were freed."""
+    """Return how long new jobs waited: for the target, or at the source until they were re-run."""
     since, started = began(course), first_start(intent, course)
     behind = intent.stranded
     left = len(behind.standing) + behind.more if behind else 0
-    stayed = f"{count(left, 'job')} stayed behind" if left else ""
+    still_stranded = f" {count(left, 'job is', 'jobs are')} still stranded." if left else ""
     stuck = [(job.freed_at or behind.at) - job.since for job in behind.jobs if not job.begun] if behind else []
     if intent.automatic and since is not None and started is not None and started > since:
-        first = f"the first one started in {_names(intent.target)} at {clock(started)}"
+        first = f"The first job started in {_names(intent.target)} at {clock(started)}."
         longest = max(started - since, *stuck, 0.0)
-        more = "more than " if left and longest > started - since else "up to "
-        yield f"**New jobs waited {more}{duration(longest)}**: {first}{f', and {stayed}' if stayed else ''}."
+        more = "over " if left and longest > started - since else ""
+        yield f"**Longest queue time: {more}{duration(longest)}.** {first}{still_stranded}"
     elif stuck:
-        yield f"**New jobs waited {'more than' if left else 'up to'} {duration(max(stuck))}** in the old place."
-    elif stayed:
-        yield f"{stayed}."
+        yield f"**Longest queue time: {'over ' if left else ''}{duration(max(stuck))}** ({_names(intent.source)})."
+    elif still_stranded:
+        yield still_stranded.strip()
 
 
 def first_start(intent: Intent, course: RecordedTimeline | None = None) -> float | None:
@@ -264,7 +260,7 @@ def _names(names: tuple[str, ...]) -> str:
     return listed([*shown, f"{len(names) - 3} more"] if len(names) > 3 else shown)
 
 
-LEFT = "## What is left to do"
+LEFT = "## Next steps"
 """The first section, so that it is on the first screen together with the summary."""
 
 
@@ -273,36 +269,40 @@ def stranded(intent: Intent) -> str:
     if intent.stranded is not None:
         lines = _found(intent.stranded)
     elif strands(intent):
-        lines = _not_known(intent)
+        lines = _not_searched(intent)
     else:
         return ""
     return "\n".join(["## Stranded jobs", "", *lines])
 
 
-def _not_known(intent: Intent) -> Iterator[str]:
-    yield "Not known: the daemon has not looked for them yet, or GitHub did not answer. To look now:"
+def _not_searched(intent: Intent) -> Iterator[str]:
+    yield "No data: the daemon hasn't checked yet, or GitHub didn't respond. To check now:"
     yield ""
     yield from (f"- `arc-monitor stranded {code(member)}`" for member in sorted(shut_members(intent)))
 
 
 def _found(behind: LeftBehind) -> Iterator[str]:
     if behind.jobs:
-        yield f"Jobs that are assigned to a member that will not run them, as of {date(behind.at)}:"
-        yield from ("", "| repository | run | job | assigned to | waits since | still |", "|---|---|---|---|---|---|")
+        yield f"Jobs assigned to a scale set that won't run them, as of {date(behind.at)}:"
+        yield from (
+            "",
+            "| Repository | Run | Job | Assigned to | Queued since | Still stranded |",
+            "|---|---|---|---|---|---|",
+        )
         for job in behind.jobs:
-            still = "yes" if job.freed_at is None else f"no, seen {clock(job.freed_at)}"
+            still = "yes" if job.freed_at is None else f"no (as of {clock(job.freed_at)})"
             names = " | ".join((prose(job.repository), str(job.run_id), link(job.name, job.url), prose(job.member)))
             yield f"| {names} | {clock(job.since)} | {still} |"
     else:
-        yield f"None was found, as of {date(behind.at)}."
+        yield f"None found as of {date(behind.at)}."
     if behind.more:
-        yield from ("", f"{behind.more} more were found and are not listed.")
+        yield from ("", f"{behind.more} more not shown.")
     if behind.standing:
         places = dict.fromkeys(job.member for job in behind.standing)
-        yield from ("", "These commands let them run elsewhere:", "")
+        yield from ("", "To get the commands that re-run them:", "")
         yield from (f"- `arc-monitor stranded {code(quoted(member))}`" for member in places)
     if behind.unknown:
-        yield from ("", "Not known:", "", *(f"- {prose(line)}" for line in behind.unknown))
+        yield from ("", "The list may be incomplete:", "", *(f"- {prose(line)}" for line in behind.unknown))
 
 
 def incident(
@@ -321,65 +321,74 @@ def incident(
         pools: current desired state, which shows what is still in force; None if it is not known.
         later: switches that began after it, oldest first, which show whether its pools have returned.
     """
-    outcome = "running" if intent.outcome is None else str(intent.outcome)
+    outcome = "in progress" if intent.outcome is None else outcome_name(intent.outcome)
     parts = [
-        f"# {intent.kind.capitalize()} of {names(intent.pools)}: {outcome}",
+        f"# {kind_name(intent.kind).capitalize()} for {names(intent.pools)}: {outcome}",
         summary(intent, course),
-        "\n".join(f"- {clock(at)}, {prose(pool)}: {prose(said)}" for at, pool, said in (course.jobs if course else ())),
+        "\n".join(f"- {clock(at)}, {prose(pool)}: {prose(text)}" for at, pool, text in (course.jobs if course else ())),
         f"{LEFT}\n\n" + "\n".join(f"- {line}" for line in left(intent, pools)),
-        "## Why\n\n" + prose(intent.reason or "No reason was given.") + "\n\n" + _evidence(intent, course),
+        "## Reason\n\n" + prose(intent.reason or "No reason was given.") + "\n\n" + _evidence(intent, course),
         "## Timeline (UTC)\n\n" + _timeline(intent, history, later, began(course)),
-        "## Steps and calls\n\n" + _steps(intent),
-        "## Before\n\n" + _before(intent),
+        "## Steps and API calls\n\n" + _steps(intent),
+        "## Gates before the switch\n\n" + _before(intent),
         stranded(intent),
-        "## The switch\n\n" + _facts(intent, outcome),
+        "## Details\n\n" + _facts(intent, outcome),
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
 
 
+_COURSES = {
+    Course.MAKE_BEFORE_BREAK: "open the target, then close the source",
+    Course.FENCE_FIRST: "close the source, then open the target",
+    Course.SHUT_ONLY: "close only",
+    Course.OPEN_ONLY: "open only",
+    Course.VISIT: "open, wait for a job, then close",
+}
+
+
 def _facts(intent: Intent, outcome: str) -> str:
-    took = "still running" if intent.finished_at is None else duration(intent.finished_at - intent.created_at)
-    by = f"{prose(intent.by)} ({('automatic' if intent.automatic else 'requested by an operator')})"
+    took = "in progress" if intent.finished_at is None else duration(intent.finished_at - intent.created_at)
+    by = f"{prose(intent.by)} ({('automatic' if intent.automatic else 'manual')})"
     rows = [
         ("Switch", f"`{code(intent.id)}`"),
         ("Pools", names(intent.pools)),
         _route(intent),
-        ("Because of", f"`{code(intent.code)}`"),
-        ("By", by),
-        ("Order", str(intent.course)),
-        ("Began", date(intent.created_at)),
-        ("Took", took),
+        ("Trigger", f"`{code(intent.code)}`"),
+        ("Started by", by),
+        ("Order", _COURSES[intent.course]),
+        ("Started", date(intent.created_at)),
+        ("Duration", took),
         ("Outcome", outcome),
     ]
     if intent.course is not Course.VISIT:
-        for label, action in (("No more new jobs", StepAction.SHUT), ("New jobs", StepAction.OPEN)):
+        for label, action in (("Closes", StepAction.SHUT), ("Opens", StepAction.OPEN)):
             members = [name for step in intent.steps if step.action is action for name in step.members]
             rows += [(label, names(members))] if members else []
     if intent.overrides:
-        rows.append(("Overruled", "; ".join(map(prose, intent.overrides))))
+        rows.append(("Overridden", " ".join(prose(full_stop(block)) for block in intent.overrides)))
     if intent.undoes:
-        rows.append(("Takes back", f"`{code(intent.undoes)}`"))
+        rows.append(("Undoes", f"`{code(intent.undoes)}`"))
     return "| | |\n|---|---|\n" + "\n".join(f"| {name} | {value} |" for name, value in rows)
 
 
 def _route(intent: Intent) -> tuple[str, str]:
     """Return label and clusters for the kind of switch: a drain has no target, a drill no source."""
     if intent.source and intent.target:
-        return "From, to", f"{names(intent.source)} to {names(intent.target)}"
+        return "Route", f"{names(intent.source)} to {names(intent.target)}"
     if intent.source:
-        return "Out of", names(intent.source)
-    return "Tried" if intent.kind is SwitchKind.DRILL else "Into", names(intent.target)
+        return "From", names(intent.source)
+    return "Standby tested" if intent.kind is SwitchKind.DRILL else "To", names(intent.target)
 
 
 def _evidence(intent: Intent, course: RecordedTimeline | None) -> str:
     """Return the evidence of the finding at the time when the switch began."""
     if course is None or course.finding is None:
-        return "The flight recording has no finding for it; the reason above was stored when the switch began."
+        return "No recorded evidence."
     finding = course.finding
     rows = [f"| {clock(item.at)} | {item.path} | {prose(item.text)} |" for item in finding.evidence]
-    table = "| true at | source | observation |\n|---|---|---|\n" + "\n".join(rows)
+    table = "| Time | Source | Observation |\n|---|---|---|\n" + "\n".join(rows)
     known = "" if finding.sentence in intent.reason else f"{prose(finding.sentence)}\n\n"
-    return f"{known}{table}\n\nWould have changed the verdict: {prose(finding.would_change)}"
+    return f"{known}{table}\n\nClears when: {prose(finding.would_change)}"
 
 
 def _timeline(intent: Intent, history: Sequence[HistoryEntry], later: Sequence[Intent], since: float | None) -> str:
@@ -388,7 +397,7 @@ def _timeline(intent: Intent, history: Sequence[HistoryEntry], later: Sequence[I
     found = [*of_incident(around, history), *of_switch(intent, later, history)]
     if since is not None:
         found = [one for one in found if one.stage is not Stage.ONSET]
-        found.append(Milestone(since, Stage.ONSET, f"the last time that {listed(intent.source)} was well"))
+        found.append(Milestone(since, Stage.ONSET, f"{listed(intent.source)} last seen healthy"))
     lines = [(one.at, one.stage.value, remarked(one.text)) for one in ordered(found)]
     lines += [(at, "", event) for at, event in _events(intent, _of(intent, history))]
     start = min(at for at, _, _ in lines)
@@ -396,14 +405,14 @@ def _timeline(intent: Intent, history: Sequence[HistoryEntry], later: Sequence[I
         f"| {clock(at)} | +{duration(at - start)} | {stage} | {event} |"
         for at, stage, event in sorted(lines, key=itemgetter(0))
     ]
-    return "| time | after | stage | event |\n|---|---|---|---|\n" + "\n".join(rows)
+    return "| Time | Elapsed | Stage | Event |\n|---|---|---|---|\n" + "\n".join(rows)
 
 
 def _events(intent: Intent, history: Sequence[HistoryEntry]) -> list[tuple[float, str]]:
     """Return history entries, with pools if the switch has several; equal entries of different pools are merged."""
     pools: dict[tuple[float, str], list[str]] = {}
     for entry in history:
-        event = f"{prose(entry.what)}: {prose(entry.sentence)}{_by(entry)}"
+        event = f"{prose(event_name(entry.what))}: {prose(entry.sentence)}{_by(entry)}"
         pools.setdefault((entry.at, event), []).extend(() if entry.intent else entry.pools)
     several = len(intent.pools) > 1
     return [(at, f"{names(whose)}: {event}" if several and whose else event) for (at, event), whose in pools.items()]
@@ -411,30 +420,30 @@ def _events(intent: Intent, history: Sequence[HistoryEntry]) -> list[tuple[float
 
 def _steps(intent: Intent) -> str:
     if not intent.steps:
-        return "No step was needed."
+        return "No steps were needed."
     return "\n".join(_step(intent, number) for number in range(len(intent.steps)))
 
 
 def _step(intent: Intent, number: int) -> str:
     step = intent.steps[number]
     records: list[StepRecord] = [record for record in intent.records if record.step == step.name]
-    state = f"done {clock(records[-1].at)}" if records else "not done"
-    lines = [f"{number + 1}. **{prose(step.name)}** ({names(step.members)}): {state}"]
+    state = f"done at {clock(records[-1].at)}" if records else "not done"
+    lines = [f"{number + 1}. **{prose(step_label(step.name))}** ({names(step.members)}): {state}"]
     for record in records:
         lines += [f"   - {prose(record.text)}"] if record.text else []
         lines += [f"   - `{code(call)}`" for call in record.calls]
-    lines += [f"   - canary run: <{run}>"] if (run := intent.canary_run(step)) else []
+    lines += [f"   - Canary run: <{run}>"] if (run := intent.canary_run(step)) else []
     return "\n".join(lines)
 
 
 def _before(intent: Intent) -> str:
     if not intent.before:
-        return "No gate was read before the first write."
+        return "No gate state was recorded."
     rows = [
         (prose(str(image.gate)), str(image.group_id or ""), prose(image.setting), date(image.at))
         for image in intent.before
     ]
-    head = "| gate | group id | set to | read at |\n|---|---|---|---|\n"
+    head = "| Gate | Group ID | Setting | Read at |\n|---|---|---|---|\n"
     return head + "\n".join(f"| {' | '.join(row)} |" for row in rows)
 
 

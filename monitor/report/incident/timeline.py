@@ -12,6 +12,7 @@ from monitor.model.text import listed, name_list
 from monitor.model.verdict import Evidence, Finding, GateState, Health
 from monitor.replay import ReplayedCycle, replay_frames
 from monitor.report.document.pools import pool_flow_doc
+from monitor.report.wording import outcome_name
 
 _VERDICT = re.compile(r"(?:member .+@|cluster |pool |github |observer )(.+) (healthy|degraded|failed|blind)")
 _PROPOSED = "decided propose"
@@ -27,7 +28,7 @@ class Stage(StrEnum):
     SWITCH = "Switch"
     RECOVERY = "Recovery"
     REPAIR = "Repair"
-    RETURN = "Return"
+    RETURN = "Failback"
     END = "End"
 
 
@@ -78,7 +79,7 @@ def of_incident(incident: str, history: Iterable[HistoryEntry]) -> Iterator[Mile
     onset = onset_of(incident)
     if onset is None or not own:
         return
-    yield Milestone(onset, Stage.ONSET, "the first symptom, as far as it can be dated")
+    yield Milestone(onset, Stage.ONSET, "First symptom (estimated)")
     pools = {name for entry in own[:1] for name in entry.pools}
     signs = (
         entry.at
@@ -87,7 +88,7 @@ def of_incident(incident: str, history: Iterable[HistoryEntry]) -> Iterator[Mile
     )
     first = next(signs, None)
     if first is not None:
-        yield Milestone(first, Stage.DETECTION, "arc-monitor saw it, and began to confirm it")
+        yield Milestone(first, Stage.DETECTION, "Problem detected")
     for entry in own:
         stage = Stage.END if entry.what == IncidentEvent.OVER else Stage.UPDATE
         known = first is not None or entry is not own[0]
@@ -125,9 +126,9 @@ def of_switch(switch: Intent, later: Iterable[Intent], history: Sequence[History
         and found[2] == "healthy"
     )
     if first := next(repaired, None):
-        yield Milestone(first.at, Stage.REPAIR, f"{listed(switch.source)} is healthy again")
+        yield Milestone(first.at, Stage.REPAIR, f"{listed(switch.source)} recovered")
     if back and back.finished_at is not None:
-        yield Milestone(back.finished_at, Stage.RETURN, f"{listed(back.pools)} runs in {listed(back.target)} again")
+        yield Milestone(back.finished_at, Stage.RETURN, f"{listed(back.pools)} moved back to {listed(back.target)}")
 
 
 def proposals(history: Iterable[HistoryEntry], pools: Collection[str]) -> Iterator[Milestone]:
@@ -137,8 +138,8 @@ def proposals(history: Iterable[HistoryEntry], pools: Collection[str]) -> Iterat
         if entry.what == _PROPOSED and concerns(entry, pools):
             at_once.setdefault(entry.at, []).append(entry)
     for at, (first, *others) in at_once.items():
-        also = f" Also for {name_list([entry.pool for entry in others])}." if others else ""
-        yield Milestone(at, Stage.DECISION, f"proposed: {first.sentence.removeprefix('proposed: ')}{also}")
+        also = f" Also proposed for {name_list([entry.pool for entry in others])}." if others else ""
+        yield Milestone(at, Stage.DECISION, f"{first.sentence}{also}")
 
 
 def ordered(found: Iterable[Milestone]) -> list[Milestone]:
@@ -150,10 +151,10 @@ def move(switch: Intent) -> str:
     """Return what a switch does, such as ``move linux from eu-west to us-east``."""
     pools, source, target = map(listed, (switch.pools, switch.source, switch.target))
     if switch.kind is SwitchKind.DRILL:
-        return f"try {target} as a standby of {pools}"
+        return f"test standby {target} for {pools}"
     if source and target:
         return f"move {pools} from {source} to {target}"
-    return f"open {target} to {pools}" if target else f"shut {source} to {pools}"
+    return f"open {target} to {pools} jobs" if target else f"close {source} to {pools} jobs"
 
 
 def _returns(later: Intent, switch: Intent) -> bool:
@@ -169,11 +170,11 @@ def _steps(switch: Intent) -> Iterator[Milestone]:
         if step is None:
             continue  # a step that was taken back
         where = listed(sorted({name.rpartition("@")[2] for name in step.members}))
-        texts = {StepAction.OPEN: f"new jobs may go to {where}", StepAction.SHUT: f"no new jobs go to {where}"}
-        proof = f"a job started in {where}" if record.proven else f"no job was seen to start in {where} in time"
+        texts = {StepAction.OPEN: f"Opened {where} to new jobs", StepAction.SHUT: f"Closed {where} to new jobs"}
+        proof = f"A job started in {where}" if record.proven else f"Timed out waiting for a job to start in {where}"
         yield Milestone(record.at, Stage.SWITCH, texts.get(step.action, proof))
     if switch.outcome not in {None, Outcome.DONE} and switch.finished_at is not None:
-        yield Milestone(switch.finished_at, Stage.SWITCH, f"the switch ended {switch.outcome}: {switch.note}")
+        yield Milestone(switch.finished_at, Stage.SWITCH, f"Switch {outcome_name(switch.outcome)}: {switch.note}")
 
 
 BEFORE = 900.0
@@ -251,7 +252,7 @@ def course(frames: Iterable[Frame], fleet: Fleet, intent: Intent) -> RecordedTim
         finding,
         {member.name: fleet.clusters[member.cluster].region for member in members},
         tuple(sorted(starts)),
-        tuple(said for each in (before, newest) if each for said in _jobs(each, fleet, intent)),
+        tuple(row for each in (before, newest) if each for row in _jobs(each, fleet, intent)),
     )
 
 

@@ -4,10 +4,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from monitor.decide.manual import joint_remedy
+from monitor.decide.wording import full_stop
 from monitor.model.fleet import HOSTED, Fleet, Policy
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
-from monitor.model.text import duration, inline, is_command, listed, one_line, quoted, reach
+from monitor.model.text import count, date, duration, inline, is_command, listed, one_line, quoted, reach
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
 from monitor.report.actions import command_in, offered
 from monitor.report.alerts import (
@@ -33,6 +34,7 @@ from monitor.report.alerts import (
 )
 from monitor.report.metrics.health import FINDING, finding_labels
 from monitor.report.notify.alert import Alert, Key, rfc3339
+from monitor.report.wording import kind_name
 
 SWITCH_DONE = "ArcMonitorSwitchDone"
 
@@ -44,7 +46,7 @@ SLUGS = {
 }
 
 REMEMBERED = 3600.0
-"""Seconds for which a switch that did not end well is an alert, as in the Prometheus rule."""
+"""Seconds for which a switch that did not succeed stays an alert, as in the Prometheus rule."""
 
 DAILY = 86_400.0
 
@@ -54,14 +56,23 @@ NEWS = 60.0
 _ROUTINE = frozenset({"drill", "overflow", "overflow-end", "shed", "shed-end"})
 """Kinds of switches that leave the active cluster as it is, so that no outcome of theirs is a page."""
 
-_TITLES = {SWITCH_BLOCKED: "A switch is needed and blocked", SWITCH_PROPOSED: "A switch waits for approval"}
+_TITLES = {SWITCH_BLOCKED: "Failover blocked", SWITCH_PROPOSED: "Approval needed"}
 
 _ENDED = {
-    Outcome.INCOMPLETE: "The runner groups are as desired, but no job was seen to start in the new place.",
-    Outcome.ROLLED_BACK: "It was rolled back: jobs go where they went before.",
-    Outcome.ABANDONED: "It was abandoned before its end; check which clusters take jobs now.",
+    Outcome.INCOMPLETE: (
+        "{Kind} not verified",
+        "The {kind} for {pool} ended after {took}. The gates were updated, but no job was seen starting on the target.",
+    ),
+    Outcome.ROLLED_BACK: (
+        "{Kind} rolled back",
+        "The {kind} for {pool} was rolled back after {took}. Job routing is unchanged.",
+    ),
+    Outcome.ABANDONED: (
+        "{Kind} abandoned",
+        "The {kind} for {pool} was abandoned after {took}. Check which clusters are accepting jobs.",
+    ),
 }
-"""Explanations of all outcomes but ``done``."""
+"""Title and description for each outcome except ``done``."""
 
 
 def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url: str = "") -> tuple[Alert, ...]:
@@ -90,7 +101,7 @@ def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url
         if finding is None:
             continue
         early = awaits_switch(verdict, finding)
-        if early or _worth_telling(verdict, finding):
+        if early or _reportable(verdict, finding):
             severity, sentence = severity_of(finding, status), finding.sentence + _moving(finding, status.running)
             finding = replace(finding, severity=severity, sentence=sentence)
             target = finding.subject.name in targets
@@ -101,11 +112,11 @@ def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url
     overflows = (one.relief for one in status.decisions.values() if one.relief and one.relief.proposal)
     for decision in (*status.decisions.values(), *overflows):
         if name := alert_of_decision(decision):
-            lapses = next((one.expires_at for one in status.proposals if one.id == decision.proposal), None)
+            expires_at = next((one.expires_at for one in status.proposals if one.id == decision.proposal), None)
             approval = offered(f"approve {decision.proposal}", decision.pool, status) if decision.proposal else None
-            alert = replace(_of_decision(name, decision, labels, lapses), action=approval)
+            alert = replace(_of_decision(name, decision, labels, expires_at), action=approval)
             add(_with_remedy(alert, [decision], status), passing=name == SWITCH_BLOCKED)
-    for alert in (*_stuck(status, labels, now), *_ended_badly(status, labels, now)):
+    for alert in (*_stuck(status, labels, now), *_unsuccessful_switches(status, labels, now)):
         add(alert, passing=False)
     return tuple(found.values())
 
@@ -139,7 +150,7 @@ def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) ->
 def _moving(finding: Finding, running: Sequence[Intent]) -> str:
     """Return a sentence about the running switch that moves jobs away from the fault; empty if there is none."""
     target = moved_to(finding, running)
-    return f" arc-monitor moves the jobs to {listed(target)} now." if target else ""
+    return f" Moving jobs to {listed(target)}." if target else ""
 
 
 def _stuck(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Alert]:
@@ -148,7 +159,7 @@ def _stuck(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Al
             yield _needs_human(state, labels, now)
 
 
-def _ended_badly(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Alert]:
+def _unsuccessful_switches(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Alert]:
     for pool, end in status.ends.newest.items():
         if end.outcome is not Outcome.DONE and now - end.at < REMEMBERED:
             yield _incomplete(end, pool, labels)
@@ -179,12 +190,12 @@ def ended_well(status: Status, labels: Mapping[str, str]) -> tuple[Alert, ...]:
 def _needs_human(state: PoolState, labels: Mapping[str, str], now: float) -> Alert:
     pool = state.pool
     why = (
-        f"Another process changed its runner groups {state.reverts} times after arc-monitor had set them. Find it "
-        "(Terraform, a script, an administrator) before you switch the pool."
+        f"Another process has reverted its runner groups {count(state.reverts, 'time')}. Find the source (Terraform, "
+        "a script or an administrator) before you switch the pool."
         if state.reverts
-        else "Its last switch could not be finished."
+        else "Its last switch failed to complete."
     )
-    sentence = f"arc-monitor no longer moves {pool} by itself, until a switch by an operator succeeds. {why}"
+    sentence = f"Automatic failover is disabled for {pool} until a manual switch succeeds. {why}"
     own = {"alertname": NEEDS_HUMAN, "pool": pool, "severity": Severity.PAGE}
     commands = (f"arc-monitor explain {quoted(pool)}", f"arc-monitor history {quoted(pool)}")
     return _alert({**labels, **own}, "Automation has stopped", _description(sentence, (), commands), now)
@@ -201,10 +212,14 @@ def severity_of_end(end: SwitchEnd) -> Severity:
 
 def _incomplete(end: SwitchEnd, pool: str, labels: Mapping[str, str]) -> Alert:
     own = {"pool": pool, "kind": end.kind.value, "outcome": end.outcome.value, "severity": severity_of_end(end)}
-    sentence = f"The {end.kind} of {pool} ended after {duration(end.took)}: {end.outcome}. {_ENDED[end.outcome]}"
+    kind = kind_name(end.kind)
+    title, sentence = (
+        text.format(Kind=kind.capitalize(), kind=kind, pool=pool, took=duration(end.took))
+        for text in _ENDED[end.outcome]
+    )
     return _alert(
         {**labels, "alertname": SWITCH_INCOMPLETE, **own},
-        f"{end.kind.capitalize()} ended {end.outcome}",
+        title,
         _description(sentence, (), (f"arc-monitor report {end.id}",)),
         end.at,
     )
@@ -218,21 +233,22 @@ def _done(end: SwitchEnd, intent: Intent, status: Status, labels: Mapping[str, s
     left = {f"{pool}@{cluster}" for pool in end.pools for cluster in intent.source}
     faults = [one for one in status.assessment.findings if one.subject.name in left and one.code == intent.code]
     begun = [one.since for one in faults if one.since is not None]
-    waited = f"No job had started for {duration(end.at - min(begun))}. " if begun else ""
+    waited = f"No jobs started for {duration(end.at - min(begun))}. " if begun else ""
     verdicts = status.assessment.verdicts
     members = (verdicts.get(Subject(SubjectKind.MEMBER, name)) for name in left)
     stuck = sorted({one.subject.name.rpartition("@")[2] for one in members if one and one.seen is not Health.HEALTHY})
     hints = (
-        *(["Jobs that were sent to the old place wait there. To see and free them:"] if stuck else []),
+        *([f"Jobs already assigned to {listed(stuck)} may be stuck. To list and re-run them:"] if stuck else []),
         *(f"arc-monitor stranded {quoted(cluster)}" for cluster in stuck),
-        "What happened, in order:",
+        "Full timeline:",
         f"arc-monitor report {end.id}",
     )
     labels = {**labels, "alertname": SWITCH_DONE, "cluster": source, "switch": end.id, "severity": Severity.TICKET}
+    moved = f"{pools} failed {'back' if end.kind is SwitchKind.FAILBACK else 'over'} from {source} to {target}"
     return Alert(
         labels,
         {
-            "summary": f"{pools} moved from {source} to {target}; new jobs {'go' if hosted else 'run'} there",
+            "summary": moved if hosted else f"{moved}; jobs are running there",
             "description": _description(f"{waited}The {end.kind} took {duration(end.took)}.", (), hints),
             "runbook_url": runbook_url("README"),
         },
@@ -270,7 +286,7 @@ def _passes(verdict: Verdict, finding: Finding, *, early: bool, target: bool) ->
     return at_once or {finding.health, verdict.health} != {Health.FAILED}
 
 
-def _worth_telling(verdict: Verdict, finding: Finding) -> bool:
+def _reportable(verdict: Verdict, finding: Finding) -> bool:
     if finding.reaction is Reaction.NONE:
         return False
     return verdict.health is not Health.HEALTHY or finding.health is Health.HEALTHY
@@ -290,32 +306,36 @@ def _of_finding(finding: Finding, labels: Mapping[str, str], now: float) -> Aler
     )
 
 
-def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], lapses: float | None) -> Alert:
-    sentence = decision.sentence[:1].upper() + decision.sentence[1:]
+def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], expires_at: float | None) -> Alert:
     details = [f"- {block.code}: {block.sentence}" for block in decision.blocks]
     hints: tuple[str, ...] = decision.hints
     if decision.proposal:
-        details.append(_effect(decision) + (f"; it expires at {rfc3339(lapses)}" if lapses is not None else ""))
+        details.append(
+            _effect(decision) + (f" The proposal expires at {date(expires_at)}." if expires_at is not None else "")
+        )
         hints = (
             f"arc-monitor approve {decision.proposal}",
             f"arc-monitor deny {decision.proposal}",
-            "To undo it afterwards: arc-monitor undo ID, with the id that approve prints.",
+            "To undo it later, run arc-monitor undo with the ID that approve prints.",
             *hints,
         )
     leaves = {"cluster": ",".join(decision.source)} if decision.source else {}
     severity = Severity.PAGE if decision.wanted and not decision.back else Severity.TICKET
     own = {"alertname": name, "pool": decision.pool, **leaves, "severity": severity}
-    description = _description(sentence, decision.evidence, hints, details)
-    return _alert({**labels, **own}, _TITLES[name], description, decision.at)
+    title = "Failback blocked" if name == SWITCH_BLOCKED and decision.back else _TITLES[name]
+    description = _description(decision.sentence, decision.evidence, hints, details)
+    return _alert({**labels, **own}, title, description, decision.at)
 
 
 def _effect(decision: Decision) -> str:
-    opens = f"opens {', '.join(decision.target)} and " if decision.target else ""
-    scope = f", with {', '.join(decision.scope)} behind the same gate" if decision.scope else ""
-    others = "".join(f"; {line}" for line in reach(decision.loses, decision.gets, decision.cut_off))
-    if not decision.source:
-        return f"It opens {', '.join(decision.target)} until the active member keeps up again{scope}"
-    return f"It {opens}shuts {', '.join(decision.source)}{scope}{others}"
+    """Return what approving a proposal does, in whole sentences."""
+    source, target = listed(decision.source), listed(decision.target)
+    others = f" This also applies to {listed(decision.scope)} (same gate)." if decision.scope else ""
+    if not source:
+        return f"Approving opens {target} until the active cluster catches up.{others}"
+    change = f"opens {target} and closes {source}" if target else f"closes {source}"
+    side_effects = map(full_stop, reach(decision.loses, decision.gets, decision.cut_off))
+    return " ".join((f"Approving {change}.{others}", *side_effects))
 
 
 def _description(sentence: str, evidence: Sequence[Evidence], hints: Sequence[str], details: Sequence[str] = ()) -> str:

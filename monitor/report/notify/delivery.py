@@ -129,22 +129,22 @@ class Outbox:
             try:
                 await self._deliver(list(batch.values()))
             except Permanent as error:
-                self._failed("receiver refuses alerts", error)
+                self._failed("receiver rejected alerts", error)
                 self._pause(*batch)
                 continue
             except MonitorError as error:
-                self._failed("receiver not reached, trying again", error)
+                self._failed("failed to reach receiver, will retry", error)
                 if isinstance(error, Transient) and error.retry_after:
                     self._pause(_ALL)
                 return
             except Exception:  # noqa: BLE001 - the same alerts would block all later ones, without a log entry
-                _log.exception("alerts can't be delivered", receiver=self._name, alerts=len(batch))
+                _log.exception("failed to deliver alerts", receiver=self._name, alerts=len(batch))
                 self._failures += 1
             else:
                 self._delivered_at = max(update.at for update in batch.values())
                 if not self._reached:
                     self._reached = True
-                    _log.info("receiver answers again", receiver=self._name)
+                    _log.info("receiver is reachable again", receiver=self._name)
             self._pauses.pop(_ALL, None)
             for key, update in batch.items():
                 if self._pending.get(key) is update:
@@ -193,8 +193,8 @@ def judge(name: str, answer: Response, hide: str = "") -> None:
     if answer.status // 100 == 4 and answer.status not in {401, 403, 404, 408, 429}:
         said = answer.body[:4096].decode("utf-8", errors="replace")
         said = clean(said.replace(hide, "(secret)") if hide else said, _SHOWN)
-        raise Permanent(f"{name} answered {answer.status}: {said}")
-    raise Transient(f"{name} answered {answer.status}", retry_after=60.0 if answer.status == 429 else None)
+        raise Permanent(f"{name} returned HTTP {answer.status}: {said}")
+    raise Transient(f"{name} returned HTTP {answer.status}", retry_after=60.0 if answer.status == 429 else None)
 
 
 def authorization(token_file: str, basic_auth: BasicAuth | None) -> dict[str, str]:
@@ -220,9 +220,9 @@ def secret(path: str) -> str:
     try:
         text = read_promptly(read_text, path).strip()
     except OSError as error:
-        raise Transient(f"file {path} can't be read: {error.strerror}") from error
+        raise Transient(f"can't read {path}: {error.strerror}") from error
     if not re.fullmatch(r"[!-~]+", text):  # an HTTP client's error would quote an invalid header
-        raise Transient(f"file {path} contains no secret")
+        raise Transient(f"file {path} must contain a single token of printable ASCII characters")
     return text
 
 

@@ -1,6 +1,6 @@
 """Decide when an incident has become worse, so that PagerDuty pages again.
 
-PagerDuty notifies nobody of a further event with the same key, and an acknowledged incident stays silent
+PagerDuty sends no notification for a further event with the same key, and an acknowledged incident stays silent
 (https://support.pagerduty.com/main/docs/event-management). So each incident counts its escalations, and that number is
 part of the key.
 """

@@ -192,10 +192,10 @@ class Incidents:
                 elif name not in moving and state is not Service.UNKNOWN:
                     course.waiting.discard(name)
             if course.waited and not waited:
-                self._note(course, IncidentEvent.WAITS, f"new jobs of {listed(sorted(course.waited))} wait", status)
+                self._note(course, IncidentEvent.WAITS, f"{listed(sorted(course.waited))} jobs are queuing", status)
             if course.waited and not course.waiting:
                 self._note(
-                    course, IncidentEvent.EASED, f"new jobs of {listed(sorted(course.waited))} run again", status
+                    course, IncidentEvent.EASED, f"{listed(sorted(course.waited))} jobs are starting again", status
                 )
                 course.waited.clear()
                 course.eased_at = status.at
@@ -307,7 +307,7 @@ class Incidents:
             if course.ended_at is None:
                 course.ended_at = status.at
                 course.told.clear()
-                self._note(course, IncidentEvent.OVER, "no fault is left", status)
+                self._note(course, IncidentEvent.OVER, "All alerts resolved", status)
                 course.waiting.clear()
                 course.waited.clear()
             elif status.at - course.ended_at > RELAPSE and not _fenced(course, status):

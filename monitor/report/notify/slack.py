@@ -3,8 +3,8 @@
 The webhook gets one message for all that began or ended in a cycle. Its URL is a secret; it is read from its file for
 each message (https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks).
 
-The bot changes the incident's message, which notifies nobody, and tells the news in its thread; a reply that makes the
-incident more urgent is also shown in the channel (https://docs.slack.dev/reference/methods/chat.update,
+The bot edits the incident's message, which sends no notification, and posts updates in its thread. A reply that makes
+the incident more urgent is also shown in the channel (https://docs.slack.dev/reference/methods/chat.update,
 https://docs.slack.dev/reference/methods/chat.postMessage).
 """
 
@@ -44,9 +44,11 @@ _LONGEST = 4000
 _LONGEST_SUMMARY = 400
 _LONGEST_DETAILS = 2000
 _LONGEST_LINKS = 1400
-_MORE = "... and {} more; `arc-monitor status` lists them all."
+_MORE = "... and {} more. Run `arc-monitor status` for the full list."
 _COMMAND = re.compile(r"(`[^`\n]+`)")
-_WHEN = {"page": "Needs attention now", "ticket": "Can wait for working hours", "info": "For information"}
+_WHEN = {"page": "Needs attention now", "ticket": "Not urgent", "info": "For information only"}
+_RAISED = {"page": "Escalated: needs attention now", "ticket": "Raised to low urgency"}
+_LOWERED = {"ticket": "Downgraded to low urgency", "info": "Downgraded to informational"}
 _MARKS = {"page": ":rotating_light:", "ticket": ":warning:", "info": ":information_source:"}
 
 
@@ -91,7 +93,7 @@ class Slack:
             try:
                 await self._tell_as_bot(self._access.bot, updates, begun, text)
             except Permanent as error:
-                _log.warning("slack refuses the bot, using the webhook", reason=str(error))
+                _log.warning("slack rejected the bot request, falling back to the webhook", reason=str(error))
             else:
                 return
         if text:
@@ -120,14 +122,14 @@ class Slack:
             await self._call(bot, "chat.postMessage", reply)
 
     async def _changed(self, bot: SlackBot, thread: str, text: str) -> bool:
-        """Change the message of an incident; return False if Slack refuses, as after somebody has deleted it."""
+        """Change the message of an incident; return False if Slack refuses, as it does for a deleted message."""
         channel, _, ts = thread.partition("/")
         try:
             if text:
                 # Unlike a post, an edit defaults to ``parse: client``, which turns ``<url|label>`` into plain text.
                 await self._call(bot, "chat.update", {"channel": channel, "ts": ts, "text": text, "parse": "none"})
         except Permanent as error:
-            _log.info("slack does not change the incident's message, sending a new one", reason=str(error))
+            _log.info("failed to update the slack message, posting a new one", reason=str(error))
             return False
         return True
 
@@ -150,22 +152,22 @@ class Slack:
         try:
             said = _decoder.decode(answer.body)
         except msgspec.DecodeError as error:
-            raise Transient(f"slack answered {method} with no valid JSON") from error
+            raise Transient(f"slack returned invalid JSON for {method}") from error
         if said.ok:
             return said
-        refusal = f"slack answered {method}: {clean(said.error, 100)}"
+        refusal = f"slack {method} failed: {clean(said.error, 100)}"
         raise Transient(refusal) if said.error in _PASSING else Permanent(refusal)
 
     async def _tell_webhook(self, text: str) -> None:
         url = urlsplit(secret(self._access.url_file))
         if url.scheme != "https" and url.hostname not in {"127.0.0.1", "localhost"}:
-            raise Transient(f"file {self._access.url_file} contains no https URL")
+            raise Transient(f"file {self._access.url_file} does not contain an https URL")
         http = await self._http(f"{url.scheme}://{url.netloc}")
         try:
             answer = await http.request("POST", url.path, headers={}, json={"text": text})
         except MonitorError as error:
             # Errors contain the path, which is the secret here.
-            raise Transient(str(error).replace(url.path, "(its path)")) from None
+            raise Transient(str(error).replace(url.path, "(redacted)")) from None
         judge("slack", answer, hide=url.path)
 
     async def _http(self, origin: str) -> Http:
@@ -191,7 +193,7 @@ _decoder = msgspec.json.Decoder(_Answer)
 def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> list[AlertUpdate]:
     """Return the updates with one end for each incident: that of its most urgent alert, once no other one is left.
 
-    If those that are left are less urgent, that is told instead.
+    If those that are left are less urgent, the downgrade is reported instead.
 
     Args:
         updates: what has begun, changed and ended.
@@ -249,12 +251,13 @@ def _paragraph(same: Sequence[AlertUpdate], longest: int, page_url: str) -> str:
     alert, summary = first.alert, _shortened(summary_of([one.alert for one in same]), _LONGEST_SUMMARY)
     if first.over:
         page = alert.annotations.get("incident")
-        return f":white_check_mark: Over: {summary}" + (f" · <{_text(page)}|Incident>" if page else "")
+        return f":white_check_mark: Resolved: {summary}" + (f" · <{_text(page)}|Incident>" if page else "")
     line = f"{_MARKS[alert.severity] if alert.ends else ':white_check_mark:'} *{summary}*"
     if first.was is not None:
         remedy, url = _details(alert.annotations.get("remedy", ""), _LONGEST_DETAILS), alert.annotations.get(ACTION_URL)
         remedy += f"\n<{_text(url)}|{TAKE_ACTION}>" if url else ""
-        return f"{line}\n{_WHEN[alert.severity]} (before: {_WHEN[first.was].lower()}). {remedy}".rstrip()
+        change = _RAISED if LOUDNESS.index(alert.severity) > LOUDNESS.index(first.was) else _LOWERED
+        return f"{line}\n{change[alert.severity]}. {remedy}".rstrip()
     if not longest:
         return line
     details = _details(outline(alert.annotations["description"]), longest)

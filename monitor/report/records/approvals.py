@@ -31,9 +31,9 @@ def approvals(status: Status) -> list[ApprovalDoc]:
 def _question(status: Status, proposal: Proposal, pools: list[str]) -> str:
     names = listed(pools) if len(pools) <= _NAMED else name_list(pools)
     if not proposal.target:
-        return f"Stop sending jobs of {names} to {listed(proposal.source)}?"
+        return f"Stop sending {names} jobs to {listed(proposal.source)}?"
     pool = status.fleet.pools.get(proposal.pool)
     target = listed([pool.called(cluster) if pool else cluster for cluster in proposal.target])
     if proposal.code == Routine.OVERFLOW:
-        return f"Open {target} as an overflow for {names}?"
+        return f"Open {target} as overflow for {names}?"
     return f"Fail {'back' if proposal.code == FAILBACK else 'over'} {names} to {target}?"

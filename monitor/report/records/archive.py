@@ -138,7 +138,7 @@ def _added(part: Part, step_at: int, samples: Mapping[str, Sample]) -> bytes:
         rows[step_at] = rows.get(step_at, NO_SAMPLE) + sample
         part.pools[pool] = Raw(msgspec.msgpack.encode(rows))
     while len(data := _packed(part)) > LARGEST and _halve(part):
-        log.warning("history part too large; its steps are merged", pools=len(part.pools), size=len(data))
+        log.warning("history part too large, reducing its resolution", pools=len(part.pools), size=len(data))
     return data
 
 
@@ -165,5 +165,5 @@ def _unpacked(key: str, data: bytes | None, kind: type[T]) -> T | None:
     try:
         return msgspec.msgpack.decode(zlib.decompress(data), type=kind)
     except (zlib.error, ValueError) as error:
-        log.warning("history part unreadable", part=key, reason=str(error))
+        log.warning("failed to decode history part", part=key, reason=str(error))
         return None

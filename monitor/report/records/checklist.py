@@ -94,16 +94,16 @@ def _chore(code: str, items: list[tuple[str, _Item]]) -> Chore:
 
 
 def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
-    told = _told_by(incidents)
+    covered = _covered_by(incidents)
     for subject, verdict in status.assessment.verdicts.items():
         for finding in verdict.findings:
             confirmed = verdict.health is not Health.HEALTHY or finding.health is Health.HEALTHY
             if finding.subject != subject or not confirmed or finding.reaction is Reaction.NONE:
                 continue
-            if is_chore(finding.code) or (finding is verdict.finding and not {subject.name, finding.code} & told):
+            if is_chore(finding.code) or (finding is verdict.finding and not {subject.name, finding.code} & covered):
                 yield (finding.code, subject), _of_finding(status, finding)
     yield from _lost_sources(status)
-    yield from _without_findings(status, told)
+    yield from _without_findings(status, covered)
 
 
 def _lost_sources(status: Status) -> Iterator[tuple[tuple[str, Subject], _Item]]:
@@ -117,11 +117,11 @@ def _lost_sources(status: Status) -> Iterator[tuple[tuple[str, Subject], _Item]]
         verdict = status.assessment.verdicts.get(subject)
         if lost is not None and verdict is not None and verdict.health is Health.HEALTHY:
             step = f"See what is missing: `arc-monitor explain {quoted(subject.name)}`"
-            item = _Item("A source of job data can't be read", Severity.TICKET, one_line(lost.reason), step, status.at)
+            item = _Item("A job data source is unavailable", Severity.TICKET, one_line(lost.reason), step, status.at)
             yield (SOURCE_LOST, subject), item
 
 
-def _without_findings(status: Status, told: set[str]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
+def _without_findings(status: Status, covered: set[str]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
     assessment, now = status.assessment, status.at
     for cluster, checks in assessment.drift.items():
         if failing := next((check for check in checks if check.passed is False), None):
@@ -129,9 +129,9 @@ def _without_findings(status: Status, told: set[str]) -> Iterator[tuple[tuple[st
             item = _Item("The installation differs from the configuration", Severity.INFO, failing.text, step, now)
             yield (DRIFT, Subject(SubjectKind.CLUSTER, cluster)), item
     for name, takeover in status.takeovers.items():
-        if takeover.barred and takeover.outcome is not TakeoverOutcome.NONE and name not in told:
-            detail = f"If {takeover.fails} fails now: {takeover.what}."
-            item = _Item("Failover is not possible now", Severity.TICKET, detail, takeover.remedy, now)
+        if takeover.barred and takeover.outcome is not TakeoverOutcome.NONE and name not in covered:
+            detail = takeover.sentence.removesuffix(takeover.remedy).strip()
+            item = _Item("Failover is currently unavailable", Severity.TICKET, detail, takeover.remedy, now)
             yield (NO_FAILOVER, Subject(SubjectKind.POOL, name)), item
     for name, pool in status.fleet.pools.items():
         flows = [flow for member in pool.members if (flow := assessment.flows.get(member.name)) is not None]
@@ -140,23 +140,23 @@ def _without_findings(status: Status, told: set[str]) -> Iterator[tuple[tuple[st
 
 
 _NOT_COUNTED = _Item(
-    "Failed jobs are not counted",
+    "Job failures are not tracked",
     Severity.INFO,
-    "A cluster that starts jobs and fails them looks healthy.",
-    "Set listener_metrics for the clusters. Webhooks also work for a scale set that has a runner group to itself.",
+    "A cluster where jobs start but then fail would still look healthy.",
+    "Set listener_metrics for the clusters. Webhooks also work if the scale set has its own runner group.",
     0.0,
 )
 
 
-def _told_by(incidents: Iterable[JobIncident]) -> set[str]:
+def _covered_by(incidents: Iterable[JobIncident]) -> set[str]:
     """Return the names of the subjects that open incidents are about, and the codes of causes at GitHub."""
-    told: set[str] = set()
+    covered: set[str] = set()
     for incident in incidents:
-        told.update(incident.open_pools)
-        told.update(f"{pool}@{cluster}" for pool in incident.open_pools for cluster in incident.clusters)
+        covered.update(incident.open_pools)
+        covered.update(f"{pool}@{cluster}" for pool in incident.open_pools for cluster in incident.clusters)
         if incident.cause.wide:
-            told.update(incident.clusters or [incident.cause.code])
-    return told
+            covered.update(incident.clusters or [incident.cause.code])
+    return covered
 
 
 def _of_finding(status: Status, finding: Finding) -> _Item:

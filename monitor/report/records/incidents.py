@@ -180,8 +180,8 @@ class IncidentTracker:
 
 _QUIET_STEPS = {
     IncidentState.RESOLVED: "",
-    IncidentState.RECOVERING: "No action is needed. Jobs are starting in time again.",
-    IncidentState.UNKNOWN: "It is not known whether jobs start again. Run `arc-monitor status --long`",
+    IncidentState.RECOVERING: "No action needed. Jobs are starting on time again.",
+    IncidentState.UNKNOWN: "Can't tell yet whether jobs are starting again. Run `arc-monitor status --long`",
 }
 
 

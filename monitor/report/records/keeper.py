@@ -125,7 +125,7 @@ class Keeper:
             if not self._has_trends:
                 self._trends, self._has_trends = await self._read_trends(now), True
         except MonitorError as error:
-            self._failed("history not read", error, now)
+            self._failed("failed to read history", error, now)
 
     async def _read_trends(self, now: float) -> dict[str, Trend]:
         trends: dict[str, Trend] = {}
@@ -154,7 +154,7 @@ class Keeper:
                 await self._archive.add(*self._unsaved[0])
                 self._unsaved.popleft()
         except MonitorError as error:
-            self._failed("history not written", error, now)
+            self._failed("failed to write history", error, now)
 
     def _due(self, incidents: tuple[JobIncident, ...], now: float) -> bool:
         if incidents == self._saved:

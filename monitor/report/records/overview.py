@@ -89,7 +89,7 @@ def incident_doc(incident: JobIncident, waiting: Sequence[ApprovalDoc] = ()) -> 
             stranded=impact.stranded,
         ),
         code=cause.code,
-        cause_title=cause.title or "No cause was found",
+        cause_title=cause.title or "Cause unknown",
         cause=cause.sentence,
         runbook_url=_runbook(cause.code),
         next_step=incident.next_step,
@@ -104,23 +104,24 @@ def incident_title(incident: JobIncident) -> str:
     where = f" in {_some(incident.clusters)}" if incident.clusters else ""
     ongoing = incident.state is IncidentState.ONGOING
     if incident.cause.code == JOBS_FAIL:
-        return f"Jobs of {pools} {'are failing' if ongoing else 'failed'}{where}"
+        return f"{pools} jobs {'are failing' if ongoing else 'failed'}{where}"
     if not impact.delayed or (ongoing and not impact.queued):
-        return f"Jobs of {pools} {'cannot' if ongoing else 'could not'} start{where}"
+        return f"{pools} jobs can't start{where}" if ongoing else f"{pools} jobs couldn't start{where}"
     jobs = impact.queued if ongoing else impact.delayed
     state = "delayed" if not ongoing else "stranded" if impact.stranded == jobs else "queued"
-    whose = count(jobs, f"{pools} job") if len(incident.pools) == 1 else f"{count(jobs, 'job')} of {pools}"
-    return f"At least {whose} {state}{where}"
+    if len(incident.pools) == 1:
+        return f"At least {count(jobs, f'{pools} job')} {state}{where}"
+    return f"At least {count(jobs, 'job')} {state}{where} ({pools})"
 
 
 def impact_sentence(impact: Impact) -> str:
     """Return what an incident did to jobs."""
     lost = f" {count(impact.lost, 'job')} lost." if impact.lost else ""
     if not impact.delayed:
-        return f"No queued job was seen.{lost}"
+        return f"No queued jobs were seen.{lost}"
     minutes = count(round(impact.job_seconds / 60), "job-minute")
     return (
-        f"At least {count(impact.delayed, 'job')} delayed, longest wait {span(impact.longest_wait)}, {minutes}.{lost}"
+        f"At least {count(impact.delayed, 'job')} delayed by up to {span(impact.longest_wait)} ({minutes} total).{lost}"
     )
 
 

@@ -1,0 +1,83 @@
+"""Display names for API and stored values. A value without one, such as a newer daemon's, is shown as it is."""
+
+import re
+
+from monitor.decide import wording as decisions
+from monitor.model.switch import IncidentEvent, SwitchKind
+
+_HEALTH = {"failed": "unhealthy", "blind": "unknown"}
+_GATES = {"shut": "closed", "partial": "partly open"}
+_ROLES = {"fenced": "disabled", "shed": "catching up", "never": "not a target"}
+_OUTCOMES = {"done": "complete", "incomplete": "unverified", "rolled-back": "rolled back"}
+_DECISIONS = {"none": "no action", "hold": "on hold", "propose": "proposed", "switch": "switching"}
+_MODES = {"auto": "automatic failover", "propose": "failover needs approval", "observe": "monitoring only"}
+_SERVE = {"one": "active/standby", "all": "active/active"}
+_EVENTS: dict[str, str] = {
+    "adopted": "monitoring started",
+    "gate given up": "gate enforcement stopped",
+    "gate opened again": "gate reopened",
+    "fence given up": "gate enforcement stopped",
+    "fence re-imposed": "gate closed again",
+    "fence lifted": "re-enabled",
+    "continued": "automation resumed",
+    "rescue begun": "re-run started",
+    "rescue ended": "re-run finished",
+    "withdrawn": "request cancelled",
+    "decided none": "no action needed",
+    "decided alert": "alert raised",
+    "decided hold": "switch on hold",
+    "decided propose": "switch proposed",
+    "decided switch": "switch triggered",
+    IncidentEvent.BEGAN: "incident opened",
+    IncidentEvent.CHANGED: "incident updated",
+    IncidentEvent.WAITS: "jobs queuing",
+    IncidentEvent.EASED: "jobs running again",
+    IncidentEvent.OVER: "incident resolved",
+}
+_SWITCH_KINDS = frozenset(SwitchKind)
+_VERDICT_EVENT = re.compile(r"(?:member )?(.+) (healthy|degraded|failed|blind)")
+
+
+def health_name(health: str) -> str:
+    """Return the display name of a ``Health``'s word."""
+    return _HEALTH.get(health, health)
+
+
+def gate_name(state: str) -> str:
+    """Return the display name of a ``GateState``."""
+    return _GATES.get(state, state)
+
+
+def role_name(role: str) -> str:
+    """Return the display name of a member's role."""
+    return _ROLES.get(role, role)
+
+
+def kind_name(kind: str) -> str:
+    """Return the display name of a ``SwitchKind``, in lower case."""
+    return decisions.kind_name(kind).lower()
+
+
+def outcome_name(outcome: str) -> str:
+    """Return the display name of a switch's ``Outcome``."""
+    return _OUTCOMES.get(outcome, outcome)
+
+
+def decision_name(kind: str) -> str:
+    """Return the display name of a ``DecisionKind``'s word."""
+    return _DECISIONS.get(kind, kind)
+
+
+def policy_name(mode: str, serve: str) -> str:
+    """Return a pool's ``mode`` and ``serve`` in words: ``automatic failover, active/standby``."""
+    return f"{_MODES.get(mode, mode)}, {_SERVE.get(serve, serve)}"
+
+
+def event_name(what: str) -> str:
+    """Return the display name of a history entry's ``what``."""
+    if verdict := _VERDICT_EVENT.fullmatch(what):
+        return f"{verdict[1]} {health_name(verdict[2])}"
+    kind, _, outcome = what.partition(" ")
+    if kind in _SWITCH_KINDS:
+        return f"{kind_name(kind)} {outcome_name(outcome)}".rstrip()
+    return _EVENTS.get(what, what)
