@@ -1,6 +1,6 @@
-"""Determine the cause of a session conflict from the installed scale sets, then from earlier readings.
+"""Determine the cause of a session conflict from the installed scale sets, then from earlier observations.
 
-GitHub allows one session per scale set and answers 409 to every other listener. The causes are checked in this order:
+GitHub allows one session per scale set and returns 409 to every other listener. The causes are checked in this order:
 the same scale set in two places, a second listener in the same cluster, the same conflict in all clusters at once. What
 remains is a session left behind by a listener that was killed, or an installation in a cluster that is not watched.
 """
@@ -36,7 +36,7 @@ def same_id(view: View, member: MemberView) -> tuple[Holder, ...]:
     return tuple(holder for holder in holders if holder.identity != mine and not _is(holder, member))
 
 
-def standing(view: View, holder: Holder) -> tuple[bool, float, str]:
+def precedence(view: View, holder: Holder) -> tuple[bool, float, str]:
     """Return a sort key: expected members first, then older scale sets, so that all findings blame the same one."""
     members = view.by_cluster.get(holder.cluster, ())
     serves = any(member.expected and member.scale_set == holder.scale_set for member in members)
@@ -56,7 +56,7 @@ def names_for(view: View, holder: Holder) -> dict[str, str]:
     return names
 
 
-def several(member: MemberView, others: tuple[Holder, ...]) -> str:
+def describe_installations(member: MemberView, others: tuple[Holder, ...]) -> str:
     """Return the member's own scale set and the others as text, shortened if there are many."""
     own = member.scale_set
     mine = (Holder(member.member.cluster, own, identity(own)).text,) if own else ()
@@ -73,7 +73,7 @@ def _is(holder: Holder, member: MemberView) -> bool:
     )
 
 
-def watched(view: View, holder: Holder) -> bool:
+def is_member(view: View, holder: Holder) -> bool:
     """Return whether a scale set is that of a member."""
     return any(_is(holder, member) for member in view.by_cluster.get(holder.cluster, ()))
 
@@ -99,7 +99,7 @@ def losing_session(view: View, holder: Holder) -> tuple[Evidence, ...]:
 
 
 def _losing_listener(view: View, holder: Holder) -> ListenerMemory | None:
-    """Return a scale set's listener if it has session conflicts or restarts again and again; else None."""
+    """Return a scale set's listener if it has session conflicts or keeps restarting; else None."""
     one = holder.scale_set
     memories = view.clusters[holder.cluster].memory.listeners
     names = listener_names(one.name, one.namespace, one.runner_group, one.config_url)
@@ -115,7 +115,7 @@ def _restarts(view: View, holder: Holder, listener: ListenerMemory) -> bool:
 
 
 def loses(member: MemberView) -> bool:
-    """Return whether the member's listener is losing the session, or restarts for a reason that is not known yet."""
+    """Return whether the member's listener is losing the session, or restarts for an unknown reason."""
     listener = member.listener
     if listener is None:
         return False
@@ -186,8 +186,8 @@ def _keeps_losing(view: View, holder: Holder) -> bool:
     listener = _losing_listener(view, holder)
     if listener is None:
         return False
-    died_of_conflict = bool(listener.exits) and listener.exits[-1].cause is ExitCause.CONFLICT
-    return listener.conflict_since is not None or not died_of_conflict
+    exited_on_conflict = bool(listener.exits) and listener.exits[-1].cause is ExitCause.CONFLICT
+    return listener.conflict_since is not None or not exited_on_conflict
 
 
 def unexplained_conflict_since(view: View, member: MemberView) -> float | None:

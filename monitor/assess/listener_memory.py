@@ -75,7 +75,7 @@ def _fold_listener(
     seen_at: float,
     absent: Period | None,
 ) -> ListenerMemory:
-    """Return one listener's memory with a new reading at ``at`` added; ``pods`` are sorted newest first."""
+    """Return one listener's memory with a new observation at ``at`` added; ``pods`` are sorted newest first."""
     starts = {start.key: start.at for start in before.starts}
     # One Event reports both a pod's first start and its newest restart in place; the pod itself counts the restarts.
     for event in sorted(events, key=lambda event: -event.at):
@@ -139,7 +139,7 @@ def _add_starts(
 def _settled_at(
     before: ListenerMemory, exits: Iterable[ListenerExit], pod: ListenerPod | None, at: float, thresholds: Thresholds
 ) -> float:
-    """Return when the listener had a session again after its last conflict: its log says so, or it ran for so long."""
+    """Return when the listener had a session again after its last conflict: its log shows it, or it ran long enough."""
     conflict = next((exit_info for exit_info in exits if exit_info.cause is ExitCause.CONFLICT), None)
     if conflict is not None and pod is not None and pod.runs and pod.has_session and conflict.at < at:
         return at if before.settled_at <= conflict.at else before.settled_at

@@ -84,7 +84,7 @@ def judged(view: View, member: MemberView) -> RunnerVersion | None:
         return RunnerVersion(scale_set.runner_image, version, None, needed)
     ends = observation.runner_version_ends if observation else {}
     end = ends.get(version)
-    # The date is estimated only after GitHub was asked and had no answer.
+    # The date is estimated only after a request to GitHub returned none.
     if end is None and version in ends:
         end = estimated_end(version)
     return RunnerVersion(scale_set.runner_image, version, end)

@@ -1,4 +1,4 @@
-"""Rules about gates that can't work or are not as desired."""
+"""Rules about gates that are misconfigured or differ from the desired state."""
 
 from collections.abc import Iterator
 
@@ -122,7 +122,7 @@ def _gate_not_as_desired(view: View) -> Iterator[Finding]:
 
 
 def _reports_surplus(member: MemberView) -> bool:
-    """Return whether this rule reports gates that should be shut; in active/standby pools ``BothOpen`` does."""
+    """Return whether this rule reports gates that should be closed; in active/standby pools ``BothOpen`` does."""
     return member.pool.policy.serve is Serve.ALL
 
 
@@ -138,7 +138,7 @@ def _differs(view: View, member: MemberView, *, wanted: GateState) -> Finding:
         impact = (
             f"New {pool} jobs are going to {listed([one.member.cluster for one in opened])}, which can't run them. "
         )
-    elif alone and member.pool.last_resort is not None:  # a variable that names no member is unknown, not shut
+    elif alone and member.pool.last_resort is not None:  # a variable that names no member is unknown, not closed
         alone, impact = False, f"New {pool} jobs are going to {member.pool.hosted}. "
     partly = member.gate is GateState.PARTIAL and wanted is GateState.OPEN
     why = (
@@ -203,13 +203,13 @@ def _both_open(view: View) -> Iterator[Finding]:
         if sum(member.member.cluster not in overflow for member in opened) < 2:
             continue
         names = listed([member.member.cluster for member in opened])
-        meant = wanted[0] if len(wanted) == 1 else "one cluster"
+        expected_active = wanted[0] if len(wanted) == 1 else "one cluster"
         surplus = [member.member.cluster for member in opened if member.member.cluster not in (*wanted, *overflow)] or [
             names
         ]
         sentence = (
-            f"Pool {pool} is open in {names}, but only {meant} should be active. This is safe, but GitHub decides "
-            "which cluster gets each job."
+            f"Pool {pool} is open in {names}, but only {expected_active} should be active. This is safe, but GitHub "
+            "decides which cluster gets each job."
         )
         evidence = tuple(
             member.github_fact(f"the gate for {member.name} is {_STATES[member.gate]}") for member in opened
@@ -251,7 +251,7 @@ _INSPECT_FENCE = (
     "To put it back in service:",
 )
 
-SHUT_WITHIN = 120.0
+FENCE_GRACE = 120.0
 """Seconds after the fence in which GitHub may still assign new jobs to the member."""
 
 NEW_FOR = 900.0
@@ -291,7 +291,7 @@ def _signs_of_serving(member: MemberView, fence: Fence) -> tuple[Evidence, ...]:
     # Earlier jobs stay assigned for up to 24 h and start once the member is repaired, so a start alone
     # proves nothing. Only webhooks show when a job was created.
     created = _newest_created(member)
-    if created - fence.since > SHUT_WITHIN and member.at - created <= NEW_FOR:
+    if created - fence.since > FENCE_GRACE and member.at - created <= NEW_FOR:
         text = f"it started a job that was created {span(created - fence.since)} after it was disabled"
         facts.append(member.github_fact(text, created))
     return tuple(facts)

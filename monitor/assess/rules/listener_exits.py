@@ -1,4 +1,4 @@
-"""Rules about listeners that exit again and again."""
+"""Rules about listeners that keep exiting."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,7 +13,7 @@ from monitor.model.kubernetes import LOGIN_REFUSED, ExitCause, ListenerExit
 from monitor.model.text import count, span
 from monitor.model.verdict import Finding, Health, Reaction, Severity, SubjectKind, Trait
 
-_NAMED = frozenset({ExitCause.CONFLICT, ExitCause.NOT_FOUND}) | LOGIN_REFUSED
+_HAS_OWN_RULE = frozenset({ExitCause.CONFLICT, ExitCause.NOT_FOUND}) | LOGIN_REFUSED
 
 _PATCHED = re.compile(r'Patch "https://(\[[\w:.]+\]|[\w.-]+)')
 
@@ -116,14 +116,14 @@ _CAUSES: Mapping[ExitCause, tuple[str, tuple[str, ...]]] = {
 
 
 def _listener_crash_loop(view: View) -> Iterator[Finding]:
-    """Report that a listener restarts again and again for a reason that no other rule covers."""
+    """Report that a listener is crash-looping for a reason that no other rule covers."""
     for member in view.members:
         listener = member.listener
         if listener is None or not listener.looping or listener.conflicted or member.orphans:
             continue
         exit_info = listener.best_exit
         cause = exit_info.cause if exit_info else ExitCause.OTHER
-        if cause in _NAMED or duplicates(view, member) or same_id(view, member):
+        if cause in _HAS_OWN_RULE or duplicates(view, member) or same_id(view, member):
             continue
         if loses(member) and unwatched_double(view, member):
             continue
@@ -205,7 +205,7 @@ LISTENER_CRASH_LOOP = Rule(
 )
 
 
-FEWEST_RESTARTS = 3
+MIN_RESTARTS = 3
 """Fewest restarts that are reported."""
 
 REGULAR = 0.2
@@ -236,7 +236,7 @@ class RestartPattern:
     def regular(self) -> bool:
         """Return whether all gaps are about equal."""
         # The oldest gap may have begun before the cause of the restarts did.
-        judged = self.gaps[1:] if len(self.gaps) > FEWEST_RESTARTS else self.gaps
+        judged = self.gaps[1:] if len(self.gaps) > MIN_RESTARTS else self.gaps
         return all(abs(gap - self.median_gap) <= REGULAR * self.median_gap for gap in judged)
 
     @property
@@ -256,7 +256,7 @@ def restart_pattern(listener: ListenerView) -> RestartPattern | None:
         if later - earlier <= least:
             break
         gaps.insert(0, later - earlier)
-    if len(gaps) < FEWEST_RESTARTS or listener.at - starts[-1] > 2 * max(gaps):
+    if len(gaps) < MIN_RESTARTS or listener.at - starts[-1] > 2 * max(gaps):
         return None
     return RestartPattern(tuple(gaps), starts[-1] - sum(gaps))
 

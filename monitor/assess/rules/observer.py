@@ -39,21 +39,21 @@ def _timing_evidence(view: View) -> tuple[Evidence, ...]:
 def _connectivity_evidence(view: View) -> tuple[Evidence, ...]:
     """Return evidence that the daemon is cut off: no cluster responds, or GitHub and a cluster are unreachable."""
     polled = [view.clusters[name] for name in view.clusters if name in view.snapshot.clusters]
-    unseen = [cluster for cluster in polled if cluster.signal.answer is not Answer.OK]
+    failing = [cluster for cluster in polled if cluster.signal.answer is not Answer.OK]
     connections = [view.github[name] for name in view.github if name in view.snapshot.github]
     cut_off = bool(connections) and all(one.signal.answer is Answer.UNREACHABLE for one in connections)
     clusters = tuple(
         Evidence(one.at, Path.KUBERNETES, f"cluster {one.name}: {one.signal.detail or one.signal.answer.value}")
-        for one in unseen
+        for one in failing
     )
     github = tuple(
         Evidence(one.signal.at, Path.GITHUB, f"GitHub {one.name}: {one.signal.detail or one.signal.answer.value}")
         for one in connections
     )
-    if len(polled) > 1 and len(unseen) == len(polled):
+    if len(polled) > 1 and len(failing) == len(polled):
         whole = Evidence(view.now, Path.OBSERVER, f"requests to all {len(polled)} clusters are failing")
         return (whole, *clusters)
-    if cut_off and any(one.signal.answer is Answer.UNREACHABLE for one in unseen):
+    if cut_off and any(one.signal.answer is Answer.UNREACHABLE for one in failing):
         whole = Evidence(view.now, Path.OBSERVER, "GitHub and at least one cluster are unreachable")
         return (whole, *github, *clusters)
     return ()

@@ -14,17 +14,17 @@ def _jobs_unroutable(view: View) -> Iterator[Finding]:
         return
     for pool, members in view.pools.items():
         for member in members:
-            seen = member.github.observation if member.github else None
-            jobs = seen.unroutable.get(member.member.scale_set) if seen else None
+            observation = member.github.observation if member.github else None
+            jobs = observation.unroutable.get(member.member.scale_set) if observation else None
             if jobs is None or jobs.oldest_at is None or view.now - jobs.oldest_at < view.thresholds.queue_age:
                 continue
-            asked = " or ".join(f"[{', '.join(labels)}]" for labels in jobs.contested)
+            requested = " or ".join(f"[{', '.join(labels)}]" for labels in jobs.contested)
             age = span(view.now - jobs.oldest_at)
             queued = f"{count(jobs.count, 'job')} for {pool} can't start (longest queue time {age})"
             yield JOBS_UNROUTABLE.finding(
                 pool,
-                f"{queued}. No monitored scale set has all the labels in runs-on: {asked}.",
-                (member.github_fact(f"queued jobs have runs-on: {asked}"),),
+                f"{queued}. No monitored scale set has all the labels in runs-on: {requested}.",
+                (member.github_fact(f"queued jobs have runs-on: {requested}"),),
                 health=Health.DEGRADED,
                 names={"label": member.member.scale_set} | ({"job": jobs.urls[0]} if jobs.urls else {}),
                 since=jobs.oldest_at,

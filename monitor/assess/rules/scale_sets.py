@@ -281,9 +281,9 @@ def _idle_runners(member: MemberView, own: ScaleSet, lasted: float) -> int:
     they never start, and the rollout that corrects the image waits for them.
     """
     sets = member.runner_sets or ()
-    hanging = sum(one.pending for one in sets) if lasted > member.thresholds.pending_after else 0
+    stuck = sum(one.pending for one in sets) if lasted > member.thresholds.pending_after else 0
     all_busy = (busy_runners(member) or 0) >= sum(one.running + one.pending for one in sets)
-    return 0 if all_busy else max(own.min_runners, hanging)
+    return 0 if all_busy else max(own.min_runners, stuck)
 
 
 def _outlook(member: MemberView, period: Period, idle: int) -> str:

@@ -5,19 +5,19 @@ from collections.abc import Iterator, Sequence
 
 from monitor.assess.conflict import (
     SHOWN,
+    describe_installations,
     duplicates,
     holder_loses,
+    is_member,
     left_open,
     loses,
     losing_session,
     names_for,
+    precedence,
     same_id,
     served_without_session,
-    several,
-    standing,
     unexplained_conflict_since,
     unwatched_double,
-    watched,
 )
 from monitor.assess.listener_memory import exit_evidence, restarts
 from monitor.assess.matching import Holder, group_of, identity, in_order
@@ -39,21 +39,21 @@ def _duplicate_scale_set(view: View) -> Iterator[Finding]:
     for member in view.members:
         others, own = duplicates(view, member), member.scale_set
         if own is not None and not others and loses(member):
-            yield from _unwatched(view, member)
+            yield from _unmonitored_duplicate(view, member)
         if not others or own is None:
             continue
         mine = Holder(member.member.cluster, own, identity(own))
         losing = tuple(other for other in others if holder_loses(view, other))
         if loses(member):
-            yield _loser(view, member, mine, others)
+            yield _without_session(view, member, mine, others)
         elif not losing:
-            yield _no_loser_yet(view, member, mine, others)
-        elif not any(watched(view, other) for other in losing):
-            yield _keeper(view, member, mine, others, losing)
+            yield _before_any_conflict(view, member, mine, others)
+        elif not any(is_member(view, other) for other in losing):
+            yield _holding_session(view, member, mine, others, losing)
 
 
 def _inventory(member: MemberView, others: tuple[Holder, ...]) -> Evidence:
-    return member.cluster_fact(f"installations of the same scale set: {several(member, others)}")
+    return member.cluster_fact(f"installations of the same scale set: {describe_installations(member, others)}")
 
 
 def _installed_twice(member: MemberView, others: tuple[Holder, ...]) -> str:
@@ -71,7 +71,7 @@ def _no_session(member: MemberView) -> str:
 _ONE_SESSION = "GitHub allows only one session per scale set. This is a misconfiguration, not an outage."
 
 
-def _loser(view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...]) -> Finding:
+def _without_session(view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...]) -> Finding:
     """Return the finding for a member whose listener can't get the session."""
     listener = member.listener
     facts: tuple[Evidence, ...] = (_inventory(member, others),)
@@ -88,7 +88,7 @@ def _loser(view: View, member: MemberView, mine: Holder, others: tuple[Holder, .
     )
 
 
-def _unwatched(view: View, member: MemberView) -> Iterator[Finding]:
+def _unmonitored_duplicate(view: View, member: MemberView) -> Iterator[Finding]:
     """Yield the finding about a second installation in an unmonitored cluster, if GitHub shows one."""
     listener, double = member.listener, unwatched_double(view, member)
     if listener is None or double is None or member.orphans or same_id(view, member):
@@ -107,24 +107,24 @@ def _unwatched(view: View, member: MemberView) -> Iterator[Finding]:
     )
 
 
-def _no_loser_yet(view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...]) -> Finding:
+def _before_any_conflict(view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...]) -> Finding:
     """Return the finding for a duplicate while no listener has been seen to fail."""
     sentence = (
         f"{_installed_twice(member, others)} GitHub allows only one session per scale set, so only one listener can "
         "connect. Any other will keep crashing with 409 Conflict."
     )
-    stays, goes = _holder_first(view, (mine, others[0]))
+    kept, removed = _holder_first(view, (mine, others[0]))
     return DUPLICATE_SCALE_SET.finding(
         member.name,
         sentence,
         (_inventory(member, others),),
         health=Health.HEALTHY,
-        names=member.names | _names_of_both(view, goes, stays),
-        hints=_duplicate_hints(goes, stays),
+        names=member.names | _names_of_both(view, removed, kept),
+        hints=_duplicate_hints(removed, kept),
     )
 
 
-def _keeper(
+def _holding_session(
     view: View, member: MemberView, mine: Holder, others: tuple[Holder, ...], losing: tuple[Holder, ...]
 ) -> Finding:
     """Return the finding for a member that holds the session, while a duplicate outside any pool can't get it."""
@@ -142,9 +142,9 @@ def _keeper(
     )
 
 
-def _duplicate_hints(goes: Holder, stays: Holder) -> tuple[str, ...]:
+def _duplicate_hints(removed: Holder, kept: Holder) -> tuple[str, ...]:
     """Return the fix, without the pointer to ``setup`` if both are in one cluster: ``setup`` refuses that layout."""
-    return tuple(hint for hint in DUPLICATE_SCALE_SET.hints if goes.cluster != stays.cluster or hint not in _SETUP)
+    return tuple(hint for hint in DUPLICATE_SCALE_SET.hints if removed.cluster != kept.cluster or hint not in _SETUP)
 
 
 def _holder_first(view: View, holders: Sequence[Holder]) -> list[Holder]:
@@ -154,15 +154,15 @@ def _holder_first(view: View, holders: Sequence[Holder]) -> list[Holder]:
         key=lambda one: (
             holder_loses(view, one),
             listening_since(view.clusters[one.cluster].observation, one.scale_set),
-            standing(view, one),
+            precedence(view, one),
         ),
     )
 
 
 def duplicate_repair(view: View, holders: Sequence[Holder]) -> tuple[str, ...]:
     """Return the steps of ``DuplicateScaleSet`` for these installations, whether or not one is a member."""
-    stays, *_, goes = _holder_first(view, holders)
-    return filled(_duplicate_hints(goes, stays), _names_of_both(view, goes, stays))
+    kept, *_, removed = _holder_first(view, holders)
+    return filled(_duplicate_hints(removed, kept), _names_of_both(view, removed, kept))
 
 
 def shared_id_repair(view: View, holders: Sequence[Holder]) -> tuple[str, ...]:
@@ -171,23 +171,23 @@ def shared_id_repair(view: View, holders: Sequence[Holder]) -> tuple[str, ...]:
 
 
 def _names_of_wrong_id(view: View, holders: Sequence[Holder]) -> dict[str, str]:
-    return names_for(view, max(holders, key=lambda one: standing(view, one)))
+    return names_for(view, max(holders, key=lambda one: precedence(view, one)))
 
 
-def _names_of_both(view: View, goes: Holder, stays: Holder) -> dict[str, str]:
+def _names_of_both(view: View, removed: Holder, kept: Holder) -> dict[str, str]:
     """Return the names for hints: of the installation to remove, and with prefix ``other_`` of the one that stays."""
-    one, names = goes.scale_set, names_for(view, goes)
+    one, names = removed.scale_set, names_for(view, removed)
     uninstall = ["helm", "--kube-context", names["context"], "-n", one.namespace, "uninstall", one.release]
     if not one.release:
         uninstall = ["kubectl", "--context", names["context"], "-n", one.namespace, "delete", "autoscalingrunnerset"]
         uninstall += [one.name, "--wait=false"]
-    other = {f"other_{name}": value for name, value in names_for(view, stays).items()}
+    other = {f"other_{name}": value for name, value in names_for(view, kept).items()}
     return {
         **names,
         **other,
-        "cluster": goes.cluster,
+        "cluster": removed.cluster,
         "uninstall": shlex.join(uninstall),
-        "other_cluster": stays.cluster,
+        "other_cluster": kept.cluster,
     }
 
 
@@ -276,7 +276,7 @@ def _shared_scale_set_id(view: View) -> Iterator[Finding]:
             f"{where}, but a different name or runner group. One of the two has the wrong ID."
         )
         facts: tuple[Evidence, ...] = (
-            member.cluster_fact(f"installations with the same ID: {several(member, others)}"),
+            member.cluster_fact(f"installations with the same ID: {describe_installations(member, others)}"),
         )
         if losing and listener is not None:
             facts += (restarts(member, listener),)
