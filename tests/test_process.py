@@ -1,4 +1,4 @@
-"""The process around the daemon: when it ends, and when it begins anew."""
+"""When the daemon's process exits and when it restarts."""
 
 import asyncio
 import os

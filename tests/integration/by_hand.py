@@ -1,4 +1,4 @@
-"""The same scene for a person: it prints the commands to watch it with, and breaks things as you type.
+"""Run the integration setup interactively: print the commands to monitor it, and inject faults on request.
 
 ``PYTHONPATH=tests .venv/bin/python -m integration.by_hand``; docs/development/simulator.md walks through it.
 """

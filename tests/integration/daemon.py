@@ -167,7 +167,7 @@ class Daemon:
             AssertionError: it has ended.
         """
         if self._process is None or self._process.poll() is not None:
-            raise AssertionError(f"the daemon has ended\n{self.told()}")
+            raise AssertionError(f"the daemon has ended\n{self.diagnostics()}")
         connection = http.client.HTTPConnection(self.address, timeout=5)
         try:
             connection.request("GET", "/api/v1/status")
@@ -199,9 +199,9 @@ class Daemon:
             if status is not None and (found := condition(status)):
                 return found
             time.sleep(0.2)
-        raise AssertionError(f"after {seconds:.0f}s still not: {what}\n{self.told()}")
+        raise AssertionError(f"after {seconds:.0f}s still not: {what}\n{self.diagnostics()}")
 
-    def told(self) -> str:
+    def diagnostics(self) -> str:
         """What it said last, and the end of its log."""
         lines = self.log.read_text("utf-8", errors="replace").splitlines()[-30:] if self.log.exists() else []
         return "\n".join([*(summary(self._last) if self._last else ()), "--- the end of its log", *lines])

@@ -1,4 +1,4 @@
-"""Listeners that really run: the process is the container, what it prints is the pod's log, its end is the pod's end.
+"""Real listener processes: each stands for a container, with its output as the pod's log and its exit as the pod's.
 
 The program is the stand-in of ``tests/sim/client/listener``, GitHub's own client and loop, or any other that takes the
 same configuration file, such as ARC's ``ghalistener``.

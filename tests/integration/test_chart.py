@@ -1,4 +1,4 @@
-"""The chart, installed by Helm at a real API server, and the daemon run from what lies there."""
+"""Install the chart with Helm on a real API server, and run the daemon from the resulting objects."""
 
 import base64
 import http.client

@@ -81,7 +81,7 @@ def test_rights_to_a_store_in_kubernetes_are_asked_for_and_not_used(
         assert plane.request("GET", path)["items"] == []
 
 
-def test_a_first_look_names_a_scale_set_that_is_installed_twice(stage: Scene, tmp_path: Path) -> None:
+def test_first_check_reports_a_duplicate_scale_set(stage: Scene, tmp_path: Path) -> None:
     """Without a configuration, in an empty folder."""
     merged: dict[str, Any] = {"apiVersion": "v1", "kind": "Config", "clusters": [], "users": [], "contexts": []}
     for name, region in stage.regions.items():

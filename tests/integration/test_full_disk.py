@@ -92,8 +92,8 @@ class Stage:
         assert self.site.daemon is not None
         self.disk.free(self.site.daemon.pid)
 
-    def told(self) -> StatusDocument:
-        """Wait until status, metrics, health and readiness all tell of it; the status that does."""
+    def reported_unwritable(self) -> StatusDocument:
+        """Wait until status, metrics, health and readiness all report it; return that status."""
         status = self.site.until(lambda found: found if "StoreUnwritable" in codes(found) else None, TIMEOUT)
         (sentence,) = [one.sentence for one in status.observer.verdict.findings if one.code == "StoreUnwritable"]
         assert str(self.store) in sentence
@@ -148,7 +148,7 @@ def test_full_before_a_switch_nothing_is_begun_until_there_is_room(stage: Stage)
     stage.start()
     before = stage.history()
     stage.fill()
-    stage.told()
+    stage.reported_unwritable()
     with stage.served.fault("region_dark", cluster=HOME):
         stage.site.until(held_by_the_store, TIMEOUT)
         assert not stage.site.later().running
@@ -175,7 +175,7 @@ def test_full_in_the_middle_of_a_switch_it_waits_and_goes_on(stage: Stage, *, en
         assert asked.code == Exit.NO_ANSWER
         poll(lambda: held.hits, stage.site.diagnostics)
         stage.fill()
-    status = stage.told()
+    status = stage.reported_unwritable()
     # The target was opened; that it was can't be written down, and so the source stays open.
     assert stage.served.serving() == {HOME, AWAY}
     assert HOME not in stage.writes
@@ -194,19 +194,19 @@ def test_full_in_the_middle_of_a_switch_it_waits_and_goes_on(stage: Stage, *, en
     assert stage.site.stop() == 0
 
 
-def test_full_it_starts_again_and_watches_and_a_person_is_told_in_one_line(stage: Stage) -> None:
+def test_restart_on_a_full_disk_keeps_monitoring_and_commands_fail_in_one_line(stage: Stage) -> None:
     if isinstance(stage.disk, Limit):
         pytest.skip("a limit is one process's own: a command and a new daemon would find room")
     stage.start()
     before = stage.history()
     stage.fill()
-    stage.told()
+    stage.reported_unwritable()
     asked = stage.site.run("switchover", "linux", "--to", AWAY, "--reason", "upgrade", "--yes")
     assert asked.code == Exit.ERROR
     assert "the disk is full" in asked.line
     assert stage.site.stop() == 0
     stage.site.start()
-    stage.told()
+    stage.reported_unwritable()
     stage.free()
     stage.ended_once(before=before)
     assert stage.writes == []

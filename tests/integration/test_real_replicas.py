@@ -1,4 +1,4 @@
-"""Two daemons as processes of their own lose their leader in the middle of a switch, in every way a machine knows.
+"""Two daemon processes lose their leader during a switch, in several ways.
 
 Their state is at a real API server, GitHub is simulated and served over HTTP; what is held against them is the log of
 requests that changed something there.

@@ -1,4 +1,4 @@
-"""The rights that are shipped for watched clusters: with all of them everything is read, and each of them is needed."""
+"""The shipped RBAC rules for monitored clusters are sufficient, and each one is necessary."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""A wire of TCP on the loopback interface that can be cut: what runs through it is carried as it is."""
+"""A loopback TCP proxy that forwards data unchanged and can be cut."""
 
 import asyncio
 import threading

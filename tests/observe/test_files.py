@@ -61,15 +61,15 @@ def test_a_file_that_is_too_long_is_refused(tmp_path: Path, monkeypatch: pytest.
 def test_a_file_whose_disk_gives_no_answer_fails_alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A named pipe that no program writes to hangs its readers as a dead network drive does."""
     monkeypatch.setattr(files, "READ_TIMEOUT", 0.01)
-    dead, well = tmp_path / "dead", tmp_path / "well"
+    dead, healthy = tmp_path / "dead", tmp_path / "well"
     os.mkfifo(dead)
-    well.write_text("ghp_1")
+    healthy.write_text("ghp_1")
     for _ in range(2):
         with pytest.raises(Unauthorised, match=r"dead can't be read: the disk did not respond within"):
             TokenFile(str(dead))._file.value()
     assert "the disk did not respond" in KillSwitch(str(dead))(), "a switch that can't be looked for is on"
     monkeypatch.setattr(files, "READ_TIMEOUT", 60.0)
-    assert TokenFile(str(well))._file.value() == "ghp_1"
+    assert TokenFile(str(healthy))._file.value() == "ghp_1"
 
 
 def test_a_token_outlives_its_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

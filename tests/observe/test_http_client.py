@@ -29,8 +29,13 @@ SECRET = "ghp_planted0secret"
 
 async def echo(request: Request) -> Response:
     body = await request.body()
-    told = {"url": str(request.url), "method": request.method, "headers": dict(request.headers), "body": body.decode()}
-    return JSONResponse(told)
+    echoed = {
+        "url": str(request.url),
+        "method": request.method,
+        "headers": dict(request.headers),
+        "body": body.decode(),
+    }
+    return JSONResponse(echoed)
 
 
 def redirect(to: str, status: int = 301) -> Route:
@@ -73,10 +78,10 @@ async def test_an_answer_leaves_nothing_to_the_garbage_collector() -> None:
 
 async def test_paths_go_below_the_base_url() -> None:
     answer = await client().request("GET", "/orgs/acme", params={"page": 2, "q": "a b"}, headers={"x-one": "1"})
-    told = json.loads(answer.body)
-    assert told["url"] == "http://ghes.test/api/v3/orgs/acme?page=2&q=a+b"
-    assert told["headers"]["x-one"] == "1"
-    assert told["headers"]["user-agent"].startswith("arc-monitor/")
+    echoed = json.loads(answer.body)
+    assert echoed["url"] == "http://ghes.test/api/v3/orgs/acme?page=2&q=a+b"
+    assert echoed["headers"]["x-one"] == "1"
+    assert echoed["headers"]["user-agent"].startswith("arc-monitor/")
     assert answer.status == 200
     assert answer.headers["content-type"] == "application/json"
 
@@ -101,16 +106,20 @@ async def test_another_origin_is_never_asked(url: str) -> None:
 
 async def test_a_redirect_within_the_origin_is_followed() -> None:
     answer = await client(redirect("/api/v3/new?x=1")).request("GET", "/old", headers={"authorization": "Bearer a"})
-    told = json.loads(answer.body)
-    assert told["url"].endswith("/api/v3/new?x=1")
-    assert told["headers"]["authorization"] == "Bearer a"
+    echoed = json.loads(answer.body)
+    assert echoed["url"].endswith("/api/v3/new?x=1")
+    assert echoed["headers"]["authorization"] == "Bearer a"
 
 
 @pytest.mark.parametrize("status", [307, 308])
 async def test_a_redirected_write_is_repeated_as_it_is(status: int) -> None:
     answer = await client(redirect("/api/v3/new", status)).request("PUT", "/old", json={"value": "arc-us"})
-    told = json.loads(answer.body)
-    assert (told["method"], told["url"], told["body"]) == ("PUT", "http://ghes.test/api/v3/new", '{"value":"arc-us"}')
+    echoed = json.loads(answer.body)
+    assert (echoed["method"], echoed["url"], echoed["body"]) == (
+        "PUT",
+        "http://ghes.test/api/v3/new",
+        '{"value":"arc-us"}',
+    )
 
 
 @pytest.mark.parametrize(
@@ -357,7 +366,7 @@ async def test_a_proxy_without_a_scheme_speaks_http(monkeypatch: pytest.MonkeyPa
             assert (await http.request("GET", "/")).body == b"proxy"
 
 
-def test_a_proxy_of_another_kind_is_refused_in_words(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unsupported_proxy_scheme_gives_a_clear_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ALL_PROXY", f"socks5://user:{SECRET}@127.0.0.1:1080")
     with pytest.raises(Permanent, match="sets a socks5 proxy") as caught:
         HttpClient("https://github.test", timeout=1)

@@ -14,7 +14,7 @@ def test_the_kill_switch_is_on_while_the_file_exists(tmp_path: Path) -> None:
     assert switch().endswith("STOP exists")
 
 
-def test_what_can_not_be_looked_for_counts_as_there(tmp_path: Path) -> None:
+def test_kill_switch_that_cannot_be_checked_counts_as_set(tmp_path: Path) -> None:
     (tmp_path / "STOP").mkdir()
     assert "can't be checked" in KillSwitch(str(tmp_path / "STOP"))()
 

@@ -1,4 +1,4 @@
-"""Dead name servers hold up only those who ask for a new name."""
+"""Unresponsive name servers only delay lookups of new names."""
 
 import asyncio
 import socket

@@ -1,4 +1,4 @@
-"""GitHub's clock: what its ``Date`` headers say of ours, and its timestamps by ours."""
+"""Estimating clock skew from GitHub's ``Date`` headers, and converting its timestamps."""
 
 from datetime import UTC, datetime
 from email.utils import formatdate
@@ -19,7 +19,7 @@ def learn(time: ServerTime, clock: TestClock, skew: float, took: float = 0.1) ->
 
 
 @pytest.mark.parametrize("skew", [0.0, 0.9, -2.3, 3600.0])
-def test_a_few_answers_tell_the_skew_to_a_fraction_of_a_second(skew: float) -> None:
+def test_few_responses_give_the_skew_to_a_fraction_of_a_second(skew: float) -> None:
     clock = TestClock()
     time = ServerTime(clock)
     assert time.skew is None
@@ -41,8 +41,8 @@ def test_a_clock_that_was_set_is_believed_at_once() -> None:
 
 @pytest.mark.parametrize(("skew", "by"), [(None, 0), (0.4, 0), (-0.4, 0), (2.6, 3), (-60.1, -60)])
 def test_a_timestamp_keeps_its_whole_seconds_by_our_clock(skew: float | None, by: int) -> None:
-    told = int(START)
-    assert by_our_clock(datetime.fromtimestamp(told, UTC), skew) == told + by
+    reported = int(START)
+    assert by_our_clock(datetime.fromtimestamp(reported, UTC), skew) == reported + by
 
 
 def test_setting_our_clock_changes_the_skew_at_once() -> None:

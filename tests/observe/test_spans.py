@@ -1,4 +1,4 @@
-"""Traces: what they tell, that they reach a collector, and that they cost nothing where nobody takes them."""
+"""Traces: their content, their export to a collector, and no overhead when tracing is off."""
 
 import subprocess
 import sys
@@ -106,12 +106,12 @@ def test_spans_reach_a_collector_over_otlp() -> None:
     ((path, request),) = Handler.taken
     assert path == "/v1/traces"
     (resource,) = request.resource_spans
-    told = {one.key: one.value.string_value for one in resource.resource.attributes}
-    assert told["service.name"] == "arc-monitor"
+    exported = {one.key: one.value.string_value for one in resource.resource.attributes}
+    assert exported["service.name"] == "arc-monitor"
     assert {one.name for one in resource.scope_spans[0].spans} == {"cycle", "github request"}
 
 
-def test_a_span_that_fails_says_so_and_the_log_forgets_its_id(taken: InMemorySpanExporter) -> None:
+def test_failed_span_is_marked_and_its_id_leaves_the_log_context(taken: InMemorySpanExporter) -> None:
     def fail() -> None:
         with scope("poll", "poll", "x#1"):
             assert get_contextvars() == {"poll": "x#1"}
@@ -148,12 +148,12 @@ def test_the_environment_names_the_service(monkeypatch: pytest.MonkeyPatch) -> N
     with by.span("cycle", {}):
         pass
     by.close()
-    told = exporter.get_finished_spans()[0].resource.attributes
-    assert (told["service.name"], told["deployment.environment.name"]) == ("ours", "test")
-    assert "service.version" in told
+    exported = exporter.get_finished_spans()[0].resource.attributes
+    assert (exported["service.name"], exported["deployment.environment.name"]) == ("ours", "test")
+    assert "service.version" in exported
 
 
-def test_the_environment_says_how_many_are_sent(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_environment_sets_the_sampling_rate(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("OTEL_TRACES_SAMPLER", "always_off")
     exporter = InMemorySpanExporter()
     by = OpenTelemetry(TracingSettings("http://127.0.0.1:1"), exporter)

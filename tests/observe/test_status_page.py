@@ -58,9 +58,11 @@ class Page:
 
 def summary(states: Mapping[str, str] | None = None, incidents: object = ()) -> dict[str, object]:
     """A summary as the page gives it, with the component that is no component."""
-    told = {"Actions": "operational", "API Requests": "operational", "Pages": "operational"} | dict(states or {})
+    statuses = {"Actions": "operational", "API Requests": "operational", "Pages": "operational"} | dict(states or {})
     known = {"Actions": "br0l2tvcx85d", "API Requests": "brv1bkgrwx7q", "Pages": "vg70hn9s2tyj"}
-    components = [{"id": known[name], "name": name, "status": state, "group_id": None} for name, state in told.items()]
+    components = [
+        {"id": known[name], "name": name, "status": state, "group_id": None} for name, state in statuses.items()
+    ]
     components.append({"id": "0l2p9nhqnxpd", "name": "Visit www.githubstatus.com for more information", "status": "x"})
     return {"page": {}, "status": {"indicator": "none"}, "components": components, "incidents": incidents}
 
@@ -70,7 +72,7 @@ def probe(page: Page, *components: str) -> StatusPageProbe:
     return StatusPageProbe(access, HttpClient(access.url, timeout=5, app=page), StillClock())
 
 
-async def test_a_well_github_is_ok() -> None:
+async def test_healthy_github_is_ok() -> None:
     looks: StatusProbe = probe(Page(summary({"Pages": "major_outage"})))
     seen = await looks.poll()
     assert (seen.at, seen.signal.path, seen.signal.answer) == (NOW, Path.STATUS, Answer.OK)
@@ -86,7 +88,7 @@ async def test_components_go_by_id_or_name(components: tuple[str, ...]) -> None:
 
 
 @pytest.mark.parametrize("state", ServiceStatus)
-async def test_a_page_that_was_read_is_ok_whatever_it_says(state: ServiceStatus) -> None:
+async def test_readable_page_is_ok_whatever_the_status(state: ServiceStatus) -> None:
     seen = await probe(Page(summary({"Actions": state.value}))).poll()
     assert seen.signal.answer is Answer.OK
     assert seen.components["Actions"] is state
@@ -143,7 +145,7 @@ async def test_a_word_that_is_not_known_loses_us_nothing_else() -> None:
     assert seen.components == {"API Requests": ServiceStatus.MAJOR_OUTAGE}
 
 
-async def test_a_word_that_is_not_known_is_no_proof_that_all_is_well() -> None:
+async def test_unrecognised_status_does_not_count_as_operational() -> None:
     seen = await probe(Page(summary({"Actions": "on fire"}))).poll()
     assert (seen.signal.answer, seen.signal.cause) == (Answer.UNKNOWN, UnknownCause.UNREADABLE)
     assert seen.components == {"API Requests": ServiceStatus.OPERATIONAL}
@@ -194,7 +196,7 @@ async def test_no_answer_breaks_it(body: object) -> None:
     assert seen.signal.detail.isprintable()
 
 
-async def test_a_page_out_of_reach_says_nothing_about_github() -> None:
+async def test_unreachable_page_leaves_github_unknown() -> None:
     page = Page(summary())
     looks = probe(page)
     await looks.poll()

@@ -1,4 +1,4 @@
-"""What a workflow takes when somebody runs it by hand, read from its file."""
+"""Reading the ``workflow_dispatch`` inputs from a workflow file."""
 
 import pytest
 

@@ -26,14 +26,14 @@ def management(kubeconfig: Path, token: str) -> Iterator[ManagementApi]:
             url = urlsplit(self.path)
             body = self.rfile.read(int(self.headers.get("content-length", 0)))
             with turn:
-                told = api.answer(
+                payload = api.answer(
                     self.command, url.path, dict(parse_qsl(url.query)), body, self.headers.get("accept", "")
                 )
-            self.send_response(told.status)
+            self.send_response(payload.status)
             self.send_header("content-type", "application/json")
-            self.send_header("content-length", str(len(told.body)))
+            self.send_header("content-length", str(len(payload.body)))
             self.end_headers()
-            self.wfile.write(told.body)
+            self.wfile.write(payload.body)
 
         def do_GET(self) -> None:
             self._answer()

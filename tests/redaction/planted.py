@@ -1,4 +1,4 @@
-"""Secrets of every kind that the daemon is given, planted so that a scan can tell each by name."""
+"""Secrets of every kind, planted so that a scan can identify each one."""
 
 import base64
 import datetime as dt

@@ -1,4 +1,4 @@
-"""Whoever is told of alerts and of traces, on loopback: takes everything and keeps what was said."""
+"""A loopback receiver for alerts and traces that records every request."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,4 +1,4 @@
-"""No secret is told anywhere: a story with every kind of secret planted, and a look through everything that it left."""
+"""No secret leaks: run a failover with every kind of secret planted, then search all output."""
 
 import asyncio
 import base64
@@ -71,7 +71,7 @@ def surfaces(planted: Planted, tmp_path_factory: pytest.TempPathFactory) -> Iter
         found: Surfaces = {}
         for form, to in (("json", AWAY), ("console", HOME)):
             site.document["log"] = {"format": form, "level": "debug"}
-            tell(planted, served, site)
+            exercise(planted, served, site)
             remember(site, form)
             # Who can't be reached is complained of in the log; who can be is sent a message.
             announce(planted, site, form, NOWHERE if form == "json" else received.url)
@@ -126,7 +126,7 @@ def announce(planted: Planted, site: Site, form: str, url: str) -> None:
     }
 
 
-def tell(planted: Planted, served: Served, site: Site) -> None:
+def exercise(planted: Planted, served: Served, site: Site) -> None:
     """Sign in at GitHub by an App in one run and by a token in the other."""
     connection = site.document["github"]["acme"]
     if site.document["log"]["format"] == "json":
@@ -153,8 +153,8 @@ def story(served: Served, site: Site, planted: Planted) -> None:
     """Everything well, then refused, repeated to our face, failing, and a failover."""
     site.until(everything_read, LONG)
     secret = planted.known.get("github token", "ghs_planted0123456789")
-    told = json.dumps({"message": f"Bad credentials: {secret}, and {planted.known[f'{HOME} token']} too"})
-    with served.rule("runner-groups", 403, body=told):
+    payload = json.dumps({"message": f"Bad credentials: {secret}, and {planted.known[f'{HOME} token']} too"})
+    with served.rule("runner-groups", 403, body=payload):
         site.later(3)
     with served.rule("runners", 500, body=f"<html>{secret}</html>", kind="text/html"):
         site.later(3)
@@ -193,13 +193,13 @@ def switch(site: Site, planted: Planted, to: str) -> Surfaces:
     [number] = set(re.findall(r"\bs-\d+-\w+", begun.out + begun.err))
     site.until(lambda status: [one for one in status.switches if one.id == number and one.outcome], LONG)
     page = site.folder / "report.html"
-    told = arc_monitor("report", number, "--config", str(site.config))
+    payload = arc_monitor("report", number, "--config", str(site.config))
     arc_monitor("report", number, "--format", "html", "--file", str(page), "--config", str(site.config))
-    assert told.code == 0, told.err
-    assert "redacted" in told.out
+    assert payload.code == 0, payload.err
+    assert "redacted" in payload.out
     return {
         "failover": f"{begun.out}\n{begun.err}".encode(),
-        "report": told.out.encode(),
+        "report": payload.out.encode(),
         "report, as a page": page.read_bytes(),
     }
 
@@ -207,11 +207,11 @@ def switch(site: Site, planted: Planted, to: str) -> Surfaces:
 def commands(site: Site) -> Surfaces:
     """What commands print."""
     # So wide that no secret is folded in two.
-    told = {
+    payload = {
         " ".join(command): arc_monitor(*command, env={"COLUMNS": "5000", "ARC_MONITOR_CONFIG": str(site.config)})
         for command in COMMANDS
     }
-    return {name: f"{said.out}\n{said.err}".encode() for name, said in told.items()}
+    return {name: f"{printed.out}\n{printed.err}".encode() for name, printed in payload.items()}
 
 
 def left_behind(site: Site) -> Surfaces:
@@ -248,12 +248,12 @@ def reprs(site: Site) -> Surfaces:
 
 
 def test_no_output_contains_a_secret(planted: Planted, surfaces: Surfaces) -> None:
-    told = {name: sorted(planted.found_in(content)) for name, content in surfaces.items()}
+    payload = {name: sorted(planted.found_in(content)) for name, content in surfaces.items()}
     # PagerDuty wants its key in the message: it has to be found there, and nowhere else.
-    assert {name: found for name, found in told.items() if found} == {"pagerduty": ["console pagerduty key"]}
+    assert {name: found for name, found in payload.items() if found} == {"pagerduty": ["console pagerduty key"]}
 
 
-def test_what_was_looked_through_is_what_there_is(planted: Planted, surfaces: Surfaces) -> None:
+def test_search_covers_all_output(planted: Planted, surfaces: Surfaces) -> None:
     """An empty log, or a story that did not happen, would hold no secret either."""
     wanted = ("daemon.log", "state.db", "recording.db", "recording, read", "settings", "endpoints", "console: report")
     assert len(surfaces["json: /metrics"]) > 100
@@ -278,11 +278,11 @@ def test_the_scan_reads_what_is_packed(surfaces: Surfaces) -> None:
 def test_the_search_finds_a_printed_secret(tmp_path: Path, shape: str) -> None:
     planted = Planted(tmp_path)
     secret = planted.text("one", "pl/nted+")
-    told: dict[str, Any] = {
+    payload: dict[str, Any] = {
         "plain": secret,
         "quoted": httpx.QueryParams({"x": secret}),
         "base64": base64.b64encode(secret.encode()).decode(),
         "inside base64": base64.b64encode(f"user:{secret}\n".encode()).decode(),
     }
-    assert planted.found_in(f"before {told[shape]} after".encode()) == {"one"}
+    assert planted.found_in(f"before {payload[shape]} after".encode()) == {"one"}
     assert planted.found_in(b"before after") == set()

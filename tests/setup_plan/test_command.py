@@ -116,7 +116,7 @@ async def test_bad_option_is_explained(open_site, options, error, text):
         await site.setup(*options)
 
 
-async def test_without_a_login_the_error_says_how_to_get_one(open_site, monkeypatch):
+async def test_missing_login_error_explains_how_to_log_in(open_site, monkeypatch):
     site = await open_site()
     monkeypatch.setenv("PATH", str(site.plan))
     with pytest.raises(Permanent, match=r"gh auth login --hostname github\.example --scopes admin:org"):

@@ -1,4 +1,4 @@
-"""Changes of several ConfigMaps: whole or not at all, whoever dies wherever and however many write at once."""
+"""Changes to several ConfigMaps are atomic, despite crashes and concurrent writers."""
 
 import asyncio
 import json
@@ -119,7 +119,7 @@ async def test_a_commit_whose_answer_was_lost_happens_once() -> None:
     assert [one.at for one in await store.history()] == [2.0, 1.0]
 
 
-async def test_a_store_that_can_not_be_reached_says_so() -> None:
+async def test_unreachable_store_is_reported() -> None:
     api = ManagementApi(MANAGEMENT.namespace)
     door = ManagementDoor(api)
     store = management_store(api, FakeClock(), door)

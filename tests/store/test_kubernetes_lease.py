@@ -1,4 +1,4 @@
-"""A lease that runs out: who may believe what, and when, while clocks, networks and processes do as they like."""
+"""Lease expiry under clock skew, network failures and paused processes."""
 
 import json
 
@@ -81,7 +81,7 @@ async def test_a_dead_holder_s_lease_is_free_after_its_whole_time(scene: Scene) 
     assert scene.clock.now() - died == LASTS
 
 
-async def test_another_s_time_counts_from_when_we_saw_it_change(scene: Scene) -> None:
+async def test_other_holders_lease_runs_from_its_last_observed_change(scene: Scene) -> None:
     await scene.a.acquire()
     scene.clock.advance(50.0)
     assert not await scene.b.acquire()
@@ -91,7 +91,7 @@ async def test_another_s_time_counts_from_when_we_saw_it_change(scene: Scene) ->
     assert await scene.b.acquire()
 
 
-async def test_what_the_lease_says_of_times_counts_for_nothing(scene: Scene) -> None:
+async def test_timestamps_in_the_lease_are_ignored(scene: Scene) -> None:
     await scene.a.acquire()
     scene.api.objects[PLACE]["spec"]["renewTime"] = "1999-01-01T00:00:00.000000Z"
     assert not await scene.b.acquire()
@@ -202,13 +202,13 @@ async def test_what_others_wrote_on_the_lease_stays(scene: Scene) -> None:
     assert metadata.items() > {key: theirs[key] for key in ("annotations", "ownerReferences")}.items()
 
 
-async def test_a_namespace_that_is_not_there_is_said() -> None:
+async def test_missing_namespace_is_reported() -> None:
     lease = management_lease(ManagementApi(), FakeClock().now, "a")
     with pytest.raises(Permanent, match="namespace arc-monitor does not exist"):
         await lease.acquire()
 
 
-async def test_a_missing_right_is_said_and_is_no_no() -> None:
+async def test_missing_permission_raises_instead_of_returning_false() -> None:
     class Forbidden(ManagementDoor):
         async def send(self, *_args: object, **_named: object) -> KubeAnswer:
             return KubeAnswer(403, b"{}")

@@ -1,4 +1,4 @@
-"""What a store of ConfigMaps does besides what every store does: it fits, it asks little, it needs few rights."""
+"""Properties specific to the ConfigMap store: size limits, request counts and permissions."""
 
 import dataclasses
 import json
@@ -167,9 +167,7 @@ async def test_a_switch_that_does_not_fit_is_refused_whole(store: KubernetesStor
     await store.begin(intent(), [state()])
 
 
-async def test_a_status_that_does_not_fit_is_not_kept_and_that_is_said(
-    store: KubernetesStore, clock: FakeClock
-) -> None:
+async def test_oversized_status_is_dropped_and_reported(store: KubernetesStore, clock: FakeClock) -> None:
     await store.publish(b"small", 1.0)
     clock.advance(5.0)
     await store.publish(_noise(LIMIT).encode(), 2.0)
@@ -265,7 +263,7 @@ async def test_a_clock_that_was_set_back_makes_no_reading_last(api: ManagementAp
         (302, Permanent, "redirected"),
     ],
 )
-async def test_what_the_api_server_refuses_is_said(status: int, kind: type[Exception], words: str) -> None:
+async def test_api_server_errors_are_reported(status: int, kind: type[Exception], words: str) -> None:
     class Refusing(ManagementDoor):
         async def send(self, *_args: object, **_named: object) -> KubeAnswer:
             return KubeAnswer(status, b"{}")
@@ -275,7 +273,7 @@ async def test_what_the_api_server_refuses_is_said(status: int, kind: type[Excep
         await store.pools()
 
 
-async def test_a_namespace_that_is_not_there_is_said() -> None:
+async def test_missing_namespace_is_reported() -> None:
     store = management_store(ManagementApi(), FakeClock())
     with pytest.raises(Permanent, match="namespace arc-monitor does not exist"):
         await store.save_pool(state(), expected_epoch=None)

@@ -105,7 +105,7 @@ VERSION_1 = {
 
 
 @pytest.mark.parametrize("cause", ExitCause)
-def test_version_1_can_read_every_cause_of_death(cause: ExitCause) -> None:
+def test_version_1_can_read_every_exit_cause(cause: ExitCause) -> None:
     """It refuses a frame with a value that it does not know, and skips fields that it does not know."""
     status, pod = (
         samples.well(T),

@@ -60,7 +60,7 @@ def test_a_verb_of_a_newer_version_is_read_as_unknown_so_that_it_can_be_refused(
     assert decode(Request, newer) == dataclasses.replace(request(), verb=Verb.UNKNOWN)
 
 
-def test_any_other_word_of_a_newer_version_is_said_to_be_one() -> None:
+def test_other_unknown_value_is_attributed_to_a_newer_version() -> None:
     newer = encode(request()).replace('"new"', '"postponed"')
     with pytest.raises(Permanent, match="the store holds a Request that can't be read"):
         decode(Request, newer)

@@ -429,7 +429,7 @@ async def test_only_so_many_ended_switches_are_kept_and_every_running_one() -> N
     assert 1000 <= len(left) <= 1002
 
 
-async def test_a_closed_store_says_so(handles: Handles) -> None:
+async def test_closed_store_raises(handles: Handles) -> None:
     await handles.daemon.close()
     await handles.daemon.close()
     with pytest.raises(Permanent, match="is closed"):

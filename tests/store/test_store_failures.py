@@ -1,4 +1,4 @@
-"""When the disk, another process or the kernel is against us: the old state or the new one, and one clear line."""
+"""Disk errors, locks and crashes leave either the old or the new state, and give a one-line error."""
 
 import shutil
 import sqlite3
@@ -123,7 +123,7 @@ async def test_a_write_that_was_torn_on_the_disk_is_as_if_it_never_was(tmp_path:
 
 
 @pytest.mark.anyio
-async def test_a_full_database_is_said_and_nothing_is_half_written(store: SqliteStore) -> None:
+async def test_full_database_is_reported_and_nothing_is_half_written(store: SqliteStore) -> None:
     running = intent()
     await store.begin(running, [state()])
     pages = await store._read(lambda sql: sql.execute("PRAGMA page_count").fetchone()[0])
@@ -140,16 +140,16 @@ async def test_a_full_database_is_said_and_nothing_is_half_written(store: Sqlite
     assert await store.running() == (running, big)
 
 
-def test_a_full_disk_is_said_and_what_was_written_stays(tmp_path: Path) -> None:
+def test_full_disk_is_reported_and_earlier_writes_are_kept(tmp_path: Path) -> None:
     command = [sys.executable, "-c", SMALL_DISK, str(tmp_path / "state.db")]
     ran = subprocess.run(command, check=True, capture_output=True, text=True)
-    said, kept = ran.stdout.splitlines()
-    assert "state.db: the disk" in said
+    message, kept = ran.stdout.splitlines()
+    assert "state.db: the disk" in message
     assert kept == "(1.0, b'small')"
 
 
 @pytest.mark.anyio
-async def test_a_locked_store_is_said(tmp_path: Path, store: SqliteStore) -> None:
+async def test_locked_store_is_reported(tmp_path: Path, store: SqliteStore) -> None:
     await _execute(store, "PRAGMA busy_timeout = 0")
     other = sqlite3.connect(tmp_path / "state.db", isolation_level=None)
     other.execute("BEGIN IMMEDIATE")
@@ -181,14 +181,14 @@ async def test_a_store_that_may_not_be_written_can_still_be_read(store: SqliteSt
         (None, Permanent, "unexpected words"),
     ],
 )
-def test_an_error_says_what_the_caller_should_do(code: int | None, kind: type[MonitorError], words: str) -> None:
+def test_sqlite_error_maps_to_transient_or_permanent(code: int | None, kind: type[MonitorError], words: str) -> None:
     error = sqlite3.OperationalError("unexpected words")
     if code is not None:
         error.sqlite_errorcode = code
         error.sqlite_errorname = "SQLITE_NAME"
-    told = error_of(error, "state.db")
-    assert type(told) is kind
-    assert str(told).startswith(f"store state.db: {words}")
+    converted = error_of(error, "state.db")
+    assert type(converted) is kind
+    assert str(converted).startswith(f"store state.db: {words}")
 
 
 def test_a_store_that_must_exist_is_not_made(tmp_path: Path) -> None:
@@ -197,7 +197,7 @@ def test_a_store_that_must_exist_is_not_made(tmp_path: Path) -> None:
     assert not list(tmp_path.iterdir())
 
 
-def test_a_folder_that_can_t_be_made_is_said(tmp_path: Path) -> None:
+def test_folder_that_cannot_be_created_is_reported(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(Permanent, match=r"its folder can't be created .*set store\.sqlite"):
         SqliteStore.open(str(tmp_path / "file" / "state.db"), FakeClock())

@@ -1,4 +1,4 @@
-"""The lock that says who may act: one holder, whatever becomes of it."""
+"""The leader lock has one holder at a time, even if that process crashes."""
 
 import math
 import os

@@ -7,7 +7,7 @@ from typing import Any
 Json = dict[str, Any]
 
 
-def told(at: float) -> str:
+def timestamp(at: float) -> str:
     """An instant as GitHub writes it."""
     return datetime.fromtimestamp(int(at), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
@@ -20,8 +20,8 @@ def job(number: int, status: str, created: float, **more: object) -> Json:
         "run_attempt": 1,
         "status": status,
         "conclusion": None,
-        "created_at": told(created),
-        "started_at": told(created),
+        "created_at": timestamp(created),
+        "started_at": timestamp(created),
         "completed_at": None,
         "html_url": f"https://github.com/acme/web/job/{number}",
         "labels": ["arc-linux"],
@@ -36,7 +36,7 @@ def job(number: int, status: str, created: float, **more: object) -> Json:
 
 def started(number: int, created: float, at: float, group: int = 2, **more: object) -> Json:
     """A job that runs in a runner group."""
-    return job(number, "in_progress", created, started_at=told(at), runner_id=91, runner_group_id=group,
+    return job(number, "in_progress", created, started_at=timestamp(at), runner_id=91, runner_group_id=group,
                runner_group_name=f"g{group}", **more)  # fmt: skip
 
 

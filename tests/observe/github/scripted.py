@@ -1,4 +1,4 @@
-"""A tiny scripted GitHub, spoken to in process, and a clock that moves only when told."""
+"""A small in-process scripted GitHub, and a manually advanced clock."""
 
 import asyncio
 import hashlib
@@ -157,7 +157,7 @@ def paged(key: str, items: list[dict[str, object]], *, linked: bool = True, tota
 
 def group(number: int, name: str, visibility: str = "selected", **more: object) -> dict[str, object]:
     """A runner group as REST tells it."""
-    told: dict[str, object] = {
+    payload: dict[str, object] = {
         "id": number,
         "name": name,
         "visibility": visibility,
@@ -169,11 +169,11 @@ def group(number: int, name: str, visibility: str = "selected", **more: object) 
         "selected_workflows": [],
         "workflow_restrictions_read_only": False,
     }
-    return told | more
+    return payload | more
 
 
-def groups(*told: dict[str, object]) -> dict[str, object]:
-    return {"total_count": len(told), "runner_groups": list(told)}
+def groups(*payload: dict[str, object]) -> dict[str, object]:
+    return {"total_count": len(payload), "runner_groups": list(payload)}
 
 
 def repositories(*numbers: int) -> list[dict[str, object]]:

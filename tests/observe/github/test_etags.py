@@ -1,4 +1,4 @@
-"""Answers are kept by ETag, and outlive an App's token where GitHub makes its ETags as others found it to."""
+"""ETag caching, including across App token renewals."""
 
 import hashlib
 import json

@@ -1,4 +1,4 @@
-"""What is made of ``workflow_job`` webhooks, whatever order they come in and however many are missing."""
+"""Handling of ``workflow_job`` webhooks, including reordered and missing deliveries."""
 
 import itertools
 import json
@@ -35,7 +35,7 @@ class Feed:
         self.jobs = WorkflowJobs(GitHubAccess("main", GitHubUrl.parse(url), token_env="T"), LABELS, self.clock)
         self.numbers: Iterator[int] = itertools.count(1)
 
-    def tell(self, action: str, about: Json, repository: str = "acme/web", **more: object) -> Taken:
+    def deliver(self, action: str, about: Json, repository: str = "acme/web", **more: object) -> Taken:
         return self.jobs.take(f"d-{next(self.numbers)}", delivery(action, about, repository, **more))
 
     @property
@@ -61,9 +61,9 @@ def heard(clock: TestClock, *bodies: bytes, sentinels: tuple[str, ...] = ()) -> 
 
 def test_a_job_waits_until_a_runner_takes_it() -> None:
     seen = Feed()
-    assert seen.tell("queued", job(1, "queued", START)) is Taken.NEW
+    assert seen.deliver("queued", job(1, "queued", START)) is Taken.NEW
     assert seen.waiting == [1]
-    assert seen.tell("in_progress", started(1, START, START + 3)) is Taken.NEW
+    assert seen.deliver("in_progress", started(1, START, START + 3)) is Taken.NEW
     assert seen.waiting == []
     assert seen.jobs.taken_up(1)
 
@@ -78,7 +78,7 @@ def test_the_end_is_the_same_whatever_the_order(order: tuple[str, ...]) -> None:
         "completed": started(1, START, START + 5) | {"status": "completed", "conclusion": "success"},
     }
     for action in order:
-        seen.tell(action, bodies[action])
+        seen.deliver(action, bodies[action])
     assert seen.waiting == []
     assert seen.jobs.value({2: "eu"}).starts == {"eu": int(START) + 5}
     assert not seen.jobs.repositories()
@@ -90,7 +90,7 @@ def test_jobs_are_counted_by_how_long_they_waited_and_how_they_ended() -> None:
         times = {"created_at": "2027-01-15T07:59:40Z", "started_at": "2027-01-15T08:00:05Z"}
         times["completed_at"] = "2027-01-15T08:00:17Z"
         for _ in range(2):
-            seen.tell("completed", started(number, START, START + 5) | times | {"conclusion": conclusion})
+            seen.deliver("completed", started(number, START, START + 5) | times | {"conclusion": conclusion})
     assert seen.jobs.value({2: "eu"}).ended == {
         "eu": JobCounts(started=4, succeeded=1, failed=2, failed_seconds=24.0, waits=(0, 0, 4)),
     }
@@ -98,8 +98,8 @@ def test_jobs_are_counted_by_how_long_they_waited_and_how_they_ended() -> None:
 
 def test_a_cancelled_job_started_nowhere() -> None:
     seen = Feed()
-    seen.tell("queued", job(1, "queued", START))
-    seen.tell("completed", job(1, "completed", START, conclusion="cancelled", runner_id=0, runner_group_id=0))
+    seen.deliver("queued", job(1, "queued", START))
+    seen.deliver("completed", job(1, "completed", START, conclusion="cancelled", runner_id=0, runner_group_id=0))
     assert (seen.waiting, seen.jobs.value({}).starts) == ([], {})
 
 
@@ -165,30 +165,30 @@ async def test_a_job_of_a_repository_that_no_group_lets_in_waits_for_no_runner()
 
 def test_an_unknown_webhook_action_is_accepted_and_changes_nothing() -> None:
     seen = Feed()
-    assert seen.tell("reticulated", job(1, "queued", START)) is Taken.NEW
+    assert seen.deliver("reticulated", job(1, "queued", START)) is Taken.NEW
     assert (seen.waiting, seen.jobs.value({}).deliveries) == ([], 1)
 
 
 def test_jobs_that_may_go_to_no_watched_scale_set_are_dropped_once_its_labels_are_known() -> None:
     seen = Feed()
     for number, labels in enumerate((["ARC-Linux"], ["linux", "x64"], ["ubuntu-latest"]), 1):
-        seen.tell("queued", job(number, "queued", START, labels=labels))
+        seen.deliver("queued", job(number, "queued", START, labels=labels))
     assert seen.waiting == [1, 2, 3]
     seen.jobs.watch(JobRouting([("arc-linux", "linux", frozenset({"linux", "x64"}))]))
     assert seen.waiting == [1, 2]
-    seen.tell("queued", job(4, "queued", START, labels=["arc-big"]))
+    seen.deliver("queued", job(4, "queued", START, labels=["arc-big"]))
     assert seen.waiting == [1, 2]
 
 
 # Which group served it
 
 
-def test_the_newest_start_of_each_group_is_told_by_the_groups_present_name() -> None:
+def test_newest_start_is_reported_under_the_current_group_name() -> None:
     seen = Feed()
     seen.clock.at += 100
-    seen.tell("in_progress", started(1, START, START + 9, group=2))
-    seen.tell("in_progress", started(2, START, START + 5, group=2))
-    seen.tell("in_progress", started(3, START, START + 7, group=3))
+    seen.deliver("in_progress", started(1, START, START + 9, group=2))
+    seen.deliver("in_progress", started(2, START, START + 5, group=2))
+    seen.deliver("in_progress", started(3, START, START + 7, group=3))
     assert seen.jobs.value({2: "renamed"}).starts == {"renamed": int(START) + 9, "g3": int(START) + 7}
 
 
@@ -196,15 +196,15 @@ def test_the_newest_job_that_started_in_a_group_may_have_started_before_an_older
     seen = Feed()
     seen.clock.at += 100
     seen.jobs.learn((), None, frozenset({"acme/canary"}))
-    seen.tell("in_progress", started(1, START + 3, START + 5))
-    seen.tell("in_progress", started(2, START + 1, START + 9))
-    seen.tell("in_progress", started(3, START + 20, START + 21), repository="acme/Canary")
+    seen.deliver("in_progress", started(1, START + 3, START + 5))
+    seen.deliver("in_progress", started(2, START + 1, START + 9))
+    seen.deliver("in_progress", started(3, START + 20, START + 21), repository="acme/Canary")
     assert seen.jobs.value({2: "eu"}).created == {"eu": int(START) + 3}
 
 
 def test_a_job_start_is_never_later_than_its_webhook() -> None:
     seen = Feed()
-    seen.tell("in_progress", started(1, START, START + 500))
+    seen.deliver("in_progress", started(1, START, START + 500))
     assert seen.jobs.value({2: "eu"}).starts == {"eu": START}
 
 
@@ -228,7 +228,7 @@ def test_a_job_start_is_never_later_than_its_webhook() -> None:
 )
 def test_only_what_belongs_to_the_connection_is_taken(url: str, repository: str, more: Json, *, ours: bool) -> None:
     seen = Feed(url)
-    taken = seen.tell("queued", job(1, "queued", START), repository, **more)
+    taken = seen.deliver("queued", job(1, "queued", START), repository, **more)
     assert (taken is Taken.NEW, seen.waiting) == (ours, [1] if ours else [])
 
 
@@ -293,8 +293,8 @@ def test_memory_is_bounded_and_the_oldest_jobs_stay(monkeypatch: pytest.MonkeyPa
         monkeypatch.setattr(webhook_jobs, name, 3)
     seen = Feed()
     for number in range(10):
-        seen.tell("queued", job(number, "queued", START - number))
-        seen.tell("in_progress", started(100 + number, START, START, group=number + 1))
+        seen.deliver("queued", job(number, "queued", START - number))
+        seen.deliver("in_progress", started(100 + number, START, START, group=number + 1))
     assert seen.waiting == [0, 1, 9]
     assert len(seen.jobs.value({}).starts) == 3
     assert [seen.jobs.taken_up(100 + number) for number in (0, 9)] == [False, True]
@@ -302,9 +302,9 @@ def test_memory_is_bounded_and_the_oldest_jobs_stay(monkeypatch: pytest.MonkeyPa
 
 def test_what_was_sent_again_long_after_is_not_believed_before_it_was_asked_for() -> None:
     seen = Feed()
-    seen.tell("queued", job(1, "queued", START - CONFIRM_AFTER - 1))
+    seen.deliver("queued", job(1, "queued", START - CONFIRM_AFTER - 1))
     assert seen.waiting == []
-    seen.tell("queued", job(2, "queued", START - 26 * 3600))
+    seen.deliver("queued", job(2, "queued", START - 26 * 3600))
     assert seen.waiting == []
 
 
@@ -320,13 +320,13 @@ async def test_without_any_delivery_the_queue_is_a_gap() -> None:
 def test_the_queue_is_complete_after_long_and_recent_deliveries() -> None:
     seen = Feed()
     assert not seen.jobs.value({}).whole
-    seen.tell("queued", job(1, "queued", START))
+    seen.deliver("queued", job(1, "queued", START))
     assert not seen.jobs.value({}).whole
     seen.clock.at += webhook_jobs.WARM_AFTER
     assert seen.jobs.value({}).whole
     seen.clock.at = START + webhook_jobs.QUIET_AFTER
     assert not seen.jobs.value({}).whole
-    seen.tell("completed", job(1, "completed", START))
+    seen.deliver("completed", job(1, "completed", START))
     value = seen.jobs.value({})
     assert (value.whole, value.since, value.heard_at) == (False, START, START + webhook_jobs.QUIET_AFTER)
     seen.clock.at += webhook_jobs.WARM_AFTER
@@ -335,14 +335,14 @@ def test_the_queue_is_complete_after_long_and_recent_deliveries() -> None:
 
 def test_the_queue_is_not_complete_if_a_job_starts_without_a_delivery() -> None:
     seen = Feed()
-    seen.tell("queued", job(1, "queued", START))
+    seen.deliver("queued", job(1, "queued", START))
     seen.clock.at += webhook_jobs.WARM_AFTER
     for busy in ({1}, {1, 2}):
         seen.jobs.learn((), frozenset(busy))
         assert seen.jobs.value({}).whole
     seen.clock.at += CONFIRM_AFTER
     assert not seen.jobs.value({}).whole
-    seen.tell("in_progress", started(2, START, START))
+    seen.deliver("in_progress", started(2, START, START))
     assert seen.jobs.value({}).whole
 
 

@@ -1,7 +1,7 @@
 """Jobs that GitHub calls queued and will never run, and queues that are known only in part."""
 
 import pytest
-from observe.github.deliveries import delivery, job, started, told
+from observe.github.deliveries import delivery, job, started, timestamp
 from observe.github.scripted import GROUPS, START, bench, group, groups, pool, reply, tagged
 
 from monitor.model.fleet import Timing
@@ -22,7 +22,7 @@ def organisation(**options):
 
 
 def list_run(scene, jobs, *, age=30, status="queued", total=1):
-    run = {"id": 7, "status": status, "created_at": told(START - age), "updated_at": told(START - age)}
+    run = {"id": 7, "status": status, "created_at": timestamp(START - age), "updated_at": timestamp(START - age)}
 
     def listed(request):
         queued = request.query_params["status"] == "queued"
@@ -69,7 +69,7 @@ async def test_delivered_job_is_dropped_when_its_run_has_ended(status, count):
     scene, jobs, probe = with_webhooks()
     jobs.take("d-1", delivery("queued", job(1, "queued", START)))
     scene.github.on("GET /repos/acme/web/actions/jobs/1", reply(job(1, "queued", START)))
-    scene.github.on(f"GET {RUNS}/7", reply({"id": 7, "status": status, "created_at": told(START)}))
+    scene.github.on(f"GET {RUNS}/7", reply({"id": 7, "status": status, "created_at": timestamp(START)}))
     scene.clock.at += CONFIRM_AFTER + 1
     await probe.poll()
     assert len(jobs.waiting()) == count

@@ -81,7 +81,7 @@ async def test_a_token_is_renewed_ten_minutes_before_it_ends(key_file: Path) -> 
     assert scene.github.seen[-1].token == "ghs_secret2"
 
 
-async def test_a_renewal_that_fails_early_does_not_blind_us(key_file: Path) -> None:
+async def test_failed_early_renewal_keeps_the_current_token(key_file: Path) -> None:
     scene = app_bench(key_file)
     await scene.client.get("/meta")
     scene.github.on(MINT, reply({}, 503))
@@ -117,7 +117,7 @@ async def test_a_refused_token_is_renewed_once_for_all_requests(key_file: Path) 
     assert len(scene.github.asked(MINT)) == 2
 
 
-async def test_githubs_clock_mends_the_skew_that_spoils_a_jwt(key_file: Path) -> None:
+async def test_jwt_uses_githubs_clock_to_correct_skew(key_file: Path) -> None:
     scene = app_bench(key_file)
     scene.github.skew = 3600.0
     too_far = reply({"message": "'Expiration time' claim ('exp') is too far in the future"}, 401)
@@ -203,10 +203,10 @@ async def test_errors_contain_no_secret_of_the_app(key_file: Path) -> None:
         await scene.client.get("/meta")
     signed = scene.github.asked(MINT)[0].token
     credentials = scene.client._credentials
-    told = "".join(traceback.format_exception(caught.value)) + repr(credentials) + repr(vars(credentials))
-    assert "ghs_secret1" not in told
-    assert signed not in told
-    assert "PRIVATE KEY" not in told
+    exposed = "".join(traceback.format_exception(caught.value)) + repr(credentials) + repr(vars(credentials))
+    assert "ghs_secret1" not in exposed
+    assert signed not in exposed
+    assert "PRIVATE KEY" not in exposed
     assert await credentials.token(Rights.READ) == "ghs_secret1"
 
 
@@ -298,7 +298,7 @@ def two_keys(folder: Path, first: bytes, second: bytes) -> Bench:
     return scene
 
 
-async def test_a_long_token_with_a_jwt_in_it_is_used_and_never_told(key_file: Path) -> None:
+async def test_long_token_containing_a_jwt_is_used_and_never_leaked(key_file: Path) -> None:
     scene = app_bench(key_file)
     token = "ghs_123456_" + jwt.encode({"aud": "x" * 900}, KEY, algorithm="RS256")
     scene.github.on(MINT, reply({"token": token, "expires_at": "2026-12-31T00:00:00Z"}, 201))
@@ -312,8 +312,8 @@ async def test_a_long_token_with_a_jwt_in_it_is_used_and_never_told(key_file: Pa
 
 async def test_a_permission_that_was_not_given_is_named(key_file: Path) -> None:
     scene = app_bench(key_file, sentinels=("web",))
-    told = {"message": "The permissions requested are not granted to this installation."}
-    scene.github.on(MINT, reply(told, 422))
+    exposed = {"message": "The permissions requested are not granted to this installation."}
+    scene.github.on(MINT, reply(exposed, 422))
     with pytest.raises(Unauthorised, match=r"not granted .* needs the permissions organization_self_hosted_runners=r"):
         await scene.client.get("/meta")
 

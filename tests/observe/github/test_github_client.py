@@ -88,7 +88,7 @@ SHAPES: list[tuple[str, object, int, dict[str, str], type[MonitorError], Unknown
 
 
 @pytest.mark.parametrize("case", SHAPES, ids=[case[0] for case in SHAPES])
-async def test_an_error_says_what_to_do(
+async def test_error_includes_the_fix(
     scene: Bench,
     case: tuple[str, object, int, dict[str, str], type[MonitorError], UnknownCause | None, float | None, str],
 ) -> None:
@@ -150,8 +150,8 @@ async def test_no_secret_is_in_any_error_or_repr(scene: Bench) -> None:
     scene.github.on("GET /meta", reply(echo, 422))
     with pytest.raises(Permanent) as caught:
         await scene.client.get("/meta")
-    told = "".join(traceback.format_exception(caught.value)) + repr(scene.client) + repr(vars(scene.client))
-    assert TOKEN not in told
+    exposed = "".join(traceback.format_exception(caught.value)) + repr(scene.client) + repr(vars(scene.client))
+    assert TOKEN not in exposed
 
 
 async def test_a_token_with_a_line_break_is_refused_and_not_shown(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -173,7 +173,7 @@ async def test_the_end_of_the_api_version_is_announced_once(scene: Bench) -> Non
     assert scene.client.api_ends_at == 1_836_259_200.0
 
 
-async def test_an_api_version_that_has_ended_says_what_to_do(scene: Bench) -> None:
+async def test_retired_api_version_error_includes_the_fix(scene: Bench) -> None:
     scene.github.on("GET /meta", reply({"message": "Gone"}, 410))
     with pytest.raises(Permanent, match="version 2022-11-28 of its API, upgrade arc-monitor"):
         await scene.client.get("/meta")

@@ -1,4 +1,4 @@
-"""What is reckoned for an hour is what goes over the line in that hour, request by request."""
+"""The estimated requests per hour match those actually sent."""
 
 from dataclasses import replace
 from pathlib import Path

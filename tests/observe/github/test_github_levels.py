@@ -36,9 +36,9 @@ def organizations(*names: str) -> Answer:
 async def test_an_enterprises_groups_list_organizations(url: str, prefix: str) -> None:
     scene = connected(url)
     path = f"GET {prefix}{ENTERPRISE}"
-    told = group(2, "eu", selected_organizations_url="https://x")
-    del told["inherited"]
-    scene.github.on(path, tagged(groups(told, group(3, "us", "all"))))
+    payload = group(2, "eu", selected_organizations_url="https://x")
+    del payload["inherited"]
+    scene.github.on(path, tagged(groups(payload, group(3, "us", "all"))))
     scene.github.on(f"{path}/2/organizations", organizations("zeta", "acme"))
     scene.github.on(f"{path}/2/runners", paged("runners", [runner(7, busy=True)]))
     scene.github.on(f"{path}/3/runners", paged("runners", []))
@@ -164,7 +164,7 @@ def test_what_is_known_of_a_version(version: str, known: tuple[int, int] | None,
     assert (parsed(version), note_on(version)) == (known, note)
 
 
-async def test_an_old_ghes_is_said_to_be_old() -> None:
+async def test_old_ghes_is_reported_as_unsupported() -> None:
     scene = connected("https://ghes.example/acme")
     scene.github.on("GET /api/v3/orgs/acme/actions/runner-groups", tagged(groups()))
     scene.github.on("GET /api/v3/meta", reply({"installed_version": "3.12.4"}))

@@ -1,4 +1,4 @@
-"""Which permissions a connection needs, by what is asked of it; tests/e2e/test_permissions.py holds GitHub to them."""
+"""Permissions that a connection needs for each feature; tests/e2e/test_permissions.py verifies them end to end."""
 
 from typing import Any
 

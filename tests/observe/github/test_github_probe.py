@@ -35,8 +35,8 @@ SETS = ("arc-linux", "arc-gpu")
 
 def script(scene: Bench, *names: str) -> None:
     """Groups numbered from 2 on, each with one repository and no runner; everything with ETags."""
-    told = [group(number, name) for number, name in enumerate(names, start=2)]
-    scene.github.on(f"GET {GROUPS}", tagged(groups(group(1, "Default", "all"), *told)))
+    payload = [group(number, name) for number, name in enumerate(names, start=2)]
+    scene.github.on(f"GET {GROUPS}", tagged(groups(group(1, "Default", "all"), *payload)))
     for number, _ in enumerate(names, start=2):
         access = {"total_count": 1, "repositories": repositories(number)}
         scene.github.on(f"GET {GROUPS}/{number}/repositories", tagged(access))
@@ -59,8 +59,8 @@ def job(number: int, status: str = "queued", *labels: str, minute: int = 0) -> d
             "html_url": f"https://github.com/acme/web/job/{number}", "runner_id": None}  # fmt: skip
 
 
-def jobs(*told: dict[str, object]) -> Answer:
-    return tagged({"total_count": len(told), "jobs": list(told)})
+def jobs(*payload: dict[str, object]) -> Answer:
+    return tagged({"total_count": len(payload), "jobs": list(payload)})
 
 
 def by_status(queued: dict[str, object], in_progress: dict[str, object]) -> Answer:
@@ -70,9 +70,9 @@ def by_status(queued: dict[str, object], in_progress: dict[str, object]) -> Answ
 
 async def test_a_poll_brings_groups_access_lists_and_runners_home(scene: Bench) -> None:
     eu = group(2, "eu", allows_public_repositories=True, restricted_to_workflows=True, selected_workflows=["w"])
-    told = groups(group(1, "Default", "all", default=True), eu, group(3, "us", "private"), group(4, "unused"))
+    payload = groups(group(1, "Default", "all", default=True), eu, group(3, "us", "private"), group(4, "unused"))
     limits = {"x_ratelimit_limit": "5000", "x_ratelimit_remaining": "4999", "x_ratelimit_reset": "1790001800"}
-    scene.github.on(f"GET {GROUPS}", tagged(told, **limits))
+    scene.github.on(f"GET {GROUPS}", tagged(payload, **limits))
     scene.github.on(f"GET {GROUPS}/2/repositories", paged("repositories", repositories(*range(150, 0, -1))))
     crew = [runner(1, busy=True), runner(2), runner(3, online=False), runner(4, online=False, busy=True)]
     crew[3]["name"], lost = "arc-linux-x7k2p-runner-abcde", {"arc-linux-x7k2p": frozenset({4})}
@@ -221,7 +221,7 @@ WHOLE = [
 
 
 @pytest.mark.parametrize(("answer", "expected", "cause"), WHOLE)
-async def test_what_a_failed_poll_says_of_github(
+async def test_failed_poll_maps_to_a_github_signal(
     scene: Bench, answer: Answer | Exception, expected: signal.Answer, cause: UnknownCause
 ) -> None:
     scene.github.on(f"GET {GROUPS}", answer)
@@ -370,7 +370,7 @@ async def test_an_idle_repository_costs_two_free_requests_a_poll_and_three_a_min
     assert asked == {"queued": 9, "in_progress": 9, "waiting": 3, "pending": 3, "requested": 3}
 
 
-async def test_of_a_long_queue_the_oldest_runs_are_looked_at() -> None:
+async def test_long_queue_reads_the_oldest_runs() -> None:
     scene = bench(sentinels=("web",))
     script(scene, "eu")
     stamps = [f"2026-09-21T{at // 60:02d}:{at % 60:02d}:00Z" for at in range(250)]

@@ -152,7 +152,7 @@ def test_a_token_is_asked_for_with_no_more_than_its_use_needs(
          "Resource not accessible by integration", "it needs organization_self_hosted_runners=read"),
     ],
 )  # fmt: skip
-async def test_a_refusal_says_what_stands_in_the_way(headers: dict[str, str], message: str, words: str) -> None:
+async def test_denied_request_reports_the_reason(headers: dict[str, str], message: str, words: str) -> None:
     scene = bench()
     scene.github.on("GET /meta", reply({"message": message}, 403, **headers))
     with pytest.raises(Unauthorised, match=words) as caught:

@@ -1,4 +1,4 @@
-"""Whatever comes over the line, a poll ends with an observation: it says what is not known, in one line of print."""
+"""Malformed responses still produce an observation, with a one-line reason for each gap."""
 
 import json
 from typing import Any
@@ -107,8 +107,8 @@ async def test_a_redirect_to_another_host_is_not_followed(path: str) -> None:
 
 
 async def test_names_are_shown_as_print() -> None:
-    told = groups(group(2, "eu"), group(3, "\x1b[31mred\u202e\n" + "x" * 5000, "brand-new"))
-    seen = await odd(GROUPS, reply(told)).poll()
+    payload = groups(group(2, "eu"), group(3, "\x1b[31mred\u202e\n" + "x" * 5000, "brand-new"))
+    seen = await odd(GROUPS, reply(payload)).poll()
     assert seen.groups is not None
     assert set(seen.groups) == {"eu"}
     (gap,) = [gap for gap in seen.gaps if gap.part == "groups"]

@@ -50,7 +50,7 @@ async def test_only_repositories_that_may_use_the_groups_are_read():
     assert not scene.github.asked("GET /repos/acme/docs/actions/runs")
 
 
-async def test_each_workflow_is_looked_at_before_a_second_run_of_one():
+async def test_each_workflow_is_sampled_before_any_is_sampled_twice():
     scene = bench()
     scene.github.on("GET /orgs/acme/repos", reply([{"full_name": "acme/web"}]))
     runs = [run(number, workflow=2 if number == 9 else 1) for number in range(10)]

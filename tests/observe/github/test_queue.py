@@ -1,4 +1,4 @@
-"""What is known of waiting jobs in a busy repository, and what it may cost."""
+"""Reading queued jobs in a busy repository, within the request budget."""
 
 import json
 from collections.abc import Collection
@@ -54,13 +54,13 @@ class Repository:
         def answer(_: Request) -> Response:
             step = {"id": number, "status": "in_progress", "labels": ["arc-linux"], "steps": [self.clock.at]}
             second = {"id": 1000 + number, "status": "queued", "labels": ["arc-linux"], "created_at": stamp(START)}
-            told = [step, second] if number in self.waiting else [step]
-            return Response(json.dumps({"total_count": len(told), "jobs": told}))
+            payload = [step, second] if number in self.waiting else [step]
+            return Response(json.dumps({"total_count": len(payload), "jobs": payload}))
 
         return answer
 
     def counted(self, answer: Answer) -> Answer:
-        def told(request: Request) -> Response:
+        def payload(request: Request) -> Response:
             response = answer(request)
             if self.limit is None:
                 return response
@@ -72,7 +72,7 @@ class Repository:
             response.headers["x-ratelimit-reset"] = str(int(self.reset_at))
             return response
 
-        return told
+        return payload
 
     @property
     def opened(self) -> int:
@@ -208,7 +208,7 @@ async def test_many_runs_without_approval_cost_little_and_hide_nothing() -> None
     assert (seen.queue["arc-linux"].count, seen.gaps) == (0, ())
 
 
-async def test_many_repositories_share_what_is_opened_at_a_look() -> None:
+async def test_repositories_share_the_runs_per_poll() -> None:
     scene = bench(sentinels=("a", "b", "c", "d"))
     scene.github.on(f"GET {GROUPS}", tagged(groups()))
     runs = [{"id": n, "created_at": stamp(START + n)} for n in range(25)]
@@ -269,8 +269,8 @@ async def test_a_job_that_waited_in_a_run_that_is_not_opened_again_may_still_wai
     busy = Repository(running=20, waiting=range(1, 21), limit=1000)
     probe = busy.scene.probe(pool("eu"), pool("eu", name="big", scale_set="arc-big"))
     for number in busy.waiting:  # Nothing changes any more, so that looking again costs nothing; one job is for "big".
-        told = {"id": number, "status": "queued", "labels": ["arc-big" if number == 1 else "arc-linux"]}
-        jobs = {"total_count": 1, "jobs": [told | {"created_at": stamp(START)}]}
+        payload = {"id": number, "status": "queued", "labels": ["arc-big" if number == 1 else "arc-linux"]}
+        jobs = {"total_count": 1, "jobs": [payload | {"created_at": stamp(START)}]}
         busy.scene.github.on(f"GET {RUNS}/{number}/jobs", busy.counted(tagged(jobs)))
     for _ in range(2):
         seen = await probe.poll()

@@ -33,8 +33,8 @@ class Organisation:
         self.pushing = False
         self.counted, self.others = Counter(), 0
         on = self.scene.github.on
-        told = groups(*(group(number, name) for number, name in zip(self.runners, self.names, strict=True)))
-        on(f"GET {GROUPS}", self.answer("groups", lambda _: told))
+        payload = groups(*(group(number, name) for number, name in zip(self.runners, self.names, strict=True)))
+        on(f"GET {GROUPS}", self.answer("groups", lambda _: payload))
         on("GET /orgs/acme/actions/runners", self.answer("runners", lambda at: self.crew(at, *self.runners)))
         for number in self.runners:
             on(f"GET {GROUPS}/{number}/runners", self.answer("runners", lambda at, n=number: self.crew(at, n)))

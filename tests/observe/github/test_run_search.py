@@ -1,4 +1,4 @@
-"""Reading the jobs of many runs, which ends soon and leaves room for others; and running a workflow by hand."""
+"""Bounded searches through the jobs of many runs, and workflow dispatch."""
 
 import asyncio
 from datetime import UTC, datetime, timedelta
@@ -99,7 +99,7 @@ RUN = {"workflow_run_id": 7, "run_url": "https://api.github.com/r/7", "html_url"
 
 
 @pytest.mark.parametrize(
-    ("url", "answer", "asks", "told"),
+    ("url", "answer", "asks", "expected"),
     [
         ("https://github.com/acme", reply(RUN), True, RUN["html_url"]),
         ("https://github.com/acme", reply(RUN | {"html_url": 'https://x"><script>'}), True, ""),
@@ -107,14 +107,14 @@ RUN = {"workflow_run_id": 7, "run_url": "https://api.github.com/r/7", "html_url"
         ("https://ghes.example/acme", reply(b"", 204), False, ""),
     ],
 )
-async def test_dispatching_a_workflow_returns_its_run(url: str, answer: Answer, asks: bool, told: str) -> None:
+async def test_dispatching_a_workflow_returns_its_run(url: str, answer: Answer, asks: bool, expected: str) -> None:
     scene = bench(url=url)
     api = "" if asks else "/api/v3"
     scene.github.on(f"POST {api}/repos/acme/web/actions/workflows/try.yaml/dispatches", answer)
     jobs = GitHubJobs({"main": scene.client})
     run = await jobs.dispatch("main", CanaryWorkflow("acme/web", "try.yaml", "main"), {"runs_on": "linux"})
     assert isinstance(run, DispatchedRun)
-    assert run.url == told
+    assert run.url == expected
     (sent,) = scene.github.seen
     assert sent.body == {"ref": "main", "inputs": {"runs_on": "linux"}} | ({"return_run_details": True} if asks else {})
 

@@ -106,7 +106,7 @@ async def test_an_answer_from_before_a_refusal_is_renewed(monkeypatch: pytest.Mo
     await scene.probe.close()
 
 
-async def test_the_list_of_runners_tells_the_newest_version_of_each_runner_set(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_runner_list_gives_the_newest_version_per_runner_set(monkeypatch: pytest.MonkeyPatch) -> None:
     scene = Scene("https://github.com/acme", monkeypatch)
     github = scene.world.github
     scale_set = github.create_scale_set(scene.group.id, "linux")

@@ -72,7 +72,7 @@ async def test_the_end_is_reckoned_by_githubs_clock() -> None:
     assert len(scene.github.asked(REGISTER)) == 1
 
 
-async def test_an_early_refresh_that_fails_does_not_blind() -> None:
+async def test_failed_early_refresh_keeps_the_current_token() -> None:
     scene = ready()
     await scene.client.service.scale_set(7)
     scene.github.on(TICKET, reply({}, 503))
@@ -107,7 +107,7 @@ async def test_a_registration_token_that_is_not_known_yet_is_tried_again() -> No
     assert scene.clock.slept == [1.0]
 
 
-async def test_a_missing_right_says_which_one() -> None:
+async def test_missing_permission_is_named() -> None:
     scene = ready()
     wanted = {"x_accepted_github_permissions": "organization_self_hosted_runners=write"}
     scene.github.on(TICKET, reply({"message": "Resource not accessible by integration"}, 403, **wanted))
@@ -155,10 +155,12 @@ async def test_a_budget_of_its_own_that_is_spent_stops_nothing_else() -> None:
     await scene.client.get("/meta", fresh=True)
 
 
-@pytest.mark.parametrize("told", ["not a jwt", jwt.encode({"iat": 1}, "a" * 32), jwt.encode({"exp": "soon"}, "a" * 32)])
-async def test_a_token_that_does_not_say_when_it_ends(told: str) -> None:
+@pytest.mark.parametrize(
+    "token", ["not a jwt", jwt.encode({"iat": 1}, "a" * 32), jwt.encode({"exp": "soon"}, "a" * 32)]
+)
+async def test_token_without_expiry_is_rejected(token: str) -> None:
     scene = ready()
-    scene.github.on(REGISTER, reply({"url": PLACE, "token": told}))
+    scene.github.on(REGISTER, reply({"url": PLACE, "token": token}))
     with pytest.raises(Transient, match="has no expiry time") as caught:
         await scene.client.service.scale_set(7)
     assert caught.value.cause is UnknownCause.UNREADABLE
@@ -433,11 +435,13 @@ async def test_no_secret_is_shown() -> None:
     echo = failed(400, "InvalidRequestException", f"token {token} is bad; Bearer {token}")
     scene.github.on(ONE, echo)
     scene.github.on(MOVE, echo)
-    told = [repr(service), repr(service._registration)]
+    exposed = [repr(service), repr(service._registration)]
     with capture_logs() as logs:
         for call in (service.scale_set(7), service.move(7, 3)):
             with pytest.raises(Permanent) as caught:
                 await call
-            told.append("".join(traceback.format_exception(caught.value)))
-    told += [repr(service._registration._held), repr(logs)]
-    assert not [secret for secret in (token, "AREGTICKET", "ghp_planted0secret") if any(secret in one for one in told)]
+            exposed.append("".join(traceback.format_exception(caught.value)))
+    exposed += [repr(service._registration._held), repr(logs)]
+    assert not [
+        secret for secret in (token, "AREGTICKET", "ghp_planted0secret") if any(secret in one for one in exposed)
+    ]

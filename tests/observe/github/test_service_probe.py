@@ -1,4 +1,4 @@
-"""Scale sets in an observation: whom the probe asks about, how often, and what a failure leaves behind."""
+"""Polling scale sets: which ones, how often, and what happens on failure."""
 
 from dataclasses import replace
 
@@ -46,7 +46,7 @@ async def test_a_scale_set_is_found_by_name_and_then_asked_for_by_id() -> None:
     assert (len(scene.github.asked(SETS)), len(scene.github.asked(ONE))) == (1, 1)
 
 
-async def test_it_looks_every_other_poll_and_the_look_stands_between() -> None:
+async def test_service_is_read_every_other_poll_and_cached_between() -> None:
     scene, probe = watching()
     for _ in range(4):
         seen = await probe.poll()
@@ -57,7 +57,7 @@ async def test_it_looks_every_other_poll_and_the_look_stands_between() -> None:
     assert len(scene.github.asked(SETS)) + len(scene.github.asked(ONE)) == 2
 
 
-async def test_it_looks_again_after_a_move_of_ours() -> None:
+async def test_service_is_read_again_after_our_own_move() -> None:
     scene, probe = watching()
     await probe.poll()
     await scene.client.service.move(7, 9)
@@ -72,7 +72,7 @@ async def test_it_asks_nothing_unless_it_is_asked_for() -> None:
     assert not [one for one in scene.github.seen if "tenant" in one.path or "regist" in one.path]
 
 
-async def test_one_that_is_gone_is_looked_for_by_name_again() -> None:
+async def test_deleted_scale_set_is_searched_by_name_again() -> None:
     scene, probe = watching()
     await probe.poll()
     scene.clock.at += 30.0
@@ -94,7 +94,7 @@ async def test_a_group_that_the_service_does_not_know_holds_none() -> None:
     assert (await probe.poll()).scale_sets == (ScaleSetReading("arc-eu", "arc-linux", None),)
 
 
-async def test_a_parked_one_is_looked_for_where_it_is_parked() -> None:
+async def test_parked_scale_set_is_found_in_the_parking_group() -> None:
     scene, probe = watching(parking("arc-eu"))
     parked = {**BODY, "runnerGroupId": 9, "runnerGroupName": "parked"}
     scene.github.on(

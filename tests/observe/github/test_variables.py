@@ -43,18 +43,18 @@ async def test_a_repository_s_own_variable_hides_the_shared_one_even_on_its_seco
     assert found.hidden_in == ("acme/web",)
 
 
-async def test_repositories_are_looked_at_again_after_a_while(shared: Bench) -> None:
-    look = reader(shared, "acme/web")
-    assert (await look.read())["LINUX_RUNNER"].hidden_in == ()
+async def test_repositories_are_rechecked_periodically(shared: Bench) -> None:
+    poll = reader(shared, "acme/web")
+    assert (await poll.read())["LINUX_RUNNER"].hidden_in == ()
     web = shared.world.github.repository("web")
     assert web is not None
     shared.world.github.home.of_repository(web.id).set("LINUX_RUNNER", "own")
-    assert (await look.read())["LINUX_RUNNER"].hidden_in == ()
+    assert (await poll.read())["LINUX_RUNNER"].hidden_in == ()
     shared.clock.advance(PACE)
-    assert (await look.read())["LINUX_RUNNER"].hidden_in == ("acme/web",)
+    assert (await poll.read())["LINUX_RUNNER"].hidden_in == ("acme/web",)
 
 
-async def test_a_repository_that_may_not_be_asked_leaves_the_value_and_says_nothing_of_hiding(shared: Bench) -> None:
+async def test_inaccessible_repository_keeps_the_value_and_leaves_overrides_unknown(shared: Bench) -> None:
     (found,) = (await reader(shared, "acme/unseen").read()).values()
     assert (found.value, found.hidden_in) == ("linux-eu", None)
 

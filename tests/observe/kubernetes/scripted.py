@@ -78,12 +78,12 @@ class Feed:
 
     async def read(self) -> AsyncIterator[bytes]:
         self.readers += 1
-        told = 0
+        sent = 0
         try:
             while True:
-                while told < len(self.lines):
-                    told += 1
-                    yield self.lines[told - 1]
+                while sent < len(self.lines):
+                    sent += 1
+                    yield self.lines[sent - 1]
                 if self.ended:
                     return
                 await self._news.wait()

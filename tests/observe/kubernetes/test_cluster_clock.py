@@ -1,4 +1,4 @@
-"""A cluster whose clock is not ours: how old its objects are is told by the clock that wrote their times."""
+"""With clock skew, the age of an object is measured by the cluster's clock."""
 
 from dataclasses import replace
 from email.utils import formatdate
@@ -27,7 +27,7 @@ async def poll(ahead: float):
 
 
 @pytest.mark.parametrize("ahead", [600.0, -600.0])
-async def test_ages_are_those_that_the_cluster_would_tell(ahead: float) -> None:
+async def test_ages_follow_the_cluster_clock(ahead: float) -> None:
     our_time, seen = await poll(ahead)
     its_time, right = await poll(0.0)
     for name in ("scale_sets", "listeners"):

@@ -32,7 +32,7 @@ KEY = "k" * 32
         ("\udcff", None),
     ],
 )
-def test_a_token_says_when_it_ends_or_has_none(token: str, valid: Validity | None) -> None:
+def test_token_expiry_is_read_if_present(token: str, valid: Validity | None) -> None:
     assert token_expiry(token.encode("utf-8", "surrogateescape")) == valid
 
 
@@ -48,7 +48,7 @@ def certificate() -> tuple[bytes, bytes]:
     return made.public_bytes(serialization.Encoding.PEM), key.private_bytes(serialization.Encoding.PEM, *plain)
 
 
-def test_a_certificate_says_when_it_ends() -> None:
+def test_certificate_expiry_is_read() -> None:
     assert certificate_expiry(certificate()[0]) == YEARS
     assert certificate_expiry(b"-----BEGIN CERTIFICATE-----") is None
 

@@ -1,4 +1,4 @@
-"""How the last words of a listener that dies again and again are caught, whichever way its pods go."""
+"""Capturing the last log lines of a crash-looping listener as its pods are replaced."""
 
 import asyncio
 import json
@@ -36,7 +36,7 @@ def stamp(at: float) -> str:
     return datetime.fromtimestamp(at, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def said(at: float, text: str) -> bytes:
+def log_line(at: float, text: str) -> bytes:
     return f"{stamp(at)} {text}".encode()
 
 
@@ -102,14 +102,14 @@ def only(seen: ClusterObservation) -> ListenerPod:
     return pod
 
 
-def told(pod: ListenerPod) -> list[tuple[str, ExitCause]]:
+def exit_causes(pod: ListenerPod) -> list[tuple[str, ExitCause]]:
     return [(each.pod_uid, each.cause) for each in pod.exits]
 
 
-async def test_a_log_is_followed_to_its_last_words(world: World) -> None:
-    world.at_nap(3, lambda: world.log.say(said(world.clock.at, "starting"), said(world.clock.at, CONFLICT)))
+async def test_log_is_followed_to_its_last_line(world: World) -> None:
+    world.at_nap(3, lambda: world.log.say(log_line(world.clock.at, "starting"), log_line(world.clock.at, CONFLICT)))
     pod = only(await world.poll())
-    assert told(pod) == [("a", ExitCause.CONFLICT)]
+    assert exit_causes(pod) == [("a", ExitCause.CONFLICT)]
     assert pod.exits[0].line.endswith("already has an active session.")
     assert world.naps == 3, "the poll goes on as soon as it knows"
     (follow,) = world.streamed(LOG)
@@ -128,7 +128,7 @@ async def test_the_pod_that_comes_next_is_followed_too(world: World) -> None:
     fresh = world.pod("b", 0.0)
 
     def follow() -> None:
-        world.log.say(said(world.clock.at, CONFLICT))
+        world.log.say(log_line(world.clock.at, CONFLICT))
 
     world.watch.say(event("DELETED", world.pod("a", 1.0)), event("ADDED", world.pod("b", 0.0, state=WAITING)))
     world.cluster.feeds[LOG] = refusal(404)
@@ -140,27 +140,27 @@ async def test_the_pod_that_comes_next_is_followed_too(world: World) -> None:
 
     world.at_nap(2, start)
     pod = only(await world.poll())
-    assert (pod.uid, told(pod)) == ("b", [("b", ExitCause.CONFLICT)])
+    assert (pod.uid, exit_causes(pod)) == ("b", [("b", ExitCause.CONFLICT)])
 
 
 @pytest.mark.parametrize("kind", ["MODIFIED", "DELETED"])
-async def test_a_state_that_says_why_is_enough(world: World, kind: str) -> None:
+async def test_cause_in_the_container_state_is_enough(world: World, kind: str) -> None:
     world.at_nap(2, lambda: world.watch.say(event(kind, world.dead("a", 137, "OOMKilled"))))
-    assert told(only(await world.poll())) == [("a", ExitCause.OUT_OF_MEMORY)]
+    assert exit_causes(only(await world.poll())) == [("a", ExitCause.OUT_OF_MEMORY)]
 
 
-async def test_the_exit_code_of_the_state_and_the_cause_of_the_log_are_one_death(world: World) -> None:
+async def test_exit_code_and_logged_cause_merge_into_one_exit(world: World) -> None:
     def die() -> None:
         world.watch.say(event("MODIFIED", world.dead("a")))
-        world.log.say(said(world.clock.at, CONFLICT))
+        world.log.say(log_line(world.clock.at, CONFLICT))
 
     world.at_nap(1, die)
     (exit_info,) = only(await world.poll()).exits
     assert (exit_info.cause, exit_info.exit_code) == (ExitCause.CONFLICT, 1)
 
 
-async def test_words_older_than_the_new_pod_are_the_old_pods(world: World) -> None:
-    old = said(world.clock.at - 0.5, CONFLICT)
+async def test_lines_older_than_the_new_pod_belong_to_the_old_pod(world: World) -> None:
+    old = log_line(world.clock.at - 0.5, CONFLICT)
 
     def late() -> None:
         world.watch.say(event("ADDED", world.pod("b", -2.0, state=WAITING)))
@@ -168,7 +168,7 @@ async def test_words_older_than_the_new_pod_are_the_old_pods(world: World) -> No
 
     world.at_nap(1, late)
     pod = only(await world.poll())
-    assert told(pod) == [("a", ExitCause.CONFLICT)]
+    assert exit_causes(pod) == [("a", ExitCause.CONFLICT)]
 
 
 async def test_a_suspect_without_a_pod_is_waited_for(world: World) -> None:
@@ -176,38 +176,38 @@ async def test_a_suspect_without_a_pod_is_waited_for(world: World) -> None:
 
     def come() -> None:
         world.watch.say(event("ADDED", world.pod("a", 0.0)))
-        world.log.say(said(world.clock.at, CONFLICT))
+        world.log.say(log_line(world.clock.at, CONFLICT))
 
     world.at_nap(2, come)
-    assert told(only(await world.poll())) == [("a", ExitCause.CONFLICT)]
+    assert exit_causes(only(await world.poll())) == [("a", ExitCause.CONFLICT)]
 
 
 async def test_a_replaced_pod_is_watched(world: World) -> None:
     world.show(world.pod("z", 900.0))
     await world.poll(frozenset())
     world.show(world.pod("a", 1.0))
-    world.at_nap(1, lambda: world.log.say(said(world.clock.at, CONFLICT)))
-    assert told(only(await world.poll(frozenset()))) == [("a", ExitCause.CONFLICT)]
+    world.at_nap(1, lambda: world.log.say(log_line(world.clock.at, CONFLICT)))
+    assert exit_causes(only(await world.poll(frozenset()))) == [("a", ExitCause.CONFLICT)]
 
 
 async def test_a_conflict_loop_is_named_by_a_daemon_that_has_just_started(world: World) -> None:
     events = [objects.started(uid=f"u{n}", at=stamp(world.clock.at - 4 * n)) for n in range(3)]
     world.cluster.replies[scripted.EVENTS] = listing("EventList", *events)
-    world.at_nap(1, lambda: world.log.say(said(world.clock.at, CONFLICT)))
-    assert told(only(await world.poll(frozenset()))) == [("a", ExitCause.CONFLICT)]
+    world.at_nap(1, lambda: world.log.say(log_line(world.clock.at, CONFLICT)))
+    assert exit_causes(only(await world.poll(frozenset()))) == [("a", ExitCause.CONFLICT)]
 
 
 async def test_a_poll_does_not_wait_for_a_listener_that_gets_its_session(world: World) -> None:
-    world.at_nap(2, lambda: world.log.say(said(world.clock.at, HEARTBEAT)))
-    assert told(only(await world.poll())) == []
+    world.at_nap(2, lambda: world.log.say(log_line(world.clock.at, HEARTBEAT)))
+    assert exit_causes(only(await world.poll())) == []
     assert world.naps == 2
 
 
-async def test_a_listener_that_exits_soon_after_it_got_its_session_is_heard_too(world: World) -> None:
-    world.at_nap(2, lambda: world.log.say(said(world.clock.at, HEARTBEAT)))
+async def test_exit_soon_after_getting_a_session_is_captured(world: World) -> None:
+    world.at_nap(2, lambda: world.log.say(log_line(world.clock.at, HEARTBEAT)))
     await world.poll()
     world.clock.at += 8.0
-    world.log.say(said(world.clock.at, f"{FATAL}failed to get message: 400 ...SessionExpiredException"))
+    world.log.say(log_line(world.clock.at, f"{FATAL}failed to get message: 400 ...SessionExpiredException"))
     world.watch.say(event("DELETED", world.dead("a")))
     await asyncio.sleep(0)
     world.show(world.pod("b", 1.0))
@@ -216,7 +216,7 @@ async def test_a_listener_that_exits_soon_after_it_got_its_session_is_heard_too(
 
 
 @pytest.mark.parametrize("log_first", [True, False])
-def test_words_of_an_unknown_kind_are_kept_in_any_order(*, log_first: bool) -> None:
+def test_unrecognised_lines_are_kept_in_any_order(*, log_first: bool) -> None:
     said_so = ListenerExit("a", 99.0, ExitCause.OTHER, "words that no pattern knows")
     ended = ListenerExit("a", 100.0, ExitCause.OTHER, exit_code=1)
     watched = WatchedListener(until=200.0)
@@ -230,7 +230,7 @@ def test_words_of_an_unknown_kind_are_kept_in_any_order(*, log_first: bool) -> N
 
 async def test_a_poll_waits_for_a_moment_and_no_longer(world: World) -> None:
     began = world.clock.at
-    assert told(only(await world.poll())) == []
+    assert exit_causes(only(await world.poll())) == []
     assert world.clock.at - began == pytest.approx(WAIT)
     await world.poll(later=15)
     assert world.clock.at - began == pytest.approx(WAIT + 15), "it waits once, not in every poll"
@@ -240,27 +240,27 @@ async def test_log_lines_between_two_polls_are_in_the_second(world: World) -> No
     """A listener that tries GitHub for 15 s before it gives up dies between two polls, and so does its log."""
     await world.poll()
     world.clock.at += 8.0
-    world.log.say(said(world.clock.at, CONFLICT))
+    world.log.say(log_line(world.clock.at, CONFLICT))
     world.watch.say(event("DELETED", world.dead("a")))
     await asyncio.sleep(0)
     world.show(world.pod("b", 1.0))
     pod = only(await world.poll())
-    assert (pod.uid, told(pod)) == ("b", [("a", ExitCause.CONFLICT)])
+    assert (pod.uid, exit_causes(pod)) == ("b", [("a", ExitCause.CONFLICT)])
 
 
 async def test_an_exit_without_a_pod_is_reported_with_the_next_pod(world: World) -> None:
     await world.poll()
-    world.log.say(said(world.clock.at, CONFLICT))
+    world.log.say(log_line(world.clock.at, CONFLICT))
     world.watch.say(event("DELETED", world.dead("a")))
     await asyncio.sleep(0)
     world.show()
     assert (await world.poll(later=8)).listener_pods == ()
     world.show(world.pod("b", 20.0))
-    assert told(only(await world.poll(later=15))) == [("a", ExitCause.CONFLICT)]
+    assert exit_causes(only(await world.poll(later=15))) == [("a", ExitCause.CONFLICT)]
 
 
 async def test_an_explained_listener_rests(world: World) -> None:
-    world.log.say(said(world.clock.at, CONFLICT))
+    world.log.say(log_line(world.clock.at, CONFLICT))
     await world.poll()
     world.show(world.pod("b", 1.0))
     await world.poll(later=15)
@@ -274,7 +274,7 @@ async def test_looking_ends(world: World) -> None:
     await world.poll()
     assert (world.watch.readers, world.log.readers) == (1, 1)
     world.show(world.pod("a", 900.0))
-    world.cluster.replies[LOG] = said(world.clock.at + WATCH_TIME, HEARTBEAT) + b"\n"
+    world.cluster.replies[LOG] = log_line(world.clock.at + WATCH_TIME, HEARTBEAT) + b"\n"
     await world.poll(frozenset(), later=WATCH_TIME)
     await asyncio.sleep(0)
     await asyncio.sleep(0)
@@ -293,8 +293,8 @@ async def test_looking_closely_is_bounded(world: World) -> None:
 
 async def test_a_log_without_end_is_not_read_for_ever(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(listener_crash_watch, "_MOST_LINES", 10)
-    world.log.say(*(said(world.clock.at, "chatter") for _ in range(50)), said(world.clock.at, CONFLICT))
-    assert told(only(await world.poll())) == []
+    world.log.say(*(log_line(world.clock.at, "chatter") for _ in range(50)), log_line(world.clock.at, CONFLICT))
+    assert exit_causes(only(await world.poll())) == []
     assert world.log.readers == 0
 
 
@@ -303,9 +303,9 @@ async def test_a_log_without_end_is_not_read_for_ever(world: World, monkeypatch:
 
 async def test_a_watch_that_may_not_be_had_is_a_gap_that_names_the_right(world: World) -> None:
     world.cluster.feeds[PODS] = refusal(403)
-    world.at_nap(2, lambda: world.log.say(said(world.clock.at, CONFLICT)))
+    world.at_nap(2, lambda: world.log.say(log_line(world.clock.at, CONFLICT)))
     seen = await world.poll()
-    assert told(only(seen)) == [("a", ExitCause.CONFLICT)], "the log of the pod that is listed is still followed"
+    assert exit_causes(only(seen)) == [("a", ExitCause.CONFLICT)], "the log of the pod that is listed is still followed"
     (gap,) = seen.gaps
     assert (gap.part, gap.cause) == ("listener_logs", UnknownCause.UNAUTHORISED)
     assert "watch pods in all namespaces" in gap.reason
@@ -337,7 +337,7 @@ async def test_an_expired_watch_is_begun_anew(world: World) -> None:
     await world.poll(later=15)
     assert len(world.streamed(PODS)) == 1
     await asyncio.sleep(0)
-    assert told(only(await world.poll(later=1))) == [("a", ExitCause.OUT_OF_MEMORY)]
+    assert exit_causes(only(await world.poll(later=1))) == [("a", ExitCause.OUT_OF_MEMORY)]
 
 
 ODD_LINES = [
@@ -354,7 +354,7 @@ ODD_LINES = [
 @pytest.mark.parametrize("line", ODD_LINES)
 async def test_an_odd_line_of_a_watch_is_passed_over(world: World, line: bytes) -> None:
     world.watch.say(line, event("MODIFIED", world.dead("a", 137, "OOMKilled")))
-    assert told(only(await world.poll())) == [("a", ExitCause.OUT_OF_MEMORY)]
+    assert exit_causes(only(await world.poll())) == [("a", ExitCause.OUT_OF_MEMORY)]
 
 
 async def test_a_poll_that_is_out_of_time_ends() -> None:

@@ -1,4 +1,4 @@
-"""Which runners have a job: asked only where that is to be proven, and never told to be younger than it may be."""
+"""Detecting runners with a job: only where proof is needed, and never underestimating a job's age."""
 
 from typing import Any
 
@@ -102,12 +102,12 @@ async def test_a_run_is_at_work_while_its_runner_has_a_job_and_lives(status: dic
     assert list((await world.probe.runs()).values()) == ([{("acme/web", 42)}] if at_work else [])
 
 
-async def test_at_the_first_look_a_job_may_be_as_old_as_its_runner() -> None:
+async def test_on_the_first_poll_a_job_may_be_as_old_as_its_runner() -> None:
     jobs = await World(busy("old"), busy("new", "2026-01-05T08:10:00Z"), runner("idle")).jobs()
     assert (jobs.busy, jobs.runner, jobs.started_at) == (2, "new", MADE_AT + 600.0)
 
 
-async def test_a_warm_runner_that_gets_a_job_started_it_after_the_look_before() -> None:
+async def test_job_on_a_warm_runner_started_after_the_previous_poll() -> None:
     world = World(runner("warm"))
     assert (await world.jobs()).started_at is None
     looked_at = world.clock.at

@@ -1,4 +1,4 @@
-"""API server's JSON into values: what is read, what is forgiven, and that an odd object costs only itself."""
+"""Decoding the API server's JSON; a malformed object does not affect the others."""
 
 import contextlib
 import json
@@ -130,12 +130,12 @@ def test_a_restart_in_place_is_an_exit_too() -> None:
     assert [each.cause for each in value.exits] == [ExitCause.OUT_OF_MEMORY]
 
 
-def test_a_death_without_a_time_is_dated_now() -> None:
+def test_exit_without_a_timestamp_is_dated_now() -> None:
     source = objects.pod(state={"terminated": {"exitCode": 137, "finishedAt": None}})
     assert one(decode.PODS, source).exits[0].at == NOW
 
 
-def test_an_unscheduled_pod_says_why() -> None:
+def test_unscheduled_pod_reports_the_reason() -> None:
     condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/3 nodes\n fit"}
     value = one(decode.PODS, {**objects.pod(), "status": {"phase": "Pending", "conditions": [condition]}})
     assert (value.state, value.unschedulable) == (ContainerState.NONE, "0/3 nodes fit")
@@ -251,8 +251,8 @@ def test_a_number_that_kubernetes_can_not_have_is_odd(decoder: decode.Decoder[An
 def test_the_odd_object_is_named() -> None:
     odd = objects.pod()
     odd["status"]["containerStatuses"] = "none"
-    (told,) = decode.PODS.page(listing("PodList", odd), NOW).odd
-    assert told.startswith("arc-systems/dev-754b578d-listener: Expected `array | null`")
+    (reported,) = decode.PODS.page(listing("PodList", odd), NOW).odd
+    assert reported.startswith("arc-systems/dev-754b578d-listener: Expected `array | null`")
 
 
 NO_LISTS = {

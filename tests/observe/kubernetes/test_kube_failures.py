@@ -1,4 +1,4 @@
-"""Servers that fail, each in its own way, and whose fault each way is."""
+"""Connection failures, and whether each counts as a local or a remote problem."""
 
 import asyncio
 import time
@@ -105,7 +105,7 @@ async def speak(reply: bytes) -> asyncio.Server:
 
 
 @pytest.mark.parametrize(("status", "theirs"), [(502, True), (504, True), (407, False), (403, False)])
-async def test_a_proxy_that_gets_no_answer_says_the_same_as_silence(desk: Desk, status: int, *, theirs: bool) -> None:
+async def test_proxy_without_a_backend_counts_as_unreachable(desk: Desk, status: int, *, theirs: bool) -> None:
     async with await speak(b"HTTP/1.1 %d Sorry\r\nContent-Length: 0\r\n\r\n" % status) as proxy:
         cluster = {
             "server": "https://api.far.test",

@@ -74,7 +74,7 @@ def test_one_broken_object_costs_itself_alone(name: str, data: st.DataObject) ->
 
 
 @given(data=st.data())
-def test_a_broken_line_of_a_watch_is_one_that_says_nothing(data: st.DataObject) -> None:
+def test_malformed_watch_line_is_ignored(data: st.DataObject) -> None:
     whole = {"type": "MODIFIED", "object": objects.pod(state=objects.terminated())}
     bad = broken(whole, data.draw(st.sampled_from(places(whole))), data.draw(ODD), gone=data.draw(st.booleans()))
     text = json.dumps(bad).encode()
@@ -119,21 +119,21 @@ def hostile(draw: st.DrawFn) -> str:
 @given(hostile())
 def test_a_hostile_log_is_read_and_its_line_is_fit_for_people(log: str) -> None:
     reading = read_log(log)
-    _, told = read_termination("Error", 1, log)
-    for line in (reading.line, told):
+    _, reported = read_termination("Error", 1, log)
+    for line in (reading.line, reported):
         assert line.isprintable()
         assert len(line) <= LIMIT
         assert "ghp_" not in line
 
 
 @given(hostile())
-def test_a_log_that_is_followed_says_what_it_says_when_it_is_read_whole(log: str) -> None:
-    tail, told = LogTail(), None
+def test_streamed_log_gives_the_same_result_as_a_full_read(log: str) -> None:
+    tail, reported = LogTail(), None
     for line in log.split("\n"):
-        told = tail.add(line) or told
+        reported = tail.add(line) or reported
     whole = read_log(log)
-    assert (told.cause if told else None) == whole.cause
-    assert (told.serving if told else False) == whole.serving
+    assert (reported.cause if reported else None) == whole.cause
+    assert (reported.serving if reported else False) == whole.serving
 
 
 @given(

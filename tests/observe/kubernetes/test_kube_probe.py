@@ -1,4 +1,4 @@
-"""One poll of a scripted cluster: what a good one brings home, and what each fault does to signal and gaps."""
+"""One poll of a scripted cluster: the result on success, and the signal and gaps for each failure."""
 
 import asyncio
 from collections.abc import Callable
@@ -186,8 +186,8 @@ async def test_a_cluster_that_fails_whole(reply: scripted.Reply, answer: Answer,
 async def test_an_error_that_no_transport_should_raise_is_our_trouble(capsys: pytest.CaptureFixture[str]) -> None:
     seen = await poll(all_lists(RuntimeError("a bug")))
     assert (seen.signal.answer, seen.signal.cause) == (Answer.UNKNOWN, UnknownCause.LOCAL)
-    told = capsys.readouterr()
-    assert "a bug" in told.out + told.err
+    captured = capsys.readouterr()
+    assert "a bug" in captured.out + captured.err
 
 
 @pytest.mark.parametrize(
@@ -267,7 +267,7 @@ async def test_an_odd_object_is_a_gap_and_the_others_stay() -> None:
     assert gap.reason.startswith("1 of 2 pods could not be read: ")
 
 
-async def test_the_events_of_a_listener_that_is_gone_are_still_looked_for() -> None:
+async def test_events_of_a_deleted_listener_are_still_read() -> None:
     cluster = healthy()
     probe = KubernetesProbe(ACCESS, cluster, Clock(), Timing())
     await probe.poll()
@@ -347,7 +347,7 @@ async def test_a_shed_request_is_sent_again_when_the_server_will_have_it() -> No
     assert len(cluster.asked(scripted.PODS)) == 3
 
 
-async def test_a_cluster_that_goes_on_shedding_is_unknown_and_not_dark() -> None:
+async def test_cluster_that_keeps_returning_429_is_unknown_not_unreachable() -> None:
     cluster = all_lists(shed("1"))
     seen = await poll(cluster)
     assert (seen.signal.answer, seen.signal.cause) == (Answer.UNKNOWN, UnknownCause.RATE_LIMITED)

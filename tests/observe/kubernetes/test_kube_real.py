@@ -1,4 +1,4 @@
-"""Transport and probe against a real kube-apiserver, with the rights that the daemon is told to ask for and no more."""
+"""Transport and probe against a real kube-apiserver, with only the documented permissions."""
 
 import asyncio
 from collections.abc import Callable, Iterator

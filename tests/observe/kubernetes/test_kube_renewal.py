@@ -79,7 +79,7 @@ async def test_a_cluster_that_has_moved_is_found(desk: Desk, plain: Server) -> N
     assert (await list_pods(transport)).status == 200
 
 
-async def test_a_kubeconfig_caught_half_written_does_not_blind_us(desk: Desk, plain: Server) -> None:
+async def test_half_written_kubeconfig_keeps_the_current_credentials(desk: Desk, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     assert (await list_pods(transport)).status == 200
     (desk.folder / "config").write_text("apiVersion: v1\nusers: [", "utf-8")
@@ -88,7 +88,7 @@ async def test_a_kubeconfig_caught_half_written_does_not_blind_us(desk: Desk, pl
         assert (await list_pods(transport)).status == 200
 
 
-async def test_a_broken_kubeconfig_is_mended_while_we_run(desk: Desk, plain: Server) -> None:
+async def test_fixed_kubeconfig_is_picked_up_without_a_restart(desk: Desk, plain: Server) -> None:
     access = ClusterAccess("west", kubeconfig=str(desk.folder / "config"))
     transport = desk.connect(access)
     with pytest.raises(Unauthorised):

@@ -1,4 +1,4 @@
-"""Every line that a listener is known to die with, and those that only look like it."""
+"""Classifying known listener exit messages, and rejecting similar lines."""
 
 import pytest
 from hypothesis import given
@@ -403,7 +403,7 @@ ALIVE = {
 
 
 @pytest.mark.parametrize("log", ALIVE.values(), ids=ALIVE)
-def test_what_a_living_listener_says_is_no_cause(log: str) -> None:
+def test_log_of_a_running_listener_gives_no_exit_cause(log: str) -> None:
     assert read_log(log).cause is None
     assert read_log(stamped(log)).line == ""
 

@@ -1,4 +1,4 @@
-"""What listeners say of their own work, through the API server's pod proxy."""
+"""Reading listener metrics through the API server's pod proxy."""
 
 import asyncio
 from contextlib import suppress
@@ -53,7 +53,7 @@ def serving(reply: scripted.Reply) -> Cluster:
     return cluster
 
 
-async def test_a_listener_says_how_many_jobs_it_has() -> None:
+async def test_listener_metrics_give_job_counts() -> None:
     seen = await poll(serving(SHOWN.encode()))
     assert seen.listener_gauges == (ListenerGauges(LISTENER, 12, 3, 5, 3, 2),)
     assert seen.complete
@@ -101,7 +101,7 @@ async def test_listener_metrics_are_read_only_if_configured() -> None:
     assert cluster.asked(METRICS) == []
 
 
-async def test_what_it_does_not_say_is_unknown_and_not_zero() -> None:
+async def test_missing_metric_is_unknown_not_zero() -> None:
     seen = await poll(serving(b"gha_running_jobs 3\n"))
     assert seen.listener_gauges == (ListenerGauges(LISTENER, running=3),)
 
@@ -150,9 +150,9 @@ async def test_many_take_turns() -> None:
     cluster.replies |= {f"{PODS_HERE}/{name}/proxy/metrics": SHOWN.encode() for name in names}
     probe = KubernetesProbe(ClusterAccess("west", listener_metrics=True), cluster, Clock(), Timing())
     first, second = await probe.poll(), await probe.poll()
-    told = [{each.listener for each in seen.listener_gauges or ()} for seen in (first, second)]
-    assert len(told[0]) == MOST
-    assert told[0] | told[1] == set(names)
+    reported = [{each.listener for each in seen.listener_gauges or ()} for seen in (first, second)]
+    assert len(reported[0]) == MOST
+    assert reported[0] | reported[1] == set(names)
 
 
 @dataclass

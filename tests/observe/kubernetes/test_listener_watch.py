@@ -1,4 +1,4 @@
-"""How the cause of a death is caught, whichever way the pod goes, and how hearts are heard to beat."""
+"""Capturing the exit causes and heartbeats of listeners."""
 
 from datetime import UTC, datetime
 
@@ -29,7 +29,7 @@ def stamp(at: float) -> str:
     return datetime.fromtimestamp(at, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def said(at: float, text: str) -> bytes:
+def log_line(at: float, text: str) -> bytes:
     return f"{stamp(at)} {text}\n".encode()
 
 
@@ -73,33 +73,33 @@ def world() -> World:
     return World()
 
 
-async def test_the_last_words_of_a_dead_pod_name_the_cause(world: World) -> None:
+async def test_last_log_lines_of_an_exited_pod_give_the_cause(world: World) -> None:
     dead = world.pod("a", 2.0, state=objects.terminated(at=stamp(world.clock.at - 1)), phase="Failed")
     show(world.cluster, dead)
-    world.cluster.replies[LOG] = said(world.clock.at - 1, CONFLICT)
+    world.cluster.replies[LOG] = log_line(world.clock.at - 1, CONFLICT)
     pod = only(await world.poll(SUSPECT))
     assert not pod.has_session
     assert [(each.cause, each.exit_code) for each in pod.exits] == [(ExitCause.CONFLICT, 1)]
     assert pod.exits[0].line.endswith("already has an active session.")
 
 
-async def test_a_suspect_that_serves_is_not_looked_at_closely(world: World) -> None:
+async def test_suspect_that_is_serving_is_not_watched(world: World) -> None:
     show(world.cluster, world.pod("a", 1.0))
-    world.cluster.replies[LOG] = said(world.clock.at, HEARTBEAT)
+    world.cluster.replies[LOG] = log_line(world.clock.at, HEARTBEAT)
     pod = only(await world.poll(SUSPECT))
     assert (pod.exits, pod.has_session) == ((), True)
     assert world.cluster.streamed == []
 
 
-async def test_a_suspect_that_has_run_for_long_is_not_looked_at_closely(world: World) -> None:
+async def test_long_running_suspect_is_not_watched(world: World) -> None:
     world.cluster.replies[LOG] = b""
     await world.poll(SUSPECT)
     assert (world.logs_read, world.cluster.streamed) == (1, [])
 
 
-async def test_a_suspect_whose_cause_is_in_its_log_is_not_looked_at_closely(world: World) -> None:
+async def test_suspect_with_a_logged_cause_is_not_watched(world: World) -> None:
     show(world.cluster, world.pod("a", 1.0))
-    world.cluster.replies[LOG] = said(world.clock.at, CONFLICT)
+    world.cluster.replies[LOG] = log_line(world.clock.at, CONFLICT)
     assert causes(only(await world.poll(SUSPECT))) == [ExitCause.CONFLICT]
     assert world.cluster.streamed == []
 
@@ -109,7 +109,7 @@ async def test_the_log_before_a_restart_in_place_names_its_cause(world: World) -
     show(world.cluster, world.pod("a", 900.0, last=last, restarts=3))
 
     def log(params: scripted.Params) -> bytes:
-        return said(world.clock.at, CONFLICT if "previous" in params else "starting")
+        return log_line(world.clock.at, CONFLICT if "previous" in params else "starting")
 
     world.cluster.replies[LOG] = log
     assert causes(only(await world.poll())) == [ExitCause.CONFLICT]
@@ -161,7 +161,7 @@ async def test_a_log_that_hangs_costs_only_itself() -> None:
 async def test_a_hearts_beat_is_listened_to_now_and_then(world: World) -> None:
     read = 0
     for _ in range(12):
-        world.cluster.replies[LOG] = said(world.clock.at - 20, HEARTBEAT)
+        world.cluster.replies[LOG] = log_line(world.clock.at - 20, HEARTBEAT)
         pod = only(await world.poll(later=15))
         assert pod.last_log_at is not None
         assert world.clock.at - pod.last_log_at < 80
@@ -170,7 +170,7 @@ async def test_a_hearts_beat_is_listened_to_now_and_then(world: World) -> None:
 
 
 async def test_a_log_that_falls_silent_is_read_in_every_poll(world: World) -> None:
-    world.cluster.replies[LOG] = said(world.clock.at - 100, HEARTBEAT)
+    world.cluster.replies[LOG] = log_line(world.clock.at - 100, HEARTBEAT)
     for _ in range(3):
         pod = only(await world.poll(later=15))
         assert world.logs_read == 1
@@ -182,7 +182,7 @@ async def test_a_node_whose_clock_is_wrong_makes_no_listener_silent_and_hides_no
     """A line that was not there at the look before was written since."""
     for turn in range(12):
         written = world.clock.at - world.clock.at % 50
-        world.cluster.replies[LOG] = said(written - behind, HEARTBEAT)
+        world.cluster.replies[LOG] = log_line(written - behind, HEARTBEAT)
         last = only(await world.poll(later=15)).last_log_at
         assert last is not None
         assert turn < 4 or 0 <= world.clock.at - last < 120
@@ -193,7 +193,7 @@ async def test_a_node_whose_clock_is_wrong_makes_no_listener_silent_and_hides_no
 
 
 async def test_an_old_reading_does_not_pass_for_silence(world: World) -> None:
-    world.cluster.replies[LOG] = said(world.clock.at, HEARTBEAT)
+    world.cluster.replies[LOG] = log_line(world.clock.at, HEARTBEAT)
     await world.poll()
     world.cluster.replies[LOG] = refusal(500)
     for _ in range(4):
@@ -205,7 +205,7 @@ async def test_logs_are_bounded_and_every_listener_gets_its_turn(world: World) -
     names = [f"l{n:02}-listener" for n in range(MOST_LOGS * 2)]
     show(world.cluster, *(objects.pod(name, uid=name) for name in names))
     logs = {f"{PODS_HERE}/{name}/log" for name in names}
-    world.cluster.replies |= dict.fromkeys(logs, said(world.clock.at, HEARTBEAT))
+    world.cluster.replies |= dict.fromkeys(logs, log_line(world.clock.at, HEARTBEAT))
     for turn in (1, 2):
         seen = await world.poll(later=15)
         assert len([path for path, _ in world.cluster.calls if path in logs]) == MOST_LOGS
@@ -215,8 +215,8 @@ async def test_logs_are_bounded_and_every_listener_gets_its_turn(world: World) -
 async def test_suspects_come_before_heartbeats(world: World) -> None:
     names = [f"l{n:02}-listener" for n in range(MOST_LOGS + 5)]
     show(world.cluster, *(objects.pod(name, uid=name) for name in names))
-    world.cluster.replies |= {f"{PODS_HERE}/{name}/log": said(world.clock.at, HEARTBEAT) for name in names}
-    world.cluster.replies[f"{PODS_HERE}/{names[-1]}/log"] = said(world.clock.at, CONFLICT)
+    world.cluster.replies |= {f"{PODS_HERE}/{name}/log": log_line(world.clock.at, HEARTBEAT) for name in names}
+    world.cluster.replies[f"{PODS_HERE}/{names[-1]}/log"] = log_line(world.clock.at, CONFLICT)
     seen = await world.poll(frozenset({names[-1]}))
     assert causes(next(pod for pod in seen.listener_pods or () if pod.name == names[-1])) == [ExitCause.CONFLICT]
 
@@ -224,6 +224,6 @@ async def test_suspects_come_before_heartbeats(world: World) -> None:
 async def test_an_exit_is_reported_equally_in_every_poll(world: World) -> None:
     dead = world.pod("a", 2.0, state=objects.terminated(at=stamp(world.clock.at - 1)), phase="Failed")
     show(world.cluster, dead)
-    world.cluster.replies[LOG] = said(world.clock.at - 1, CONFLICT)
+    world.cluster.replies[LOG] = log_line(world.clock.at - 1, CONFLICT)
     first: tuple[ListenerExit, ...] = only(await world.poll(SUSPECT)).exits
     assert only(await world.poll(SUSPECT, later=15)).exits == first

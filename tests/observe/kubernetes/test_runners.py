@@ -78,12 +78,12 @@ class World:
         return len(self.cluster.asked(RUNNERS))
 
 
-def told(seen: ClusterObservation) -> dict[tuple[str, str], int]:
+def reported(seen: ClusterObservation) -> dict[tuple[str, str], int]:
     assert seen.runner_troubles is not None
     return {(each.phase, each.reason): each.count for each in seen.runner_troubles}
 
 
-async def test_runners_that_run_are_not_looked_at() -> None:
+async def test_running_runners_are_not_listed() -> None:
     world = World(counters(runningEphemeralRunners=3, pendingEphemeralRunners=0))
     assert (await world.after(120)).runner_troubles is None
     assert world.looked == 0
@@ -142,7 +142,7 @@ async def test_runners_that_crash_do_not_count_as_running() -> None:
     seen = await world.after(SHORT + 30)
     (one,) = seen.runner_sets or ()
     assert (one.running, one.pending) == (1, 2)
-    assert told(seen) == {("Pending", POD_FAILED): 2}
+    assert reported(seen) == {("Pending", POD_FAILED): 2}
 
 
 async def test_runners_that_crash_are_found_at_once_where_github_lacks_them() -> None:
@@ -178,7 +178,7 @@ async def test_runners_that_crash_are_one_trouble_though_arc_replaces_them() -> 
     assert (after.count, after.since) == (3, objects.CREATED_AT)
 
 
-async def test_runners_on_their_way_are_not_looked_at() -> None:
+async def test_starting_runners_are_not_listed() -> None:
     world = World(counters(runningEphemeralRunners=3))
     await world.poll()
     world.cluster.replies[scripted.RUNNER_SETS] = listing("EphemeralRunnerSetList", counters())
@@ -237,13 +237,13 @@ def triggered(name: str) -> objects.Json:
 async def test_pods_for_which_nodes_are_added_are_counted_apart_until_they_run() -> None:
     world = World(counters(runningEphemeralRunners=1, pendingEphemeralRunners=2))
     world.cluster.replies[EVENTS] = listing("EventList", triggered("b"), triggered("of-another-set"))
-    assert told(await world.after(60)) == {("Pending", NO_ROOM): 1, ("Pending", SCALING_UP): 1}
+    assert reported(await world.after(60)) == {("Pending", NO_ROOM): 1, ("Pending", SCALING_UP): 1}
     reasons = {query["fieldSelector"] for query in world.cluster.asked(EVENTS)}
     assert reasons == {f"reason={one},involvedObject.kind=Pod" for one in SCALE_UP}
     # The node is there and pulls the image.
     images = listing("PodList", pod("a", waiting="ImagePullBackOff"), pod("b", waiting="ContainerCreating"))
     world.cluster.replies[RUNNER_PODS] = images
-    assert told(await world.after(60)) == {("Pending", "ImagePullBackOff"): 1, ("Pending", SCALING_UP): 1}
+    assert reported(await world.after(60)) == {("Pending", "ImagePullBackOff"): 1, ("Pending", SCALING_UP): 1}
 
 
 async def test_events_are_read_only_where_no_node_has_room() -> None:
@@ -260,7 +260,7 @@ async def test_pending_runners_without_pods_have_their_own_reason() -> None:
         RUNNERS: listing("EphemeralRunnerList", *(runner(f"r{n}", None) for n in range(5))),
         RUNNER_PODS: listing("PodList", unschedulable("r0")),
     }
-    assert told(await world.after(SHORT)) == {("Pending", NO_POD): 4, ("Pending", "Unschedulable"): 1}
+    assert reported(await world.after(SHORT)) == {("Pending", NO_POD): 4, ("Pending", "Unschedulable"): 1}
 
 
 async def test_new_runners_without_pods_are_no_trouble() -> None:
@@ -272,28 +272,28 @@ async def test_new_runners_without_pods_are_no_trouble() -> None:
         RUNNERS: listing("EphemeralRunnerList", runner("a"), young),
         RUNNER_PODS: listing("PodList", unschedulable("a")),
     }
-    assert told(await world.poll()) == {("Pending", "Unschedulable"): 1}
+    assert reported(await world.poll()) == {("Pending", "Unschedulable"): 1}
 
 
 async def test_reasons_are_read_again_when_many_more_runners_are_missing() -> None:
     world = World(counters())
-    assert told(await world.poll()) == {("Pending", "Unschedulable"): 2}
+    assert reported(await world.poll()) == {("Pending", "Unschedulable"): 2}
     world.cluster.replies |= {
         scripted.RUNNER_SETS: listing("EphemeralRunnerSetList", counters(desired=9)),
         RUNNERS: listing("EphemeralRunnerList", *(runner(f"r{number}") for number in range(7))),
         RUNNER_PODS: listing("PodList", *(unschedulable(f"r{number}") for number in range(7))),
     }
-    assert told(await world.poll()) == {("Pending", "Unschedulable"): 7}
+    assert reported(await world.poll()) == {("Pending", "Unschedulable"): 7}
 
 
-async def test_failed_runners_are_looked_at_at_once_and_their_pods_are_not() -> None:
+async def test_failed_runners_are_listed_immediately_without_their_pods() -> None:
     world = World(counters(failedEphemeralRunners=2))
     failed = {"reason": "TooManyPodFailures", "message": "Pod has failed to start more than 5 times"}
     world.cluster.replies[RUNNERS] = listing(
         "EphemeralRunnerList", runner("a", "Failed", **failed), runner("b", "Failed")
     )
     seen = await world.poll()
-    assert told(seen) == {("Failed", "TooManyPodFailures"): 1, ("Failed", ""): 1}
+    assert reported(seen) == {("Failed", "TooManyPodFailures"): 1, ("Failed", ""): 1}
     assert world.cluster.asked(RUNNER_PODS) == []
 
 
@@ -325,7 +325,7 @@ async def test_an_expired_page_counts_no_runner_twice() -> None:
     replies: Iterator[bytes | KubeAnswer] = iter([first, refusal(410), first, last])
     world = World(counters(failedEphemeralRunners=2))
     world.cluster.replies[RUNNERS] = lambda _: next(replies)
-    assert told(await world.poll()) == {("Failed", ""): 2}
+    assert reported(await world.poll()) == {("Failed", ""): 2}
 
 
 async def test_reasons_without_end_are_put_together() -> None:
@@ -333,7 +333,7 @@ async def test_reasons_without_end_are_put_together() -> None:
     world.cluster.replies[RUNNERS] = listing(
         "EphemeralRunnerList", *(runner(f"r{n}", "Failed", reason=f"reason {n}") for n in range(40))
     )
-    seen = told(await world.poll())
+    seen = reported(await world.poll())
     assert (len(seen), sum(seen.values()), seen["Failed", "other reasons"]) == (11, 40, 30)
 
 
@@ -363,7 +363,7 @@ async def test_a_missing_right_is_named_and_costs_nothing_else(path: str) -> Non
     assert f"in namespace {objects.RUNNERS}" in gap.reason
 
 
-async def test_what_a_runner_says_is_made_fit_for_people() -> None:
+async def test_runner_message_is_sanitised() -> None:
     world = World(counters(failedEphemeralRunners=1))
     message = "denied\x1b[31m by\nhook token ghp_abcdefghijklmnop"
     world.cluster.replies[RUNNERS] = listing("EphemeralRunnerList", runner("a", "Failed", message=message))

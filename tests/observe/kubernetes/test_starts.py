@@ -28,11 +28,11 @@ class World:
 
     async def read(self, polls: int) -> str:
         """Of so many polls, which read the Events."""
-        told = ""
+        payload = ""
         for _ in range(polls):
             await self.poll()
-            told += "R" if self.cluster.asked(EVENTS) else "."
-        return told
+            payload += "R" if self.cluster.asked(EVENTS) else "."
+        return payload
 
 
 async def test_without_changes_start_events_are_read_in_one_of_ten_polls() -> None:
@@ -72,8 +72,8 @@ async def test_they_are_read_in_every_poll_while_a_listener_has_no_pod() -> None
 
 async def test_events_that_were_refused_are_asked_for_again() -> None:
     world = World()
-    told, world.cluster.replies[EVENTS] = world.cluster.replies[EVENTS], refusal(403)
+    payload, world.cluster.replies[EVENTS] = world.cluster.replies[EVENTS], refusal(403)
     assert await world.read(4) == "RRRR"
     assert (await world.poll()).listener_starts is None
-    world.cluster.replies[EVENTS] = told
+    world.cluster.replies[EVENTS] = payload
     assert await world.read(3) == "R.."

@@ -1,4 +1,4 @@
-"""Whose turn it is on a connection, in time that passes only when nobody has anything left to do."""
+"""Fair sharing of a connection between requests, in virtual time."""
 
 import asyncio
 import selectors

@@ -1,4 +1,4 @@
-"""Values that a poll found again are those of the poll before, and nothing that it saw is told differently."""
+"""Unchanged values are reused from the previous poll without affecting the observation."""
 
 from copy import deepcopy
 from dataclasses import fields, replace

@@ -1,11 +1,11 @@
-"""The preflight: a fleet that is well, and one broken thing at a time."""
+"""Preflight checks of a healthy fleet, and of one problem at a time."""
 
 from dataclasses import replace
 from typing import Any
 
 import pytest
 from assess.values import APP, CANARY, CONNECTION, failing_github, group, group_name, scale_set
-from report.preflight.values import GITHUB_AREA, GROUP, KINDS, NOW, WELL, Found, bad, denied, groups, lone, settings
+from report.preflight.values import GITHUB_AREA, GROUP, KINDS, NOW, PASSED, Found, bad, denied, groups, lone, settings
 
 from monitor.model.github import RateBudget, ScaleSetReading, ServiceScaleSet
 from monitor.model.runner_versions import VersionEnd
@@ -16,31 +16,31 @@ from monitor.report.preflight.results import ClusterFacts, ConnectionFacts, Toke
 
 
 @pytest.mark.parametrize(
-    ("known", "row", "told"),
+    ("known", "row", "expected"),
     [
         (("linux", "x64"), ("member linux@west", Result.WARN), "linux has no label x64, as others of the pool have"),
         (("linux",), ("member linux@east", Result.FAIL), "GitHub does not know the label x64 of linux"),
     ],
 )
-def test_labels_that_a_standby_or_github_lacks(known: tuple[str, ...], row: tuple[str, Result], told: str) -> None:
+def test_labels_that_a_standby_or_github_lacks(known: tuple[str, ...], row: tuple[str, Result], expected: str) -> None:
     found = ServiceScaleSet(1, "linux", 2, labels=known)
     rows = Found(
         observed={"east": {"scale_sets": (scale_set("east", labels=("X64",)),)}},
         github={"scale_sets": (ScaleSetReading(group_name("east"), "linux", found),)},
     ).rows()
-    assert (row, told) in [
+    assert (row, expected) in [
         ((one.area, one.result), one.text.partition(":")[0]) for one in rows if one.check == "labels"
     ]
 
 
-def test_a_group_whose_workflows_are_fixed_says_so() -> None:
+def test_read_only_workflow_restrictions_are_reported() -> None:
     fixed = groups(workflow_restrictions_read_only=True)
     row = next(row for row in Found(github={"groups": fixed}).rows() if row.check == f"group {group_name('east')}")
     assert row.result is Result.PASS
     assert "which workflows may use it can't be changed here" in row.text
 
 
-def test_a_fleet_that_is_well_passes_everything() -> None:
+def test_healthy_fleet_passes_every_check() -> None:
     rows = Found().rows()
     assert bad(rows) == []
     assert worst(rows) is Result.PASS
@@ -250,7 +250,7 @@ def test_an_actions_service_is_checked_only_where_it_is_asked_for() -> None:
     assert not [row for row in Found().rows() if row.check == "Actions service"]
     connection = {"url": "https://github.com/acme", "token_env": "T", "sentinel_repositories": ["app"]}
     asked = settings(github={CONNECTION: {**connection, "actions_service": True}})
-    for tried, result in ((WELL, Result.PASS), (Tried(False, "403"), Result.FAIL), (None, Result.UNKNOWN)):
+    for tried, result in ((PASSED, Result.PASS), (Tried(False, "403"), Result.FAIL), (None, Result.UNKNOWN)):
         rows = Found(settings=asked, connection={"service": tried}).rows()
         assert [row.result for row in rows if row.check == "Actions service"] == [result]
 

@@ -28,7 +28,7 @@ def test_a_shut_group_that_lists_canaries_alone_is_as_it_should_be() -> None:
     assert lone(settings=settings(pools=pools)).check == "same repositories"
 
 
-def test_no_group_serves_anybody() -> None:
+def test_pool_with_only_empty_groups_fails() -> None:
     listed = {one.name: one for one in (group("east"), group("west"))}
     assert lone(github={"groups": listed}).text == "no group of the pool serves any repository"
 

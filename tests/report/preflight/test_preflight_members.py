@@ -1,4 +1,4 @@
-"""The preflight of scale sets and listeners: what would fail in need is named now."""
+"""Preflight checks of scale sets and listeners that would fail in a failover."""
 
 from dataclasses import replace
 from typing import Any
@@ -81,7 +81,7 @@ def test_how_long_github_accepts_the_runner_image(
     assert (row.result, words in row.text, image in row.text) == (result, True, True)
 
 
-def test_a_runner_that_github_lists_tells_the_version_of_its_image() -> None:
+def test_registered_runner_gives_the_version_of_its_image() -> None:
     listed = no_runners() | {group_name("west"): replace(counts("west", online=1), versions={"linux-abcde": "2.400.0"})}
     seen = {name: only_sets(scale_set(name, runner_image=f"{IMAGE}:latest")) for name in ("east", "west")}
     ends = {"2.400.0": VersionEnd(runtime_at=NOW - DAY)}
@@ -149,7 +149,7 @@ def test_controllers_of_two_versions() -> None:
         (400, 2, "over a year old: it may be removed already"),
     ],
 )
-def test_how_long_github_keeps_a_set_whose_listener_died(age: float, dead_for: float, words: str) -> None:
+def test_time_until_github_deletes_a_scale_set_without_a_listener(age: float, dead_for: float, words: str) -> None:
     own = scale_set("west", created_at=NOW - age * DAY)
     exit_info = ListenerExit("gone", NOW - dead_for * DAY, ExitCause.OTHER)
     dead = replace(pod(listener(own)), state=ContainerState.TERMINATED, exits=(exit_info,))

@@ -79,9 +79,9 @@ class TestTable:
         assert "-> a GitHub App needs" in text
         assert text.strip().endswith("0 warned, 1 failed, 0 unknown")
 
-    def test_data_for_programs_says_the_same(self) -> None:
+    def test_json_output_matches_the_rows(self) -> None:
         rows = Found().rows()
-        told = data(rows, worst(rows))
-        assert told["result"] == "pass"
-        assert told["counts"] == {"pass": len(rows), "warn": 0, "fail": 0, "unknown": 0}
-        assert [one["check"] for one in told["checks"]] == [row.check for row in rows]
+        document = data(rows, worst(rows))
+        assert document["result"] == "pass"
+        assert document["counts"] == {"pass": len(rows), "warn": 0, "fail": 0, "unknown": 0}
+        assert [one["check"] for one in document["checks"]] == [row.check for row in rows]

@@ -1,4 +1,4 @@
-"""Facts in the making for the preflight: a fleet that is well until a test says otherwise."""
+"""Preflight facts for a healthy fleet, which tests can override."""
 
 import json
 from collections.abc import Mapping
@@ -16,15 +16,15 @@ from monitor.report.preflight import Facts, Result, Row, preflight
 from monitor.report.preflight.results import ClusterFacts, ConnectionFacts, Right, Surroundings, TokenFacts, Tried
 
 NOW = 1_800_000_000.0
-WELL = Tried(True, "fine")
+PASSED = Tried(True, "fine")
 GROUP = "actions.github.com"
 KINDS = dict.fromkeys(
     ("autoscalingrunnersets", "autoscalinglisteners", "ephemeralrunnersets", "ephemeralrunners"), ("v1alpha1",)
 )
 RIGHTS = (
-    Right("list", "autoscalingrunnersets", GROUP, "", WELL),
-    Right("list", "events", "", "arc-systems", WELL),
-    Right("get", "pods/log", "", "arc-systems", WELL),
+    Right("list", "autoscalingrunnersets", GROUP, "", PASSED),
+    Right("list", "events", "", "arc-systems", PASSED),
+    Right("get", "pods/log", "", "arc-systems", PASSED),
 )
 
 
@@ -73,15 +73,15 @@ class Found:
             self.settings.connections[CONNECTION],
             seen,
             TokenFacts("classic token"),
-            WELL,
-            {"acme/app": WELL},
+            PASSED,
+            {"acme/app": PASSED},
             {},
             {1: ("2.334.0",)},
             None,
             (10, 2000),
         )
         page = StatusObservation(NOW, Signal(Path.STATUS, Answer.OK, NOW), {"Actions": ServiceStatus.OPERATIONAL})
-        around = Surroundings(page, {}, WELL, WELL)
+        around = Surroundings(page, {}, PASSED, PASSED)
         return Facts(
             self.settings,
             NOW,
