@@ -28,11 +28,11 @@ _CHORES = 4
 _LOWEST = 24
 _WIDEST = 500
 """Columns beyond which the output is no screen but a pipe, in which ``grep`` should find every pool."""
-_ANSWERS = 3
+_FORECASTS = 3
 """Maximum number of distinct failure forecasts below the short table."""
 _FEW = 3
 """Up to this many pools, the short table shows job statistics for healthy pools too."""
-_BESIDES = 3
+_OTHER_FINDINGS = 3
 """Findings of a pool that are shown in addition to the one behind its decision."""
 
 _STYLES = {
@@ -77,7 +77,7 @@ class _Screen:
             detail = 0 if document.headline.remedy and len(self._problems.incidents) == 1 else 2
             problems = self._problem_lines(width, detail=detail, chores=None if self._every else _CHORES)
             yield Group(*_headline(document, self._stale), *problems, self._table(pools), Text())
-            yield Group(*_ahead(document), *_footer(document), Text(MORE, style="dim"))
+            yield Group(*_forecasts(document), *_footer(document), Text(MORE, style="dim"))
             return
         room = max(console.height, _LOWEST) - 1  # the shell's prompt follows
         for screen in self._shortened(pools, width, room):
@@ -97,8 +97,8 @@ class _Screen:
                     style="bold",
                 )
             ]
-        unwell = sum(_urgency(pool) < _HEALTHY and pool.name not in inside for pool in pools)
-        others = f"{unwell} with other problems" if unwell else "the rest healthy"
+        unhealthy = sum(_urgency(pool) < _HEALTHY and pool.name not in inside for pool in pools)
+        others = f"{unhealthy} with other problems" if unhealthy else "the rest healthy"
         end = [*_footer(document, brief=True), Text(_ALL, style="dim")]
         for rows in range(min(len(pools), room), _FEW - 1, -1):
             more = [Text(f"... and {count(len(pools) - rows, 'more pool')}")] if rows < len(pools) else []
@@ -281,13 +281,13 @@ def _outcome(pool: PoolDoc) -> Text:
     return Text(word, style=style) if word else _standby(pool)
 
 
-def _ahead(document: StatusDocument) -> Iterator[Text]:
+def _forecasts(document: StatusDocument) -> Iterator[Text]:
     """Return what happens if a region fails now, once for all pools with the same answer, the worst first."""
     groups: dict[str, list[PoolDoc]] = {}
     for pool in document.pools:
         if found := pool.takeover:
             groups.setdefault(found.sentence.removesuffix(found.remedy), []).append(pool)
-    for answer, pools in sorted(groups.items(), key=lambda group: _lost(group[1][0]), reverse=True)[:_ANSWERS]:
+    for answer, pools in sorted(groups.items(), key=lambda group: _lost(group[1][0]), reverse=True)[:_FORECASTS]:
         remedies = {pool.takeover.remedy for pool in pools if pool.takeover}
         text = answer.strip() + (f" {remedies.pop()}" if len(remedies) == 1 else "")
         names = "" if len(pools) == len(document.pools) else f"{name_list([pool.name for pool in pools])}: "
@@ -399,7 +399,7 @@ def _beneath(pool: PoolDoc, document: StatusDocument) -> list[Text]:
         lines.append(Text.assemble(label, f" ({plain(decision.code)}): {plain(decision.sentence)}"))
         if decision.remedy:
             lines.append(Text(plain(f" {decision.remedy}"), style="bold"))
-    lines += _besides(pool)
+    lines += _other_findings(pool)
     for switch in document.running:
         if pool.name in switch.pools:
             done = sum(step.state == "done" for step in switch.steps)
@@ -424,14 +424,14 @@ def _beneath(pool: PoolDoc, document: StatusDocument) -> list[Text]:
     return lines
 
 
-def _besides(pool: PoolDoc) -> Iterator[Text]:
+def _other_findings(pool: PoolDoc) -> Iterator[Text]:
     """Return findings other than the one behind the decision."""
     decided = pool.decision.code if pool.decision else ""
     found = [finding for finding in _findings(pool) if finding.code != decided]
-    for finding in found[:_BESIDES]:
+    for finding in found[:_OTHER_FINDINGS]:
         yield Text(plain(f" Also {finding.code}: {finding.sentence}"))
-    if len(found) > _BESIDES:
-        yield Text(plain(f" {count(len(found) - _BESIDES, 'more finding')}: arc-monitor explain {pool.name}"))
+    if len(found) > _OTHER_FINDINGS:
+        yield Text(plain(f" {count(len(found) - _OTHER_FINDINGS, 'more finding')}: arc-monitor explain {pool.name}"))
 
 
 def _findings(pool: PoolDoc) -> list[FindingDoc]:

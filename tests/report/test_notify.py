@@ -32,7 +32,7 @@ from monitor.model.verdict import (
 )
 from monitor.report.alerts import headline, severity_of
 from monitor.report.notify.alert import Alert, AlertUpdate, links, thread_of
-from monitor.report.notify.collect import DAILY, alerts_of, ended_well
+from monitor.report.notify.collect import DAILY, alerts_of, successful_switches
 from monitor.report.notify.delivery import BATCH, EventReceiver, Outbox, secret
 from monitor.report.notify.notifier import Ledger, Receiver
 from monitor.report.notify.receivers import RESEND, PagerDuty, Webhook, event
@@ -443,11 +443,11 @@ def test_a_failover_that_worked_is_one_message_without_an_end():
     intent = samples.ended(status.at)
     end = SwitchEnd(intent.id, SwitchKind.FAILOVER, Outcome.DONE, intent.pools, status.at, 9.0)
     ended = replace(status, switches=(intent,), ends=SwitchTotals((end,)))
-    (alert,) = ended_well(ended, {})
+    (alert,) = successful_switches(ended, {})
     told = message([AlertUpdate(alert, NOW)], "")
     assert f"moved from {intent.source[0]} to {intent.target[0]}; new jobs run there" in told
     assert message([AlertUpdate(alert, NOW, over=True)], "") == ""
-    assert ended_well(replace(ended, at=ended.at + 120.0), {}) == ()
+    assert successful_switches(replace(ended, at=ended.at + 120.0), {}) == ()
 
 
 def test_switches_and_pools_that_need_an_operator_send_alerts():

@@ -92,11 +92,11 @@ def _first(status: Status) -> HeadlineDoc:
         or _running(status)
         or _github(status)
         or _members(status)
-        or _ours(status, verdicts, Health.FAILED, "bad")
-        or _needs_person(status)
+        or _fleet_problem(status, verdicts, Health.FAILED, "bad")
+        or _automation_stopped(status)
         or _not_starting(status)
-        or _ours(status, verdicts, Health.DEGRADED, "warn")
-        or _blind(status)
+        or _fleet_problem(status, verdicts, Health.DEGRADED, "warn")
+        or _no_data(status)
         or _suspects(verdicts)
         or _stopped(status)
         or _refused(status)
@@ -140,13 +140,15 @@ def _running(status: Status) -> HeadlineDoc | None:
 
 def _github(status: Status) -> HeadlineDoc | None:
     verdicts = status.assessment.verdicts.values()
-    sick = [verdict for verdict in verdicts if verdict.subject.kind is SubjectKind.GITHUB and _unwell(verdict)]
-    if not sick:
+    unhealthy = [
+        verdict for verdict in verdicts if verdict.subject.kind is SubjectKind.GITHUB and _is_unhealthy(verdict)
+    ]
+    if not unhealthy:
         return None
-    worst = max(sick, key=lambda verdict: verdict.health)
-    if all(verdict.seen is Health.HEALTHY for verdict in sick):
+    worst = max(unhealthy, key=lambda verdict: verdict.health)
+    if all(verdict.seen is Health.HEALTHY for verdict in unhealthy):
         title = f"GitHub is recovering{_and(jobs_of(status, status.fleet.pools, ''))}"
-        why = f"{_lasted(status, sick)} Automatic failover is on hold until then."
+        why = f"{_recovery_progress(status, unhealthy)} Automatic failover is on hold until then."
         return HeadlineDoc("warn", GITHUB, title, why, NO_ATTENTION)
     back = f"GitHub ({worst.subject.name}) is responding again. Waiting to confirm that it is stable."
     why = worst.finding.sentence if worst.finding else back
@@ -212,7 +214,7 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
         return HeadlineDoc("bad", US, title, why, NO_ATTENTION if saved else "")
     leaving = all(_leaves_by_itself(status, name) for name in pools)
     jobs = jobs_of(status, pools, "new jobs will queue")
-    title = f"{_trouble(finding, [one.verdict.subject for one in serving])}; {jobs}"
+    title = f"{_problem_title(finding, [one.verdict.subject for one in serving])}; {jobs}"
     return HeadlineDoc("bad", US, title, why, NO_ATTENTION if leaving else NOW)
 
 
@@ -251,11 +253,11 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
         if jobs in {_RUNNING, _CAN_RUN}:
             return HeadlineDoc("warn", US, moved_to if hosted else f"{moved_to}; {jobs} there", why)
         return HeadlineDoc("bad", US, f"{moved_to}, but {jobs} there", why)
-    trouble = _trouble(finding, [one.verdict.subject for one in failed])
+    trouble = _problem_title(finding, [one.verdict.subject for one in failed])
     return HeadlineDoc("warn", US, f"{trouble}; jobs are going to {serving}", why)
 
 
-def _needs_person(status: Status) -> HeadlineDoc | None:
+def _automation_stopped(status: Status) -> HeadlineDoc | None:
     """Return the headline for pools for which automation has stopped."""
     states = {name: status.pools[name] for name in status.fleet.pools if name in status.pools}
     stuck = [name for name, state in states.items() if state.phase is Phase.NEEDS_HUMAN]
@@ -286,7 +288,7 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
         return None
     verdicts = [status.assessment.member(name) for name in stalled]
     explained = [verdict for verdict in verdicts if verdict.finding is not None]
-    if found := _ours(status, explained, Health.DEGRADED, "warn") or _suspects(explained):
+    if found := _fleet_problem(status, explained, Health.DEGRADED, "warn") or _suspects(explained):
         return found
     jobs, oldest = max(one.waiting or 0 for one in stalled.values()), max(one.oldest or 0.0 for one in stalled.values())
     why = f"At least {count(jobs, 'job')} queued, oldest {span(oldest)}. The cause is still unknown."
@@ -299,19 +301,19 @@ def _lost_source(status: Status) -> HeadlineDoc | None:
     return HeadlineDoc("warn", OURSELVES, f"{lost.title}: {name_list(lost.subjects)}", lost.detail) if lost else None
 
 
-def _ours(status: Status, verdicts: Iterable[Verdict], health: Health, level: str) -> HeadlineDoc | None:
+def _fleet_problem(status: Status, verdicts: Iterable[Verdict], health: Health, level: str) -> HeadlineDoc | None:
     kinds = (SubjectKind.CLUSTER, SubjectKind.MEMBER, SubjectKind.POOL)
-    sick = sorted(
+    unhealthy = sorted(
         (verdict for verdict in verdicts if verdict.subject.kind in kinds and verdict.health is health),
         key=lambda verdict: (*_weight(verdict.finding), kinds.index(verdict.subject.kind), verdict.subject.name),
     )
-    if not sick:
+    if not unhealthy:
         return None
-    first = sick[0]
+    first = unhealthy[0]
     if first.finding is None:
-        return _settling(status, sick)
-    same = [verdict.subject for verdict in sick if _code(verdict) == _code(first)]
-    return HeadlineDoc(level, US, _trouble(first.finding, same), first.finding.sentence)
+        return _awaiting_recovery(status, unhealthy)
+    same = [verdict.subject for verdict in unhealthy if _code(verdict) == _code(first)]
+    return HeadlineDoc(level, US, _problem_title(first.finding, same), first.finding.sentence)
 
 
 def _weight(finding: Finding | None) -> tuple[bool, bool, int]:
@@ -321,15 +323,15 @@ def _weight(finding: Finding | None) -> tuple[bool, bool, int]:
     return False, not finding.impact, -LOUDNESS.index(finding.severity)
 
 
-def _settling(status: Status, sick: Sequence[Verdict]) -> HeadlineDoc:
+def _awaiting_recovery(status: Status, unhealthy: Sequence[Verdict]) -> HeadlineDoc:
     """Return the headline for subjects whose fault is over, but not for long enough to count as healthy."""
-    subjects = [verdict.subject for verdict in sick]
+    subjects = [verdict.subject for verdict in unhealthy]
     clusters = _distinct(one.name.rpartition("@")[2] for one in subjects if one.kind is not SubjectKind.POOL)
     places = clusters or [one.name for one in subjects]
     jobs = jobs_of(status, _distinct(one.name.partition("@")[0] for one in subjects), "")
-    if all(verdict.seen is Health.HEALTHY for verdict in sick):
-        before = _ended_fault(status, sick)
-        why = f"{f'Earlier problem: {before}. ' if before else ''}{_lasted(status, sick)}"
+    if all(verdict.seen is Health.HEALTHY for verdict in unhealthy):
+        before = _earlier_problem(status, unhealthy)
+        why = f"{f'Earlier problem: {before}. ' if before else ''}{_recovery_progress(status, unhealthy)}"
         return HeadlineDoc("warn", US, f"Recovering: {name_list(places)}{_and(jobs)}", why, NO_ATTENTION)
     why = "The problem is no longer visible, but some data is still missing."
     return HeadlineDoc("warn", US, f"Recovery not confirmed: {name_list(places)}{_and(jobs)}", why)
@@ -340,24 +342,26 @@ def _and(jobs: str) -> str:
     return f"; {jobs}" if jobs else ""
 
 
-def _lasted(status: Status, sick: Iterable[Verdict]) -> str:
+def _recovery_progress(status: Status, unhealthy: Iterable[Verdict]) -> str:
     """Return for how long subjects have looked healthy, and how long that takes before they count as healthy."""
     needed = max((pool.policy.clear_after for pool in status.fleet.pools.values()), default=0.0)
-    return _stable_for(status.at - max(verdict.seen_since for verdict in sick), needed)
+    return _stable_for(status.at - max(verdict.seen_since for verdict in unhealthy), needed)
 
 
 def _stable_for(seconds: float, needed: float) -> str:
     return f"Stable for {span(seconds)}; recovery is confirmed after {span(needed)}."
 
 
-def _ended_fault(status: Status, sick: Sequence[Verdict]) -> str:
+def _earlier_problem(status: Status, unhealthy: Sequence[Verdict]) -> str:
     """Return the title of the fault that these subjects had, from history; GitHub's explains all others."""
-    since = min(verdict.since for verdict in sick) - status.fleet.thresholds.serving_window
+    since = min(verdict.since for verdict in unhealthy) - status.fleet.thresholds.serving_window
     github = tuple(f"{Subject(SubjectKind.GITHUB, name)} " for name in status.fleet.connections)
-    ours = tuple(f"{verdict.subject} {verdict.health.word}" for verdict in sick)
+    ours = tuple(f"{verdict.subject} {verdict.health.word}" for verdict in unhealthy)
     for subjects in (github, ours):
-        told = [entry.sentence for entry in status.history if entry.at >= since and entry.what.startswith(subjects)]
-        if codes := [code for text in told for code in _TITLES if f" {code}: " in text]:
+        sentences = [
+            entry.sentence for entry in status.history if entry.at >= since and entry.what.startswith(subjects)
+        ]
+        if codes := [code for text in sentences for code in _TITLES if f" {code}: " in text]:
             return _TITLES[codes[0]]
     return ""
 
@@ -366,7 +370,7 @@ def _code(verdict: Verdict) -> str:
     return verdict.finding.code if verdict.finding else ""
 
 
-def _trouble(finding: Finding | None, subjects: Sequence[Subject]) -> str:
+def _problem_title(finding: Finding | None, subjects: Sequence[Subject]) -> str:
     """Return what is wrong and where, such as ``Runners aren't starting: linux, gpu in eu-west``."""
     title = _TITLES.get(finding.code, finding.code) if finding else "Unhealthy"
     return f"{title[:1].upper()}{title[1:]}: {_places(subjects)}"
@@ -381,7 +385,7 @@ def _places(subjects: Sequence[Subject]) -> str:
     return name_list([subject.name for subject in subjects])
 
 
-def _blind(status: Status) -> HeadlineDoc | None:
+def _no_data(status: Status) -> HeadlineDoc | None:
     """Return the headline for subjects of unknown state, and for healthy ones without fresh readings."""
     blind = [
         verdict
@@ -442,7 +446,7 @@ def _suspects(verdicts: Iterable[Verdict]) -> HeadlineDoc | None:
         return None
     why = suspects[0].finding.sentence if suspects[0].finding else ""
     same = [item.subject for item in suspects if _code(item) == _code(suspects[0])]
-    title = f"{_trouble(suspects[0].finding, same)} (unconfirmed)"
+    title = f"{_problem_title(suspects[0].finding, same)} (unconfirmed)"
     return HeadlineDoc("warn", US, title, f"{why} Waiting to see if the problem persists.".strip(), NO_ATTENTION)
 
 
@@ -498,7 +502,7 @@ def _remarks(status: Status) -> HeadlineDoc | None:
     first = findings[0]
     same = _distinct(finding.subject for finding in findings if finding.code == first.code)
     jobs = jobs_of(status, [subject.name.partition("@")[0] for subject in same])
-    return HeadlineDoc("warn", US, f"{_trouble(first, same)}; {jobs}", first.sentence)
+    return HeadlineDoc("warn", US, f"{_problem_title(first, same)}; {jobs}", first.sentence)
 
 
 def _barred(status: Status) -> HeadlineDoc | None:
@@ -551,7 +555,7 @@ def _standby_unproven(status: Status, pool: Pool) -> bool:
     return bool(standbys) and not any(name in readiness and readiness[name].ready for name in standbys)
 
 
-def _unwell(verdict: Verdict) -> bool:
+def _is_unhealthy(verdict: Verdict) -> bool:
     return verdict.health is not Health.HEALTHY
 
 

@@ -25,7 +25,7 @@ class EvidenceDoc(Struct, frozen=True):
 
 
 class FindingDoc(Struct, frozen=True):
-    """One named fault. ``runbook`` is the page's path in the repository, ``runbook_url`` its address."""
+    """One diagnosed problem. ``runbook`` is the page's path in the repository, ``runbook_url`` its address."""
 
     code: str
     kind: str
@@ -44,7 +44,7 @@ class FindingDoc(Struct, frozen=True):
 
 
 class SignalDoc(Struct, frozen=True):
-    """The newest answer from one source (``path``). ``took`` is the duration of the request."""
+    """The latest result from one source (``path``). ``took`` is the duration of the request."""
 
     path: str
     answer: str
@@ -55,9 +55,9 @@ class SignalDoc(Struct, frozen=True):
 
 
 class RunDoc(Struct, frozen=True):
-    """Consecutive readings that will change the verdict if they continue.
+    """Consecutive checks that will change the verdict if they continue.
 
-    ``readings`` is their number so far; the verdict changes after ``needed`` readings, and not before ``due_at``.
+    ``readings`` is their number so far; the verdict changes after ``needed`` checks, and not before ``due_at``.
     """
 
     towards: str
@@ -71,7 +71,7 @@ class VerdictDoc(Struct, frozen=True):
     """The health of a subject, and the reasons.
 
     The first finding explains it. ``outranked`` has the codes of findings that are less important than that one.
-    ``seen`` is the health according to the newest reading alone.
+    ``seen`` is the health according to the latest check alone.
     """
 
     health: str
@@ -124,7 +124,7 @@ class GroupDoc(Struct, frozen=True):
 class FeedDoc(Struct, frozen=True):
     """Deliveries of ``workflow_job`` webhooks since this process began to receive them.
 
-    ``whole`` is true if they have arrived for long enough, and recently enough, to know that no other jobs wait.
+    ``whole`` is true if they have arrived for long enough, and recently enough, to know that no other jobs are queued.
     """
 
     deliveries: int
@@ -230,10 +230,10 @@ class RegionDoc(Struct, frozen=True):
 
 
 class FenceDoc(Struct, frozen=True):
-    """Why and since when a member is kept shut.
+    """Why and since when a member is disabled.
 
-    ``intent`` is the ID of the switch that shut it, ``kind`` the kind of that switch, ``by`` who requested it.
-    ``until`` is when the fence ends by itself, null if it does not.
+    ``intent`` is the ID of the switch that closed it, ``kind`` the kind of that switch, ``by`` who requested it.
+    ``until`` is when the fence ends automatically, null if it does not.
     """
 
     intent: str
@@ -245,7 +245,7 @@ class FenceDoc(Struct, frozen=True):
 
 
 class QueueDoc(Struct, frozen=True):
-    """Jobs of the sentinel repositories that wait for this scale set's name."""
+    """Jobs of the sentinel repositories that are queued for this scale set's name."""
 
     count: int
     oldest_at: float | None
@@ -320,11 +320,12 @@ class FlowDoc(Struct, frozen=True):
 
 
 class PoolFlowDoc(Struct, frozen=True):
-    """How a pool's jobs run. Values are null if no source reports them; ``sentence`` says those that are known.
+    """Job statistics of a pool. Values are null if no source reports them; ``sentence`` summarises the known ones.
 
-    Most of the ``starts`` (``jobs``, or ``runners`` where no source times jobs; empty if neither is known) took up to
-    ``start_within`` seconds lately, and usually ``usual_within``. ``waiting`` jobs wait, the ``oldest`` for so many
-    seconds. ``started_at`` is when one started last. ``succeeded`` and ``failed`` ended in the last ``window`` seconds.
+    ``starts`` is what was timed: ``jobs``, ``runners`` if no source times jobs, or empty. Most recent ones started
+    within ``start_within`` seconds; ``usual_within`` is the normal value. ``waiting`` is the number of queued jobs, and
+    ``oldest`` the age of the oldest in seconds. ``started_at`` is the time of the last start. ``succeeded`` and
+    ``failed`` count the jobs that ended in the last ``window`` seconds.
     """
 
     sentence: str = ""
@@ -361,12 +362,11 @@ class MemberDoc(Struct, frozen=True):
     (active, and closed while it works off its backlog), ``fenced`` or ``never`` (never a switch's target). ``state``
     is its service state: ``unknown``, ``idle``, ``serving``, ``full``, ``slow``, ``stalled`` or ``down``.
 
-    ``wanted`` is the desired
-    state, ``open`` or ``shut``, null if there is none yet; ``actual`` is ``open``, ``shut``, ``partial`` or
-    ``unknown``. ``differs`` is true if both are known and not equal, ``moving`` if a running switch has yet to change
-    the gate. ``ready`` is null if it is unknown whether the member could take over: no check failed, but some have no
-    result. ``control`` is the setting at GitHub that opens and shuts the gate. ``service`` and ``troubles`` are null if
-    they were not requested or could not be read.
+    ``wanted`` is the desired gate state: ``open``, ``shut``, or null if there is none yet. ``actual`` is ``open``,
+    ``shut``, ``partial`` or ``unknown``. ``differs`` is true if both are known and not equal. ``moving`` is true if a
+    running switch has yet to change the gate. ``ready`` is null if no check failed, but some have no result.
+    ``control`` is the GitHub setting that opens and closes the gate. ``service`` and ``troubles`` are null if they were
+    not requested or could not be read.
     """
 
     name: str
@@ -402,7 +402,7 @@ class MemberDoc(Struct, frozen=True):
 class BlockDoc(Struct, frozen=True):
     """A condition that prevents a switch.
 
-    ``clears_at`` is when it ends by itself, null if time alone does not end it.
+    ``clears_at`` is when it ends automatically, null if time alone does not end it.
     """
 
     code: str
@@ -413,7 +413,7 @@ class BlockDoc(Struct, frozen=True):
 class DecisionDoc(Struct, frozen=True):
     """The current decision for a pool.
 
-    ``loses`` and ``gets`` are members of other pools, in all clusters, that a switch would shut or open as well.
+    ``loses`` and ``gets`` are members of other pools, in all clusters, that a switch would close or open as well.
     ``cut_off`` are those that would have no other open gate; they block an automatic switch. ``remedy`` is what an
     operator can do now so that jobs run again, with its command in backticks; empty if nothing is needed or known.
     """
@@ -469,7 +469,7 @@ class LastResortDoc(Struct, frozen=True):
 class StretchDoc(Struct, frozen=True):
     """A period in which the same clusters served a pool in the same way; it ends where the next one begins.
 
-    ``state`` is ``serves``, ``impaired`` (some of the clusters do not serve it, or not well), ``down`` or ``unknown``.
+    ``state`` is ``serves``, ``impaired`` (degraded in at least one cluster), ``down`` or ``unknown``.
     """
 
     since: float
@@ -581,7 +581,7 @@ class LeftBehindDoc(Struct, frozen=True):
     """The jobs that a switch left stranded, as known ``at`` that time.
 
     ``more`` is the number of further ones that are not listed. ``unknown`` names what could not be read: an empty list
-    does not mean that there are none. ``undecided`` is the number of queued jobs of which it is too early to say.
+    does not mean that there are none. ``undecided`` is the number of queued jobs that may still turn out to be stranded.
     """
 
     at: float
@@ -594,7 +594,7 @@ class LeftBehindDoc(Struct, frozen=True):
 class SwitchDoc(Struct, frozen=True):
     """A switch, running or ended. ``outcome`` and ``finished_at`` are null while it runs.
 
-    ``course`` is the order in which it changes its gates. ``until`` is when the fences that it sets end by themselves.
+    ``course`` is the order in which it changes its gates. ``until`` is when the fences that it sets end automatically.
     ``overrides`` are blocks that an operator overruled. ``stranded`` is null until GitHub was searched for jobs that it
     left behind.
     """
@@ -634,7 +634,7 @@ class PauseDoc(Struct, frozen=True):
 
 
 class ProposalDoc(Struct, frozen=True):
-    """A switch that waits for approval."""
+    """A switch that is waiting for approval."""
 
     id: str
     pool: str
@@ -680,10 +680,10 @@ class HistoryDoc(Struct, frozen=True):
 
 
 class ObserverDoc(Struct, frozen=True):
-    """The daemon's own health: its readings, clock, store and configuration.
+    """The daemon's own health: its polls, clock, store and configuration.
 
     No automatic switch begins before ``quiet_until``. ``config_at`` is when the current configuration was read;
-    ``config_refused`` is why a newer one was refused. ``config_differs`` lists signs that the replicas have different
+    ``config_refused`` is why a newer one was rejected. ``config_differs`` lists signs that the replicas have different
     configurations, which they compare by ``config_parts``, digests by key.
     """
 
@@ -716,9 +716,9 @@ class PollDoc(Struct, frozen=True):
 
 
 class HeadlineDoc(Struct, frozen=True):
-    """The most important message: whether jobs run, and where the fault is.
+    """The most important message: whether jobs are running, and where the problem is.
 
-    ``whose`` is the place of the fault: ``us`` (clusters or configuration), ``github``, ``observer`` (this daemon), or
+    ``whose`` locates the problem: ``us`` (clusters or configuration), ``github``, ``observer`` (this daemon), or
     ``nobody`` if there is none. ``level`` is ``ok``, ``busy`` (a switch runs), ``warn``, ``bad`` or ``blind``.
     ``attention`` is when an operator is needed: ``now``, ``working hours`` or ``none``. ``remedy`` is what lets waiting
     jobs run, as in the decisions.

@@ -49,9 +49,9 @@ def outage(
     if not own:
         return ""
     affected = () if any(not entry.pool for entry in own) else tuple({name: 0 for one in own for name in one.pools})
-    whose = affected or tuple({name: 0 for one in switches for name in one.pools})
-    during = [one for one in switches if {*one.pools} & {*whose} and onset <= one.created_at <= (over or now)]
-    found = _milestones(incident, history, switches, during, whose, (onset, over or now))
+    involved = affected or tuple({name: 0 for one in switches for name in one.pools})
+    during = [one for one in switches if {*one.pools} & {*involved} and onset <= one.created_at <= (over or now)]
+    found = _milestones(incident, history, switches, during, involved, (onset, over or now))
     causes = [entry for entry in own if entry.what in _CAUSES]
     parts = [
         f"# {prose(causes[-1].sentence.partition('. ')[0] if causes else 'Incident')}",

@@ -122,7 +122,7 @@ def _unproven(intent: Intent) -> Iterator[str]:
 
 
 def _fences(intent: Intent, fenced: Collection[str]) -> Iterator[str]:
-    """Return how long the source stays shut to the pools that are still ``fenced``, and how to open it."""
+    """Return how long the source stays closed to the pools that are still ``fenced``, and how to open it."""
     if intent.kind not in _FENCING or not fenced:
         return
     if _moved(intent):
@@ -415,7 +415,7 @@ def _events(intent: Intent, history: Sequence[HistoryEntry]) -> list[tuple[float
         event = f"{prose(event_name(entry.what))}: {prose(entry.sentence)}{_by(entry)}"
         pools.setdefault((entry.at, event), []).extend(() if entry.intent else entry.pools)
     several = len(intent.pools) > 1
-    return [(at, f"{names(whose)}: {event}" if several and whose else event) for (at, event), whose in pools.items()]
+    return [(at, f"{names(owners)}: {event}" if several and owners else event) for (at, event), owners in pools.items()]
 
 
 def _steps(intent: Intent) -> str:

@@ -256,16 +256,16 @@ def course(frames: Iterable[Frame], fleet: Fleet, intent: Intent) -> RecordedTim
     )
 
 
-def _jobs(walked: ReplayedCycle, fleet: Fleet, intent: Intent) -> Iterator[tuple[float, str, str]]:
+def _jobs(cycle: ReplayedCycle, fleet: Fleet, intent: Intent) -> Iterator[tuple[float, str, str]]:
     for name in intent.pools:
-        state = walked.frame.pools.get(name)
-        flow = pool_flow_doc(walked.assessment, fleet.pools[name], state) if name in fleet.pools else None
+        state = cycle.frame.pools.get(name)
+        flow = pool_flow_doc(cycle.assessment, fleet.pools[name], state) if name in fleet.pools else None
         if flow is not None and flow.sentence:
-            yield walked.frame.at, name, flow.sentence
+            yield cycle.frame.at, name, flow.sentence
 
 
-def _sample(walked: ReplayedCycle, members: tuple[Member, ...]) -> Sample:
-    assessment, snapshot = walked.assessment, walked.frame.snapshot
+def _sample(cycle: ReplayedCycle, members: tuple[Member, ...]) -> Sample:
+    assessment, snapshot = cycle.assessment, cycle.frame.snapshot
     waiting: dict[str, float | None] = {}
     for member in members:
         observation = snapshot.github.get(member.gate.connection)
@@ -284,13 +284,13 @@ def _sample(walked: ReplayedCycle, members: tuple[Member, ...]) -> Sample:
     )
 
 
-def _finding(walked: ReplayedCycle, intent: Intent) -> Finding | None:
+def _finding(cycle: ReplayedCycle, intent: Intent) -> Finding | None:
     """Return the finding that caused the switch, from a pool's source."""
     for pool in intent.pools:
         for cluster in intent.source:
             name = f"{pool}@{cluster}"
             try:
-                verdict = walked.assessment.member(name)
+                verdict = cycle.assessment.member(name)
             except KeyError:
                 continue
             for finding in verdict.findings:

@@ -143,11 +143,11 @@ def summary_of(alerts: Sequence[Alert]) -> str:
 
 def links(alerts: Sequence[Alert]) -> dict[str, str]:
     """Return URLs by name for alerts of one fault; without Grafana's URL there is none of the dashboard."""
-    told = alerts[0].annotations
+    annotations = alerts[0].annotations
     found = {
-        TAKE_ACTION: told.get(ACTION_URL, ""),
-        "Incident": told.get("incident", ""),
-        "Runbook": told["runbook_url"],
+        TAKE_ACTION: annotations.get(ACTION_URL, ""),
+        "Incident": annotations.get("incident", ""),
+        "Runbook": annotations["runbook_url"],
         "Dashboard": _dashboard(alerts),
     }
     return {word: url for word, url in found.items() if url.startswith("http")}

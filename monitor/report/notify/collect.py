@@ -174,7 +174,7 @@ def runs_again(alert: Alert, status: Status) -> bool:
     return any(at is not None and at > alert.since for at in starts)
 
 
-def ended_well(status: Status, labels: Mapping[str, str]) -> tuple[Alert, ...]:
+def successful_switches(status: Status, labels: Mapping[str, str]) -> tuple[Alert, ...]:
     """Return an alert for each failover and failback that has just succeeded."""
     intents = {intent.id: intent for intent in status.switches}
     return tuple(

@@ -191,9 +191,9 @@ def judge(name: str, answer: Response, hide: str = "") -> None:
     if answer.status // 100 == 2:
         return
     if answer.status // 100 == 4 and answer.status not in {401, 403, 404, 408, 429}:
-        said = answer.body[:4096].decode("utf-8", errors="replace")
-        said = clean(said.replace(hide, "(secret)") if hide else said, _SHOWN)
-        raise Permanent(f"{name} returned HTTP {answer.status}: {said}")
+        body = answer.body[:4096].decode("utf-8", errors="replace")
+        body = clean(body.replace(hide, "(secret)") if hide else body, _SHOWN)
+        raise Permanent(f"{name} returned HTTP {answer.status}: {body}")
     raise Transient(f"{name} returned HTTP {answer.status}", retry_after=60.0 if answer.status == 429 else None)
 
 

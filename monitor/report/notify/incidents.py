@@ -49,14 +49,14 @@ class _Scope:
 
 
 @dataclass(slots=True, eq=False)
-class _Course:
+class _TrackedIncident:
     """An incident and its state.
 
     Attributes:
         since: when its first fault began, as far as known.
         pools: names of the affected pools; ``waiting`` are those whose jobs waited and have not been seen to run since.
         clusters: where its faults are.
-        told: titles that are in the history since it began last.
+        logged_titles: titles that are in the history since it began last.
         known: whether its beginning is in the history.
         eased_at: when the jobs of all its pools were last seen to run again.
         recalled_at: when it was read from the store; None once this process has an alert of it.
@@ -69,7 +69,7 @@ class _Course:
     clusters: set[str]
     waiting: set[str] = field(default_factory=set)
     waited: set[str] = field(default_factory=set)
-    told: set[str] = field(default_factory=set)
+    logged_titles: set[str] = field(default_factory=set)
     known: bool = False
     eased_at: float = 0.0
     recalled_at: float | None = None
@@ -85,7 +85,7 @@ class Incidents:
 
     def __init__(self, page_url: str) -> None:
         self._page_url = page_url.rstrip("/")
-        self._courses: dict[str, _Course] = {}
+        self._tracked: dict[str, _TrackedIncident] = {}
         self._of: dict[Key, str] = {}
         self._recalled = False
         self._entries: list[HistoryEntry] = []
@@ -93,11 +93,11 @@ class Incidents:
     @property
     def waiting(self) -> frozenset[str]:
         """Ids of the incidents during which jobs wait now."""
-        return frozenset(name for name, course in self._courses.items() if course.waiting)
+        return frozenset(name for name, tracked in self._tracked.items() if tracked.waiting)
 
     def forget(self) -> None:
         """Forget everything, as another process leads now."""
-        self._courses, self._of, self._recalled, self._entries = {}, {}, False, []
+        self._tracked, self._of, self._recalled, self._entries = {}, {}, False, []
 
     async def recall(self, store: Store, status: Status) -> None:
         """Read the incidents of earlier processes, once."""
@@ -113,28 +113,28 @@ class Incidents:
             for one in notices
             if one.incident
         }
-        found: dict[str, _Course] = {}
+        found: dict[str, _TrackedIncident] = {}
         for entry in reversed(entries):
             if not entry.incident:
                 continue
             pools = set(entry.pools) or {*status.fleet.pools}
             incident = left.get(entry.incident, Incident(entry.incident, ()))
-            course = found.setdefault(
-                entry.incident, _Course(incident, onset_of(entry.incident) or entry.at, pools, set())
+            tracked = found.setdefault(
+                entry.incident, _TrackedIncident(incident, onset_of(entry.incident) or entry.at, pools, set())
             )
-            course.pools |= pools
-            course.known = True
-            course.told.add(entry.sentence.partition(": ")[0])  # as ``headline`` puts them together
-            course.ended_at = entry.at if entry.what == IncidentEvent.OVER else None
-            course.recalled_at = status.at
+            tracked.pools |= pools
+            tracked.known = True
+            tracked.logged_titles.add(entry.sentence.partition(": ")[0])  # as ``headline`` puts them together
+            tracked.ended_at = entry.at if entry.what == IncidentEvent.OVER else None
+            tracked.recalled_at = status.at
         # What this process has begun before it could read the store stays as it is.
-        self._courses = found | self._courses
+        self._tracked = found | self._tracked
 
     def note_threads(self, threads: Mapping[str, str]) -> None:
         """Keep the messages at Slack, by incident, so that the next process goes on with them."""
         for name, thread in threads.items():
-            if course := self._courses.get(name):
-                course.incident = replace(course.incident, thread=thread)
+            if tracked := self._tracked.get(name):
+                tracked.incident = replace(tracked.incident, thread=thread)
 
     async def save(self, store: Store) -> None:
         """Write what began, changed and ended into the history; after an error the next call tries again."""
@@ -159,14 +159,14 @@ class Incidents:
         """
         self._follow_jobs(status)
         places = _Places(status)
-        known = _Index(self._courses.values())
+        known = _Index(self._tracked.values())
         placed: dict[Key, Alert] = {}
         for alert in sorted(active, key=urgency):
             thread = thread_of(alert.key)
             if thread not in placed:
                 placed[thread] = self._placed(alert, thread, places, known, status)
         found = list(placed.values())
-        self._tell((one for one in found if one.severity is not Severity.INFO), status)
+        self._log_causes((one for one in found if one.severity is not Severity.INFO), status)
         missing = [one for thread, one in sent.items() if thread not in placed and one.ends and one.incident]
         held = self._held(missing, found, sent, places.coming(faults)) if missing else []
         placed |= {thread_of(one.key): one for one in held}
@@ -180,74 +180,74 @@ class Incidents:
         During a switch that is not known: it ends once a job has started at the target.
         """
         moving = {name for switch in status.running for name in switch.pools}
-        for course in self._courses.values():
-            waited = bool(course.waited)
-            for name in course.pools if course.ended_at is None else ():
+        for tracked in self._tracked.values():
+            waited = bool(tracked.waited)
+            for name in tracked.pools if tracked.ended_at is None else ():
                 day = status.last_day.get(name, ())
                 state = day[-1].state if day else Service.SERVES
                 stands = state is Service.DOWN and not _starts(name, status)
-                if stands or (name in moving and _stood_still(day, max(course.since, course.eased_at))):
-                    course.waited.add(name)
-                    course.waiting.add(name)
+                if stands or (name in moving and _stood_still(day, max(tracked.since, tracked.eased_at))):
+                    tracked.waited.add(name)
+                    tracked.waiting.add(name)
                 elif name not in moving and state is not Service.UNKNOWN:
-                    course.waiting.discard(name)
-            if course.waited and not waited:
-                self._note(course, IncidentEvent.WAITS, f"{listed(sorted(course.waited))} jobs are queuing", status)
-            if course.waited and not course.waiting:
+                    tracked.waiting.discard(name)
+            if tracked.waited and not waited:
+                self._note(tracked, IncidentEvent.WAITS, f"{listed(sorted(tracked.waited))} jobs are queuing", status)
+            if tracked.waited and not tracked.waiting:
                 self._note(
-                    course, IncidentEvent.EASED, f"{listed(sorted(course.waited))} jobs are starting again", status
+                    tracked, IncidentEvent.EASED, f"{listed(sorted(tracked.waited))} jobs are starting again", status
                 )
-                course.waited.clear()
-                course.eased_at = status.at
+                tracked.waited.clear()
+                tracked.eased_at = status.at
 
     def _placed(self, alert: Alert, thread: Key, places: "_Places", known: "_Index", status: Status) -> Alert:
         """Return the alert with its incident, which begins now if there is none yet."""
         if of_chore(alert):
             return alert
-        course = self._courses.get(self._of.get(thread, ""))
-        if course is not None and course.ended_at is None and course.recalled_at is None and course.incident.group:
-            return self._joined(alert, course)
+        tracked = self._tracked.get(self._of.get(thread, ""))
+        if tracked is not None and tracked.ended_at is None and tracked.recalled_at is None and tracked.incident.group:
+            return self._joined(alert, tracked)
         scope = places.scope(alert)
-        course = course or known.related(group_of(alert.key), scope)
+        tracked = tracked or known.related(group_of(alert.key), scope)
         if not _lasts(alert):
-            return self._joined(alert, course) if course else alert
-        if course is None:
-            course = self._begin(alert, scope, status)
-        elif course.ended_at is not None or not course.incident.group:
-            course.ended_at = None
-            course.incident = replace(course.incident, group=group_of(alert.key))
-        course.recalled_at = None
-        course.pools |= scope.pools
-        course.clusters |= scope.clusters
-        known.add(course, scope.pools)
-        return self._joined(alert, course)
+            return self._joined(alert, tracked) if tracked else alert
+        if tracked is None:
+            tracked = self._begin(alert, scope, status)
+        elif tracked.ended_at is not None or not tracked.incident.group:
+            tracked.ended_at = None
+            tracked.incident = replace(tracked.incident, group=group_of(alert.key))
+        tracked.recalled_at = None
+        tracked.pools |= scope.pools
+        tracked.clusters |= scope.clusters
+        known.add(tracked, scope.pools)
+        return self._joined(alert, tracked)
 
-    def _joined(self, alert: Alert, course: _Course) -> Alert:
+    def _joined(self, alert: Alert, tracked: _TrackedIncident) -> Alert:
         """Return the alert with its incident and the address of its page."""
-        url = f"{self._page_url}/incidents/{course.incident.id}"
+        url = f"{self._page_url}/incidents/{tracked.incident.id}"
         linked = {**alert.annotations, "incident": url} if self._page_url else alert.annotations
-        return replace(alert, incident=course.incident, annotations=linked)
+        return replace(alert, incident=tracked.incident, annotations=linked)
 
     def linked(self, update: AlertUpdate) -> AlertUpdate:
         """Return the update of an alert for Alertmanager, with the address of its incident if it has one."""
-        course = self._courses.get(self._of.get(thread_of(update.alert.key), ""))
-        return replace(update, alert=self._joined(update.alert, course)) if course else update
+        tracked = self._tracked.get(self._of.get(thread_of(update.alert.key), ""))
+        return replace(update, alert=self._joined(update.alert, tracked)) if tracked else update
 
-    def _tell(self, found: Iterable[Alert], status: Status) -> None:
+    def _log_causes(self, found: Iterable[Alert], status: Status) -> None:
         """Note the beginning of each incident, and the faults that have come to it since."""
         new: dict[tuple[str, str], list[Alert]] = {}
         for alert in found:
-            if alert.incident and alert.ends and alert.title not in self._courses[alert.incident.id].told:
+            if alert.incident and alert.ends and alert.title not in self._tracked[alert.incident.id].logged_titles:
                 new.setdefault((alert.incident.id, alert.title), []).append(alert)
         for (name, title), alerts in new.items():
-            course = self._courses[name]
+            tracked = self._tracked[name]
             remedy = alerts[0].annotations.get("remedy", "")
-            what = IncidentEvent.CHANGED if course.known else IncidentEvent.BEGAN
-            self._note(course, what, ". ".join(filter(None, (summary_of(alerts), remedy))), status)
-            course.known = True
-            course.told.add(title)
+            what = IncidentEvent.CHANGED if tracked.known else IncidentEvent.BEGAN
+            self._note(tracked, what, ". ".join(filter(None, (summary_of(alerts), remedy))), status)
+            tracked.known = True
+            tracked.logged_titles.add(title)
 
-    def _begin(self, alert: Alert, scope: _Scope, status: Status) -> _Course:
+    def _begin(self, alert: Alert, scope: _Scope, status: Status) -> _TrackedIncident:
         """Begin an incident, under the id that the records have for its jobs.
 
         Any other id sorts by time and follows from the alert, so that all replicas make the same.
@@ -257,18 +257,20 @@ class Incidents:
         recorded = (
             one.id
             for one in status.records.incidents
-            if scope.pools.intersection(one.open_pools) and one.id not in self._courses
+            if scope.pools.intersection(one.open_pools) and one.id not in self._tracked
             if scope.clusters.intersection(one.clusters) or not one.clusters
         )
         incident = Incident(next(recorded, incident_id(min(alert.since, status.at), mark)), group)
-        return self._courses.setdefault(incident.id, _Course(incident, alert.since, {*scope.pools}, {*scope.clusters}))
+        return self._tracked.setdefault(
+            incident.id, _TrackedIncident(incident, alert.since, {*scope.pools}, {*scope.clusters})
+        )
 
     def _held(
         self,
         missing: Iterable[Alert],
         found: Sequence[Alert],
         sent: Mapping[Key, Alert],
-        coming: Callable[[_Course], bool],
+        coming: Callable[[_TrackedIncident], bool],
     ) -> list[Alert]:
         """Return the alerts that stay although their fault is gone or has another name.
 
@@ -280,43 +282,45 @@ class Incidents:
         for one in found:
             if one.incident and _lasts(one):
                 lasting.setdefault(one.incident.id, []).append(one)
-        told = {name: [one for one in alerts if thread_of(one.key) in sent] for name, alerts in lasting.items()}
-        loudness = {name: LOUDNESS.index(loudest(alerts)) for name, alerts in told.items() if alerts}
+        delivered = {name: [one for one in alerts if thread_of(one.key) in sent] for name, alerts in lasting.items()}
+        loudness = {name: LOUDNESS.index(loudest(alerts)) for name, alerts in delivered.items() if alerts}
         for alert in sorted(missing, key=urgency):
-            course = self._courses.get(alert.incident.id if alert.incident else "")
-            if course is None or not _lasts(alert):
+            tracked = self._tracked.get(alert.incident.id if alert.incident else "")
+            if tracked is None or not _lasts(alert):
                 continue
-            if alike := kept.get(course.incident.id):
+            if alike := kept.get(tracked.incident.id):
                 if (alert.title, alert.severity) == (alike[0].title, alike[0].severity):
                     alike.append(alert)
                 continue
-            name = course.incident.id
+            name = tracked.incident.id
             if LOUDNESS.index(alert.severity) <= loudness.get(name, -1):
                 continue
-            waits_to_be_sent = len(lasting.get(name, ())) > len(told.get(name, ()))
-            if course.waiting or waits_to_be_sent or (name not in loudness and coming(course)):
+            waits_to_be_sent = len(lasting.get(name, ())) > len(delivered.get(name, ()))
+            if tracked.waiting or waits_to_be_sent or (name not in loudness and coming(tracked)):
                 kept[name] = [alert]
         return [alert for alike in kept.values() for alert in alike]
 
     def _end(self, found: Iterable[Alert], status: Status) -> None:
         """End the incidents without alerts, and forget those that are over in every way."""
         lasting = {one.incident.id for one in found if one.incident and _lasts(one)}
-        for name, course in list(self._courses.items()):
-            if name in lasting or (course.recalled_at is not None and status.at - course.recalled_at < RELAPSE):
+        for name, tracked in list(self._tracked.items()):
+            if name in lasting or (tracked.recalled_at is not None and status.at - tracked.recalled_at < RELAPSE):
                 continue  # the faults of an incident before this process have to last again before they are alerts
-            if course.ended_at is None:
-                course.ended_at = status.at
-                course.told.clear()
-                self._note(course, IncidentEvent.OVER, "All alerts resolved", status)
-                course.waiting.clear()
-                course.waited.clear()
-            elif status.at - course.ended_at > RELAPSE and not _fenced(course, status):
-                del self._courses[name]
+            if tracked.ended_at is None:
+                tracked.ended_at = status.at
+                tracked.logged_titles.clear()
+                self._note(tracked, IncidentEvent.OVER, "All alerts resolved", status)
+                tracked.waiting.clear()
+                tracked.waited.clear()
+            elif status.at - tracked.ended_at > RELAPSE and not _fenced(tracked, status):
+                del self._tracked[name]
 
-    def _note(self, course: _Course, what: str, sentence: str, status: Status) -> None:
+    def _note(self, tracked: _TrackedIncident, what: str, sentence: str, status: Status) -> None:
         if status.leader:
-            pools = sorted(course.pools) if len(course.pools) <= _MOST_POOLS else []
-            self._entries.append(HistoryEntry(status.at, ", ".join(pools), what, sentence, incident=course.incident.id))
+            pools = sorted(tracked.pools) if len(tracked.pools) <= _MOST_POOLS else []
+            self._entries.append(
+                HistoryEntry(status.at, ", ".join(pools), what, sentence, incident=tracked.incident.id)
+            )
 
 
 def merged(alerts: Iterable[Alert], labels: Mapping[str, str]) -> list[Alert]:
@@ -377,42 +381,42 @@ def _starts(pool: str, status: Status) -> bool:
     return False
 
 
-def _fenced(course: _Course, status: Status) -> bool:
-    """Return whether a failover since its beginning still keeps a cluster shut to one of its pools."""
-    states = (status.pools[name] for name in course.pools if name in status.pools)
+def _fenced(tracked: _TrackedIncident, status: Status) -> bool:
+    """Return whether a failover since its beginning still keeps a cluster closed to one of its pools."""
+    states = (status.pools[name] for name in tracked.pools if name in status.pools)
     return any(
-        fence.kind is SwitchKind.FAILOVER and fence.since >= course.since for state in states for fence in state.fences
+        fence.kind is SwitchKind.FAILOVER and fence.since >= tracked.since for state in states for fence in state.fences
     )
 
 
 class _Index:
     """Finds the incidents of a fault or of a pool, as a large outage has thousands of alerts."""
 
-    def __init__(self, courses: Iterable[_Course]) -> None:
-        self._by_group: dict[Key, _Course] = {}
-        self._by_pool: dict[str, list[_Course]] = {}
-        for course in courses:
-            self.add(course, course.pools)
+    def __init__(self, incidents: Iterable[_TrackedIncident]) -> None:
+        self._by_group: dict[Key, _TrackedIncident] = {}
+        self._by_pool: dict[str, list[_TrackedIncident]] = {}
+        for tracked in incidents:
+            self.add(tracked, tracked.pools)
 
-    def add(self, course: _Course, pools: Iterable[str]) -> None:
+    def add(self, tracked: _TrackedIncident, pools: Iterable[str]) -> None:
         """Add a new incident, or further pools of a known one."""
-        if course.ended_at is None and course.incident.group:
-            self._by_group.setdefault(course.incident.group, course)
+        if tracked.ended_at is None and tracked.incident.group:
+            self._by_group.setdefault(tracked.incident.group, tracked)
         for pool in pools:
             known = self._by_pool.setdefault(pool, [])
-            if course not in known:
-                known.append(course)
+            if tracked not in known:
+                known.append(tracked)
 
-    def related(self, group: Key, scope: _Scope) -> _Course | None:
+    def related(self, group: Key, scope: _Scope) -> _TrackedIncident | None:
         """Return the incident of the same fault, or of the same pools at the same place or while jobs wait."""
         if found := self._by_group.get(group):
             return found
         for pool in sorted(scope.pools):
-            for course in self._by_pool.get(pool, ()):
+            for tracked in self._by_pool.get(pool, ()):
                 # A fault of GitHub or of the daemon may show in any cluster, but only for as long as it lasts.
-                anywhere = not course.clusters and (course.ended_at is None or not scope.clusters)
-                if anywhere or course.clusters & scope.clusters or pool in course.waiting:
-                    return course
+                anywhere = not tracked.clusters and (tracked.ended_at is None or not scope.clusters)
+                if anywhere or tracked.clusters & scope.clusters or pool in tracked.waiting:
+                    return tracked
         return None
 
 
@@ -452,7 +456,7 @@ class _Places:
             return _Scope(frozenset(behind), frozenset())
         return _Scope(frozenset(pools), frozenset())
 
-    def coming(self, faults: Sequence[Alert]) -> Callable[[_Course], bool]:
+    def coming(self, faults: Sequence[Alert]) -> Callable[[_TrackedIncident], bool]:
         """Return a function that says whether a fault of an incident's pools and clusters may become an alert."""
 
         @cache
@@ -465,8 +469,8 @@ class _Places:
                         clusters.setdefault(pool, set()).update(scope.clusters)
             return clusters
 
-        def found(course: _Course) -> bool:
-            places = (by_pool()[pool] for pool in course.pools if pool in by_pool())
-            return any(not course.clusters or clusters & course.clusters for clusters in places)
+        def found(tracked: _TrackedIncident) -> bool:
+            places = (by_pool()[pool] for pool in tracked.pools if pool in by_pool())
+            return any(not tracked.clusters or clusters & tracked.clusters for clusters in places)
 
         return found

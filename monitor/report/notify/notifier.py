@@ -24,7 +24,7 @@ from monitor.report.notify.alert import (
     without_lead,
 )
 from monitor.report.notify.chores import CHECKLIST, ChoreTickets
-from monitor.report.notify.collect import alerts_of, ended_well, runs_again
+from monitor.report.notify.collect import alerts_of, runs_again, successful_switches
 from monitor.report.notify.delivery import Channel, EventReceiver, OpenHttp
 from monitor.report.notify.escalation import Escalations
 from monitor.report.notify.incidents import Incidents, merged
@@ -139,7 +139,7 @@ class NoticeStore:
         """Return the update marked as sent before if it is about a chore that an earlier process has sent."""
         return replace(update, again=True) if thread_of(update.alert.key) in self._continued else update
 
-    def shut(self, active: Iterable[Key]) -> None:
+    def stop(self, active: Iterable[Key]) -> None:
         """Stop writing, as another process sends now; ``keep`` later checks whether it has sent ``active``."""
         self._written, self._left, self._unsure = None, {}, frozenset(active)
 
@@ -282,7 +282,7 @@ class Notifications:
         for receiver in self._direct:
             if isinstance(receiver.channel, Slack):
                 self._incidents.note_threads(receiver.channel.threads)
-        events = ended_well(status, self._labels) if status.leader else ()
+        events = successful_switches(status, self._labels) if status.leader else ()
         loud, faults = (
             [alert for alert in found if not runs_again(alert, status)] for found in (self._unexplained(alerts), alerts)
         )
@@ -312,7 +312,7 @@ class Notifications:
             updates += left
             pages += tuple(replace(one, alert=self._escalations.numbered(one.alert)) for one in left)
         else:
-            self._notices.shut(self._direct_ledger.active)
+            self._notices.stop(self._direct_ledger.active)
             self._escalations.forget()
         for receiver in self._direct:
             receiver.push(self._linked(pages if isinstance(receiver.channel, PagerDuty) else updates), sends=sends)

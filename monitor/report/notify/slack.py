@@ -91,15 +91,15 @@ class Slack:
         text = message(news(updates, begun), self._page_url, known)
         if self._access.bot is not None:
             try:
-                await self._tell_as_bot(self._access.bot, updates, begun, text)
+                await self._post_as_bot(self._access.bot, updates, begun, text)
             except Permanent as error:
                 _log.warning("slack rejected the bot request, falling back to the webhook", reason=str(error))
             else:
                 return
         if text:
-            await self._tell_webhook(text)
+            await self._post_to_webhook(text)
 
-    async def _tell_as_bot(
+    async def _post_as_bot(
         self, bot: SlackBot, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate], text: str
     ) -> None:
         """Bring the incident's message up to date and add the news to its thread; the first news are the message."""
@@ -150,15 +150,15 @@ class Slack:
         answer = await http.request("POST", f"/api/{method}", headers=headers, json=body)
         judge("slack", answer, hide=token)
         try:
-            said = _decoder.decode(answer.body)
+            result = _decoder.decode(answer.body)
         except msgspec.DecodeError as error:
             raise Transient(f"slack returned invalid JSON for {method}") from error
-        if said.ok:
-            return said
-        refusal = f"slack {method} failed: {clean(said.error, 100)}"
-        raise Transient(refusal) if said.error in _PASSING else Permanent(refusal)
+        if result.ok:
+            return result
+        refusal = f"slack {method} failed: {clean(result.error, 100)}"
+        raise Transient(refusal) if result.error in _PASSING else Permanent(refusal)
 
-    async def _tell_webhook(self, text: str) -> None:
+    async def _post_to_webhook(self, text: str) -> None:
         url = urlsplit(secret(self._access.url_file))
         if url.scheme != "https" and url.hostname not in {"127.0.0.1", "localhost"}:
             raise Transient(f"file {self._access.url_file} does not contain an https URL")
@@ -202,7 +202,7 @@ def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> li
     ended = {thread_of(one.alert.key) for one in updates if one.over}
     left = [one.alert for thread, one in begun.items() if thread not in ended and one.alert.ends]
     left += [one.alert for one in updates if not one.over and one.alert.ends]
-    told = [one for one in updates if not one.over or one.alert.incident is None]
+    to_send = [one for one in updates if not one.over or one.alert.incident is None]
     over: dict[str, list[AlertUpdate]] = {}
     for one in updates:
         if one.over and one.alert.incident is not None and one.alert.ends:
@@ -212,10 +212,10 @@ def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> li
         before = loudest(one.alert for one in ends)
         if not others:
             first = min(ends, key=lambda one: urgency(one.alert)).alert
-            told += [one for one in ends if (one.alert.title, one.alert.severity) == (first.title, first.severity)]
+            to_send += [one for one in ends if (one.alert.title, one.alert.severity) == (first.title, first.severity)]
         elif LOUDNESS.index(others[0].severity) < LOUDNESS.index(before):
-            told.append(AlertUpdate(others[0], ends[0].at, again=True, was=before))
-    return sorted(told, key=lambda one: (one.over, one.alert.ends, urgency(one.alert)))
+            to_send.append(AlertUpdate(others[0], ends[0].at, again=True, was=before))
+    return sorted(to_send, key=lambda one: (one.over, one.alert.ends, urgency(one.alert)))
 
 
 def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key] = ()) -> str:
@@ -234,10 +234,10 @@ def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key
     left = _LONGEST - len(_MORE.format(len(alike)))
     for number, same in enumerate(alike.values()):
         incident = same[0].alert.incident
-        told = {group_of(same[0].alert.key), incident.id if incident else ""} - {""}
-        new = not told & explained and not same[0].over and same[0].was is None
+        topics = {group_of(same[0].alert.key), incident.id if incident else ""} - {""}
+        new = not topics & explained and not same[0].over and same[0].was is None
         if new:
-            explained |= told
+            explained |= topics
         part = _paragraph(same, min(_LONGEST_DETAILS, left // 2) if new else 0, page_url)
         left -= _size(part) + 2
         if left < 0:
