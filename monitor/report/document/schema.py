@@ -581,7 +581,7 @@ class LeftBehindDoc(Struct, frozen=True):
     """The jobs that a switch left stranded, as known ``at`` that time.
 
     ``more`` is the number of further ones that are not listed. ``unknown`` names what could not be read: an empty list
-    does not mean that there are none. ``undecided`` is the number of queued jobs that may still turn out to be stranded.
+    does not mean that there are none. ``undecided`` counts queued jobs that may still turn out to be stranded.
     """
 
     at: float
