@@ -141,11 +141,6 @@ def filled(hints: Iterable[str], names: Mapping[str, str]) -> tuple[str, ...]:
     return tuple(text for text, then in zip(known, after, strict=True) if not text.endswith(":") or is_command(then))
 
 
-def capitalized(clause: str) -> str:
-    """Return a clause of evidence with a capital first letter, for use as a sentence. It must not start with a name."""
-    return clause[:1].upper() + clause[1:]
-
-
 def names_in(hints: Iterable[str]) -> frozenset[str]:
     """Return the names that the hints need."""
     return frozenset(field for hint in hints for _, field in _pieces(hint) if field)

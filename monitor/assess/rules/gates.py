@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 
 from monitor.assess.checks import hindrance
-from monitor.assess.rule import Rule, capitalized
+from monitor.assess.evidence import as_sentence
+from monitor.assess.rule import Rule
 from monitor.assess.verdicts import worst
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import GateStrategy, Serve
@@ -271,7 +272,7 @@ def _fenced_member_serving(view: View) -> Iterator[Finding]:
         others = "Other clusters are still open." if others_open else "No other cluster is open."
         sentence = (
             f"{member.name} was disabled {span(view.now - fence.since)} ago and should be closed, but is accepting "
-            f"jobs again. {capitalized(facts[0].text)}. {others} Reason for disabling it: {fence.reason.rstrip('.')}."
+            f"jobs again. {as_sentence(facts[0].text)} {others} Reason for disabling it: {fence.reason.rstrip('.')}."
         )
         yield FENCED_MEMBER_SERVING.finding(
             member.name,

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
-from monitor.assess.evidence import stalled
+from monitor.assess.evidence import as_sentence, stalled
 from monitor.assess.matching import Matched, stray
-from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_CONTROLLER, RESTART_LISTENER, Rule, capitalized
+from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_CONTROLLER, RESTART_LISTENER, Rule
 from monitor.assess.view import ListenerView, MemberView, View
 from monitor.model.kubernetes import ContainerState, ListenerPod
 from monitor.model.text import span
@@ -69,7 +69,7 @@ def _listener_pod_missing(view: View) -> Iterator[Finding]:
         if lasted < view.thresholds.listener_absent and stalled(view, member) is None:
             continue
         unwatched = f"no controller watches namespace {member.scale_set.namespace}" if _unwatched(member) else ""
-        why = f"{capitalized(unwatched)}." if unwatched else f"{capitalized(text)}. {_why_not_replaced(listener)}"
+        why = as_sentence(unwatched) if unwatched else f"{as_sentence(text)} {_why_not_replaced(listener)}"
         yield LISTENER_POD_MISSING.finding(
             member.name,
             f"{member.name} has had no working listener for {span(lasted)}. {why}",
@@ -275,7 +275,7 @@ def _listener_outdated(view: View) -> Iterator[Finding]:
             member.name,
             (
                 f"The listener for {member.name} has been out of date for {span(period.lasted)}, and ARC hasn't "
-                f"recreated it. {capitalized(text)}."
+                f"recreated it. {as_sentence(text)}"
             ),
             (member.cluster_fact(f"AutoscalingListener {listener.listener.name}: {text}"),),
             health=Health.DEGRADED,

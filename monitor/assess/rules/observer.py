@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator
 
+from monitor.assess.evidence import as_sentence
 from monitor.assess.memory_update import timing_unreliable
-from monitor.assess.rule import Rule, capitalized
+from monitor.assess.rule import Rule
 from monitor.assess.view import View
 from monitor.model.signal import Answer, Path
 from monitor.model.text import span
@@ -15,7 +16,7 @@ def _observer_blind(view: View) -> Iterator[Finding]:
     evidence = _timing_evidence(view) or _connectivity_evidence(view)
     if evidence:
         sentence = (
-            f"Cluster health can't be assessed right now. {capitalized(evidence[0].text)}. The clusters themselves may "
+            f"Cluster health can't be assessed right now. {as_sentence(evidence[0].text)} The clusters themselves may "
             "be fine."
         )
         yield OBSERVER_BLIND.finding(OBSERVER.name, sentence, evidence, health=Health.BLIND, names={})

@@ -3,10 +3,11 @@
 from collections.abc import Iterator
 
 from monitor.assess.checks import registered
+from monitor.assess.evidence import as_sentence
 from monitor.assess.listener_memory import exit_caused_by, exit_evidence, restarts
 from monitor.assess.matching import group_of, in_group, place, same_name
 from monitor.assess.memory import Period
-from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_LISTENER, Rule, capitalized
+from monitor.assess.rule import CONTROLLER_LOG, REMOVE_IDLE, RESTART_LISTENER, Rule
 from monitor.assess.rules.sessions import DELETE_ORPHAN, left_behind
 from monitor.assess.runner_facts import busy_runners, unknown_to_github
 from monitor.assess.view import MemberView, View
@@ -401,7 +402,7 @@ def _scale_set_moved(view: View) -> Iterator[Finding]:
             member.name,
             (
                 f"The scale set for {member.name} isn't in runner group {member.member.gate.group}, so that group's "
-                f"repositories can't use it. {capitalized(reported.text)}."
+                f"repositories can't use it. {as_sentence(reported.text)}"
             ),
             (reported,),
             health=Health.DEGRADED,
