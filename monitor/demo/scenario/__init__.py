@@ -4,7 +4,7 @@
 plays one for ``arc-monitor demo``. The tests play all of them in simulated time.
 """
 
-from monitor.demo.scenario.expectations import Judge, Sight
+from monitor.demo.scenario.expectations import Judge, Milestone
 from monitor.demo.scenario.schema import BadScenario, Scenario, library, named, read
 
-__all__ = ["BadScenario", "Judge", "Scenario", "Sight", "library", "named", "read"]
+__all__ = ["BadScenario", "Judge", "Milestone", "Scenario", "library", "named", "read"]
