@@ -1,6 +1,6 @@
 id: A1
-title: The scale set is installed a second time, with the same name and runner group
-why: "The service works: one of the two listeners holds the session, so moving the pool would not repair anything."
+title: A scale set is installed twice with the same name and runner group
+why: One of the two listeners holds the session, so jobs still run and a failover wouldn't fix anything.
 catalogue: [A1]
 timeline:
   - {at: 0s, fault: session_conflict, cluster: us-east, victim: eu-west, scale_set: linux}

@@ -1,6 +1,6 @@
 id: A11
-title: A second organisation uses the same scale set name in the cluster
-why: Only one of the two can have a listener. The standby is installed wrongly, and no user waits.
+title: A second organization uses the same scale set name in one cluster
+why: Only one of the two can have a listener. The standby is misconfigured, but no jobs are affected.
 catalogue: [A11]
 fleet:
   config: {pools: {linux: {members: [{cluster: eu-west, runner_group: arc-eu-west, namespace: arc-runners}, {cluster: us-east, runner_group: arc-us-east, namespace: arc-runners}]}}}

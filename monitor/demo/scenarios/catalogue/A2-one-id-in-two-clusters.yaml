@@ -1,6 +1,6 @@
 id: A2
-title: Two clusters have the same scale set id
-why: The id in both annotations proves a wrong installation. The first cluster still serves.
+title: Two clusters use the same scale set ID
+why: The duplicate ID in the annotations indicates a misconfiguration. The first cluster is still running jobs.
 catalogue: [A2]
 timeline:
   - {at: 0s, fault: scale_set_id_copied, cluster: us-east, victim: eu-west, scale_set: linux}

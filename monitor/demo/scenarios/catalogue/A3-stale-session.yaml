@@ -1,6 +1,6 @@
 id: A3
-title: A listener is killed, and its session outlives it for a while
-why: An abandoned session expires within minutes, so the standby opens meanwhile and no failover follows.
+title: A listener is killed and leaves a stale session behind
+why: A stale session expires within minutes. The standby opens in the meantime, and there is no failover.
 catalogue: [A3]
 timeline:
   - {at: 0s, fault: listener_oom, cluster: eu-west, scale_set: linux}

@@ -1,6 +1,6 @@
 id: A4
-title: A session is never released, and jobs wait
-why: After the grace period it is not released by itself any more, users wait, and the other scale set has a session of its own.
+title: A stale session never expires, and jobs queue up
+why: After the grace period, the session is unlikely to expire. Jobs are queued, and the standby has its own session.
 catalogue: [A4]
 timeline:
   - {at: 0s, fault: session_stuck, cluster: eu-west, scale_set: linux}

@@ -1,6 +1,6 @@
 id: A5
-title: Every listener is refused its session within minutes
-why: Clusters do not lose their sessions at the same time by themselves. The cause is at GitHub, so no other region is better.
+title: GitHub rejects every listener's session within minutes
+why: Independent clusters don't lose their sessions at the same time. The cause is at GitHub, so failover won't help.
 catalogue: [A5]
 timeline:
   - {at: 0s, fault: conflict_everywhere}

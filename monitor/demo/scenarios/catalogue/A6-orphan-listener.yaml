@@ -1,6 +1,6 @@
 id: A6
-title: An upgrade leaves a second listener behind, which restarts again and again
-why: The right listener works. Deleting the orphan is enough.
+title: An upgrade leaves an orphaned listener in a crash loop
+why: The current listener is healthy, so deleting the orphan is enough.
 catalogue: [A6]
 timeline:
   - {at: 0s, fault: orphan_listener, cluster: eu-west, scale_set: linux}

@@ -1,6 +1,6 @@
 id: A7
-title: A planned move finds a stale session in the target
-why: The target has no session, so the move is refused until it has one. The active member is not changed.
+title: A switchover target has a stale session
+why: The switchover is rejected until the target's listener gets a session. The active cluster is unchanged.
 catalogue: [A7]
 timeline:
   - {at: 0s, fault: listener_oom, cluster: us-east, scale_set: linux}

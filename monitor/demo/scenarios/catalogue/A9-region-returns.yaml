@@ -1,6 +1,6 @@
 id: A9
-title: A lost region recovers by itself
-why: Both regions would serve, or compete for one session. The new active region stays open, and the recovered one stays fenced until an operator resumes it.
+title: A failed region recovers
+why: The new active region stays open. The recovered region stays disabled until failback, so the two don't compete for jobs or a session.
 catalogue: [A9]
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: B1
 title: A listener pod is evicted and not replaced
-why: The scale set is offline and the controller does not repair it. Users wait, and the standby is ready.
+why: The scale set is offline and the controller doesn't fix it. Jobs are queued, and the standby is ready.
 catalogue: [B1]
 timeline:
   - {at: 0s, fault: listener_evicted, cluster: eu-west, scale_set: linux}

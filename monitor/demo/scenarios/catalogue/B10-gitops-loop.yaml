@@ -1,6 +1,6 @@
 id: B10
 title: A GitOps tool replaces the listener every minute
-why: Each listener works while it lives, and jobs start. The tool has to be repaired, and moving jobs does not help.
+why: Jobs still start between restarts. The GitOps configuration needs fixing, and failover won't help.
 catalogue: [B10]
 timeline:
   - {at: 0s, fault: gitops_loop, cluster: eu-west, every: 60, scale_set: linux}

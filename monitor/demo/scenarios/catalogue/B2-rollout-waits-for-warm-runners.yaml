@@ -1,6 +1,6 @@
 id: B2
-title: A rollout waits for idle runners, and there is no listener
-why: "Online runners do not prove health: jobs wait because no listener asks GitHub for them."
+title: A rollout is stuck on idle runners, leaving no listener
+why: Online runners don't prove that a scale set is healthy. Jobs are queued because there is no listener to receive them.
 catalogue: [B2]
 fleet:
   min_runners: 2

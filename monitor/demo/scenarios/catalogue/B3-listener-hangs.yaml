@@ -1,6 +1,6 @@
 id: B3
-title: A listener runs and does nothing
-why: "Its log has stopped and jobs wait: two sources, and a target is ready."
+title: A listener hangs
+why: The listener has stopped logging and jobs are queued. Two sources confirm the outage, and the standby is ready.
 catalogue: [B3]
 timeline:
   - {at: 0s, fault: listener_hang, cluster: eu-west, scale_set: linux}

@@ -1,6 +1,6 @@
 id: B4
-title: A listener ends every ten minutes and is back within seconds
-why: It runs long enough to take jobs. Jobs start late at worst, so there is an alert and no switch.
+title: A listener restarts every ten minutes
+why: The listener is back within seconds, so jobs are only slightly delayed. This raises an alert but doesn't trigger a failover.
 catalogue: [B4]
 timeline:
   - {at: 0s, fault: listener_flapping, cluster: eu-west, every: 600, scale_set: linux}

@@ -1,6 +1,6 @@
 id: B6
-title: GitHub creates sessions without a queue address
-why: The same error in every cluster at once is a GitHub fault, even if its status page reports none.
+title: GitHub creates sessions without a message queue URL
+why: The same error in every cluster at once points to GitHub, even if its status page shows no incident.
 catalogue: [B6]
 timeline:
   - {at: 0s, fault: queue_url_empty}

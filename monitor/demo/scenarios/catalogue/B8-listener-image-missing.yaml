@@ -1,6 +1,6 @@
 id: B8
-title: A listener's image can't be pulled in one cluster
-why: "The fault is in that cluster's registry: the other cluster runs the same image."
+title: The listener image can't be pulled in one cluster
+why: The other cluster runs the same image, so the problem is this cluster's registry.
 catalogue: [B8]
 timeline:
   - {at: 0s, fault: listener_pending, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: B9
 title: A rollout replaces a listener once
-why: That is normal operation and must not alert.
+why: This is normal and must not raise an alert.
 catalogue: [B9]
 timeline:
   - {at: 0s, fault: listener_rollout, cluster: eu-west, scale_set: linux}

@@ -1,6 +1,6 @@
 id: C1
-title: GitHub has removed the scale set of the standby
-why: No user waits, but there is no standby any more. That is reported before a failover needs it.
+title: GitHub deletes the standby's scale set
+why: No jobs are affected, but the pool has lost its standby. This is reported before a failover is needed.
 catalogue: [C1]
 timeline:
   - {at: 0s, fault: scale_set_deleted, cluster: us-east, scale_set: linux}

@@ -1,6 +1,6 @@
 id: C11
-title: A scale set is in phase Outdated after an incident, without a listener
-why: Only this scale set is stuck. The same one in the other cluster works.
+title: A scale set is stuck in the Outdated phase with no listener
+why: Only this scale set is stuck. Its counterpart in the other cluster is healthy.
 catalogue: [C11]
 timeline:
   - {at: 0s, fault: runners_outdated, cluster: eu-west, scale_set: linux}

@@ -1,6 +1,6 @@
 id: C12
 title: Runner groups are configured for a repository
-why: Runner groups exist only in organisations and enterprises, so the daemon refuses the configuration.
+why: Runner groups exist only in organizations and enterprises, so the configuration is rejected.
 catalogue: [C12]
 fleet:
   config: {github: {acme: {url: https://github.example/acme/web}}}

@@ -1,6 +1,6 @@
 id: C2
-title: GitHub has removed the scale set of the active region
-why: Its listener can't log in again by itself, and users wait.
+title: GitHub deletes the active region's scale set
+why: The listener can't reconnect without a manual fix, and jobs are queued.
 catalogue: [C2]
 timeline:
   - {at: 0s, fault: scale_set_deleted, cluster: eu-west, scale_set: linux}

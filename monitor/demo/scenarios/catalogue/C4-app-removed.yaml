@@ -1,6 +1,6 @@
 id: C4
-title: "The GitHub App was removed: GitHub refuses every listener and the daemon"
-why: The credentials are refused in every cluster, so the standby would be refused as well.
+title: The GitHub App is removed, locking out all listeners and arc-monitor
+why: GitHub rejects the credentials in every cluster, including the standby.
 catalogue: [C4]
 timeline:
   - {at: 0s, fault: bad_credentials}

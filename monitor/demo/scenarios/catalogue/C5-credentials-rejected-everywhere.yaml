@@ -1,6 +1,6 @@
 id: C5
-title: The key that all clusters share has expired
-why: The other region uses the same expired key.
+title: The key shared by all clusters expires
+why: The standby uses the same expired key, so failover won't help.
 catalogue: [C5]
 timeline:
   - {at: 0s, fault: bad_credentials}

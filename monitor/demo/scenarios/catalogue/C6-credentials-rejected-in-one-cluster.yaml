@@ -1,6 +1,6 @@
 id: C6
 title: One cluster has an outdated GitHub secret
-why: The other cluster logs in with the same App, so the fault is in this cluster, and users wait.
+why: The other cluster authenticates with the same GitHub App, so the problem is local. Jobs are queued.
 catalogue: [C6]
 timeline:
   - {at: 0s, fault: bad_credentials, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: C7
-title: The standby's deletion is stuck because its secret was deleted first
-why: It is a configuration fault and no user waits. The scale set remains at GitHub, which the alert says.
+title: The standby is stuck terminating because its secret was deleted first
+why: This is a configuration error, and no jobs are affected. The alert notes that the scale set still exists on GitHub.
 catalogue: [C7]
 timeline:
   - {at: 0s, fault: deletion_wedged, cluster: us-east, scale_set: linux}

@@ -1,6 +1,6 @@
 id: C8
-title: An operator renames the runner group of the standby
-why: A group that does not exist under the configured name can be neither opened nor shut, so it is no target.
+title: An operator renames the standby's runner group
+why: The configured runner group no longer exists, so the standby can't be used for failover.
 catalogue: [C8]
 timeline:
   - {at: 0s, fault: group_renamed, group: arc-us-east}

@@ -1,6 +1,6 @@
 id: C9
-title: All is healthy, and the standby's runner group is restricted to other workflows
-why: Jobs would not run there after a switch. The readiness checks report that before a failover is needed.
+title: The standby's runner group is restricted to different workflows
+why: Jobs wouldn't run there after a failover. The readiness checks report this in advance.
 catalogue: [C9]
 timeline:
   - {at: 0s, fault: group_restricted, group: arc-us-east}

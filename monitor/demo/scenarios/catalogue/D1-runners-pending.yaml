@@ -1,6 +1,6 @@
 id: D1
 title: Runner pods can't be scheduled in the active region
-why: Its listener keeps taking jobs that can't run there, GitHub reports no started job, and the other region is ready.
+why: The listener keeps accepting jobs, but GitHub confirms that none are starting. The standby is ready.
 catalogue: [D1]
 timeline:
   - {at: 0s, fault: runners_pending, cluster: eu-west}

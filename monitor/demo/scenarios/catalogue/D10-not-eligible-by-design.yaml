@@ -1,6 +1,6 @@
 id: D10
-title: A region has no runners of this kind by design
-why: It is neither unhealthy nor a target, so there is no alert and no switch to it.
+title: A region intentionally has no runners for a pool
+why: The region is neither unhealthy nor a failover target, so there is no alert.
 catalogue: [D10]
 fleet:
   config: {pools: {linux: {members: [{cluster: eu-west, runner_group: arc-eu-west}, {cluster: us-east, runner_group: arc-us-east, eligible: false}]}}}

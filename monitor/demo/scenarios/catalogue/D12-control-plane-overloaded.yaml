@@ -1,6 +1,6 @@
 id: D12
-title: The API server stops answering in time, no runner starts, and running ones live on
-why: Moving jobs away may help the control plane, and so may waiting. Without an open standby to compare with, an operator decides, even in mode auto.
+title: The API server times out while existing runners keep running
+why: The control plane may recover with or without a failover. With no open standby to compare against, failover needs approval, even in auto mode.
 catalogue: [D12]
 fleet:
   policy: {overflow: never}

@@ -1,6 +1,6 @@
 id: D13
-title: Two healthy clusters, and nearly all jobs run in one
-why: GitHub assigns jobs to the scale set that asks first. That is explained, and no switch is made.
+title: Nearly all jobs run in one of two healthy clusters
+why: GitHub assigns each job to the first scale set that requests it. arc-monitor reports the imbalance and changes nothing.
 catalogue: [D13]
 fleet:
   layout: active-active

@@ -1,6 +1,6 @@
 id: D15
-title: A scale set has no limit and takes every job that is offered
-why: "The missing limit is reported with its effect: GitHub gives these jobs to no other scale set any more."
+title: A scale set without maxRunners accepts every job
+why: The missing limit is reported, because GitHub won't reassign the excess jobs to another scale set.
 catalogue: [D15]
 fleet:
   max_runners: 2147483647

@@ -1,6 +1,6 @@
 id: D3
-title: An admission policy of one cluster rejects runner pods
-why: The policy is local and jobs wait. The other cluster starts the same pods.
+title: An admission policy rejects runner pods in one cluster
+why: Jobs are queued, and the same pods start in the other cluster, so the problem is local.
 catalogue: [D3]
 timeline:
   - {at: 0s, fault: runners_pending, cluster: eu-west, reason: AdmissionDenied}

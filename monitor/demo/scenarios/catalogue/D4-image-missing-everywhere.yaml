@@ -1,6 +1,6 @@
 id: D4
-title: A runner image can't be pulled anywhere
-why: All clusters use the same tag, so the pods would not start in the other region either.
+title: The runner image can't be pulled in any cluster
+why: All clusters use the same tag, so the pods wouldn't start on the standby either.
 catalogue: [D4]
 fleet:
   layout: active-active

@@ -1,6 +1,6 @@
 id: D5
-title: Every runner fails, and failed runners use up maxRunners
-why: No runner starts until an operator deletes the failed ones. The other cluster has free slots.
+title: Failed runners use up all of maxRunners
+why: No runner can start until an operator deletes the failed ones. The other cluster has free capacity.
 catalogue: [D5]
 timeline:
   - {at: 0s, fault: runners_failing, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: D6
-title: GitHub no longer accepts this runner version, in any cluster
-why: The standby has the same runner image, so a failover does not help. ARC shows nothing of it there, as no runner was refused yet.
+title: GitHub rejects the runner version used by all clusters
+why: The standby uses the same runner image, so failover won't help. It shows no errors yet only because it hasn't started a runner.
 catalogue: [D6]
 fleet:
   runner_image: ghcr.io/actions/actions-runner:2.334.0

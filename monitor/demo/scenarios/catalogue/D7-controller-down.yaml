@@ -1,6 +1,6 @@
 id: D7
-title: The controller has no ready replica while listeners run
-why: The listeners keep taking jobs, and no runner pod is created for them.
+title: The ARC controller is down while listeners keep running
+why: The listeners keep accepting jobs, but no runner pods are created.
 catalogue: [D7]
 timeline:
   - {at: 0s, fault: controller_down, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: D9
-title: maxRunners is set to 0, and the listener keeps taking jobs
-why: Jobs are assigned to a scale set that may start no runners. Only the gate at GitHub stops that.
+title: maxRunners is set to 0, but the listener keeps accepting jobs
+why: Jobs are assigned to a scale set that can't start runners. Only closing its gate on GitHub stops new assignments.
 catalogue: [D9]
 fleet:
   config: {github: {acme: {actions_service: true}}}

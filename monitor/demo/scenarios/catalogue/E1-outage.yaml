@@ -1,6 +1,6 @@
 id: E1
-title: GitHub answers with errors, and its status page reports an incident
-why: Every region seems to have failed, but none has. There is one alert, and every switch is blocked.
+title: GitHub returns errors and reports an incident
+why: Every region appears to be down, but none is. One alert fires, and failover is on hold.
 catalogue: [E1]
 timeline:
   - {at: 0s, fault: github_errors, status: 503}

@@ -1,6 +1,6 @@
 id: E11
-title: GitHub reports jobs as completed that still run
-why: A single job event is not reliable, so no decision depends on it.
+title: GitHub reports running jobs as completed
+why: Individual job events are unreliable, so no decision depends on one.
 catalogue: [E11]
 timeline:
   - {at: 0s, fault: false_completions, cluster: eu-west}

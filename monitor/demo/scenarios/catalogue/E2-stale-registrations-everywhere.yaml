@@ -1,6 +1,6 @@
 id: E2
-title: After an incident, runners are online in every cluster and get no job
-why: All clusters are affected, so no switch helps. An operator has to delete the stale runners.
+title: After an incident, runners in every cluster are online but get no jobs
+why: All clusters are affected, so failover won't help. An operator must delete the stale runners.
 catalogue: [E2]
 fleet:
   layout: active-active

@@ -1,6 +1,6 @@
 id: E4
-title: One cluster loses its network path to GitHub
-why: "The fault is local: the other clusters reach GitHub, and users wait."
+title: One cluster loses connectivity to GitHub
+why: Jobs are queued and the other clusters can reach GitHub, so the problem is local.
 catalogue: [E4]
 timeline:
   - {at: 0s, fault: egress_lost, cluster: eu-west}

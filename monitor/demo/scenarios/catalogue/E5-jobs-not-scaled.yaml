@@ -1,6 +1,6 @@
 id: E5
-title: A listener has jobs assigned and free slots, but asks for no runners
-why: GitHub's own job count may be wrong, which neither a restart nor a switch may repair. So an operator decides, and an approved switch is made.
+title: A listener has assigned jobs and free capacity but doesn't scale up
+why: GitHub's job count may be wrong, and a restart or failover may not fix that. Failover therefore needs approval.
 catalogue: [E5]
 fleet:
   config: {github: {acme: {actions_service: true}}}

@@ -1,6 +1,6 @@
 id: E7
-title: The daemon's request limit at GitHub is used up
-why: GitHub's signals are unknown then, which is no evidence of a fault, so no switch is made.
+title: arc-monitor exhausts its GitHub rate limit
+why: Missing data from GitHub is not evidence of an outage, so there is no failover.
 catalogue: [E7]
 timeline:
   - {at: 0s, fault: github_rate_limited}

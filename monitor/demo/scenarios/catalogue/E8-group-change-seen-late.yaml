@@ -1,6 +1,6 @@
 id: E8
-title: GitHub shows a change of a runner group only after two minutes
-why: The switch waits until GitHub shows the change, and does not repeat or undo it.
+title: GitHub takes two minutes to show a runner group change
+why: The failover waits until the change is visible, without retrying or reverting it.
 catalogue: [E8]
 timeline:
   - {at: 0s, fault: github_lag, seconds: 120}

@@ -1,6 +1,6 @@
 id: E9
-title: Jobs assigned before the switch stay with the failed scale set
-why: GitHub does not reassign them. They are listed for an operator, and no run is cancelled without a request.
+title: Jobs assigned before a failover are stuck on the failed scale set
+why: GitHub doesn't reassign them. arc-monitor lists them and cancels nothing unless an operator requests it.
 catalogue: [E9]
 timeline:
   - {at: 0s, fault: runners_pending, cluster: eu-west}

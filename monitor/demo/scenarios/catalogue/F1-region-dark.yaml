@@ -1,6 +1,6 @@
 id: F1
 title: A whole region loses power
-why: "Its API does not answer and its runners go offline at GitHub: two sources, and a total loss."
+why: The Kubernetes API is unreachable and the runners are offline on GitHub, so two sources confirm the outage.
 catalogue: [F1]
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}

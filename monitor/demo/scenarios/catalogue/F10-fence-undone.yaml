@@ -1,6 +1,6 @@
 id: F10
-title: Another process opens the fenced region again
-why: The gate is shut again once the difference has lasted for a while, and an alert says that another process works against it.
+title: Another process reopens a region after a failover
+why: arc-monitor closes the gate again after a short delay and raises an alert about the conflicting change.
 catalogue: [F10]
 timeline:
   - {at: 0s, fault: runners_pending, cluster: eu-west}

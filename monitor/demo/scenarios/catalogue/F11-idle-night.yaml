@@ -1,6 +1,6 @@
 id: F11
-title: A night without jobs
-why: Without waiting jobs, no throughput is no fault.
+title: No jobs run overnight
+why: Zero throughput is not a problem when no jobs are queued.
 catalogue: [F11]
 fleet:
   jobs_every: 0s

@@ -1,6 +1,6 @@
 id: F13
-title: The daemon stops between the two writes of a switch and starts again
-why: GitHub shows the first write late, so the second one is still to come. The daemon reads the stored switch and the gates, and continues.
+title: arc-monitor restarts in the middle of a failover
+why: The restart falls between the two writes to GitHub. arc-monitor reads the stored switch and the current gates, then finishes the failover.
 catalogue: [F13]
 timeline:
   - {at: 0s, fault: github_lag, seconds: 30}

@@ -1,6 +1,6 @@
 id: F14
-title: A second replica runs beside the leader
-why: Only the holder of the lease acts, so the fault leads to one switch, not two.
+title: A second replica runs alongside the leader
+why: Only the lease holder makes changes, so the outage triggers exactly one failover.
 catalogue: [F14]
 timeline:
   - {at: 0s, daemon: doubled}

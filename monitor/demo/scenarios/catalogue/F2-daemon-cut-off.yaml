@@ -1,6 +1,6 @@
 id: F2
-title: The daemon can't reach one cluster
-why: "Jobs keep starting there: the cluster works, and only the daemon can't read it."
+title: arc-monitor can't reach one cluster
+why: Jobs keep starting there, so the cluster is healthy and only monitoring is affected.
 catalogue: [F2]
 timeline:
   - {at: 0s, fault: api_unreachable, cluster: eu-west}

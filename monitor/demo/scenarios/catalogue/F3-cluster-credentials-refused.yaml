@@ -1,6 +1,6 @@
 id: F3
-title: The daemon's credentials for a cluster have expired
-why: 401 is no evidence about the cluster's health.
+title: arc-monitor's credentials for a cluster expire
+why: A 401 response is not evidence that the cluster is unhealthy.
 catalogue: [F3]
 timeline:
   - {at: 0s, fault: api_unauthorised, cluster: eu-west}

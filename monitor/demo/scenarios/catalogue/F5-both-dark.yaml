@@ -1,6 +1,6 @@
 id: F5
-title: Both regions have failed
-why: There is no ready target, and jobs do not move between two failed regions.
+title: Both regions are down
+why: There is no ready standby, and arc-monitor doesn't fail over between two failed regions.
 catalogue: [F5]
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}

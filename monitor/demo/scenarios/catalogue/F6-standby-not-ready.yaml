@@ -1,6 +1,6 @@
 id: F6
 title: The standby is down when it is needed
-why: Without a ready target the open member stays open, and an operator is paged.
+why: With no ready standby, the active cluster stays open and an operator is paged.
 catalogue: [F6]
 timeline:
   - {at: 0s, fault: region_dark, cluster: us-east}

@@ -1,6 +1,6 @@
 id: F7
 title: The active region fails and recovers every two minutes
-why: No outage lasts as long as the confirmation time, so only the standby opens, and an alert reports the flapping.
+why: Each outage is too short to trigger a failover. The standby opens, and an alert reports the flapping.
 catalogue: [F7]
 timeline:
   - {at: 0m, fault: controller_down, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: F8
-title: A region is drained before its maintenance
-why: An operator asks for it, and the target is ready.
+title: A region is drained for maintenance
+why: An operator requests the switchover, and the target is ready.
 catalogue: [F8]
 timeline:
   - {at: 0s, ask: switchover, target: linux, to: us-east, reason: maintenance}

@@ -1,6 +1,6 @@
 id: F9
-title: A cluster that was left is rebuilt, with new ids
-why: It is healthy again but has not run jobs yet. It stays fenced until an operator starts the failback.
+title: A failed cluster is rebuilt with new IDs
+why: The cluster is healthy again but hasn't run any jobs yet. It stays disabled until an operator fails back.
 catalogue: [F9]
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}

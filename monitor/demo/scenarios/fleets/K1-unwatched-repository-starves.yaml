@@ -1,6 +1,6 @@
 id: K1
-title: Nodes have room for two runners, and the queued jobs belong to a repository that is no sentinel
-why: Runners that the cluster wants and lacks are queued jobs, whichever repository they belong to. The standby takes them before any has waited long enough for a finding.
+title: Only two runners fit on the nodes, and the queued jobs are not from a sentinel repository
+why: Pending runners count as queued jobs, regardless of repository. The standby picks up the load before queue times trigger a finding.
 fleet:
   traffic:
     linux: {repositories: [worker], runs_per_hour: 160, jobs: 1, lasts: 100, spread: 0.3, cancelled: 0}

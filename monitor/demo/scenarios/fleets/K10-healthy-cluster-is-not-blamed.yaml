@@ -1,6 +1,6 @@
 id: K10
-title: Two clusters are active with three pools each, two of them idle; one cluster has no room for pods
-why: Jobs that wait in one cluster say nothing about the other, and idle pools don't hold up the switch.
+title: One of two active clusters runs out of capacity while two of its three pools are idle
+why: Jobs queued in one cluster don't count against the other, and idle pools don't block the failover.
 fleet:
   pools: [linux, windows, nightly]
   layout: active-active

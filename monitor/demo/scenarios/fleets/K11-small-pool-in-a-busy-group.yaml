@@ -1,6 +1,6 @@
 id: K11
-title: A pool of two runners shares its runner group with a busy pool, and new pods stay pending
-why: The busy runners of the group belong to another scale set, so the small pool is stalled and not full.
+title: Pods stay Pending in a two-runner pool that shares a runner group with a busy pool
+why: The group's busy runners belong to another scale set, so the small pool is stalled rather than full.
 fleet:
   pools: [linux, small]
   limits: {small: 2}

@@ -1,6 +1,6 @@
 id: K11a
-title: A pool of two runners is full, and shares its runner group with a pool that has room
-why: The cluster shows the busy runners of each scale set, so a shared group does not hide a full pool.
+title: A two-runner pool is full and shares a runner group with a pool that has spare capacity
+why: The cluster reports busy runners per scale set, so a shared runner group doesn't hide a full pool.
 fleet:
   pools: [linux, small]
   limits: {small: 2}

@@ -1,6 +1,6 @@
 id: K12
 title: Runners are evicted twelve minutes into their jobs
-why: Most jobs fail although each one starts at once and runs for a long time.
+why: Most jobs fail, even though they start promptly and run for a long time.
 fleet:
   max_runners: 60
   traffic:

@@ -1,6 +1,6 @@
 id: K13
-title: Each cluster has a second controller for another namespace, scaled to 0; then the active region goes down
-why: A scale set is judged by the controller that watches its namespace.
+title: The active region goes down, and each cluster has an unrelated controller scaled to 0
+why: Only the controller that watches a scale set's namespace affects its health.
 timeline:
   - {at: 0s, fault: second_controller, cluster: all, replicas: 0}
   - {at: 5m, fault: region_dark, cluster: eu-west}

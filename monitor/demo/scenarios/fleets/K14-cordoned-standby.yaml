@@ -1,6 +1,6 @@
 id: K14
-title: Every node of the standby is cordoned, which only another pool there shows; then the active region goes down
-why: A cluster that schedules no pod of one pool can't take over the jobs of another.
+title: The active region goes down while all standby nodes are cordoned
+why: Another pool's pods show that the standby cluster has no schedulable nodes, so it can't take over.
 fleet:
   local_pools: {reports: us-east}
 timeline:

@@ -1,6 +1,6 @@
 id: K15
-title: The only node is lost with controller, listener and runners, so ARC's records still show a full pool
-why: A runner on a lost node is not running, whatever its record says.
+title: The only node is lost, but ARC still reports a full pool
+why: Runners on a lost node don't count as running, regardless of their status in ARC.
 fleet:
   jobs_every: 10s
   jobs_last: 15s

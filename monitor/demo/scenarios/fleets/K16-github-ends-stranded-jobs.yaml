@@ -1,6 +1,6 @@
 id: K16
-title: After a failover GitHub ends the stranded jobs, so the broken region has no pending pod any more
-why: A member that has had no work since it failed is not tested, rather than healthy again.
+title: GitHub cancels the stranded jobs after a failover, clearing the failed region's Pending pods
+why: A cluster that hasn't run a job since its outage is reported as untested, not healthy.
 timeline:
   - {at: 0s, fault: stranded_jobs_ended}
   - {at: 0s, fault: runners_pending, cluster: eu-west}

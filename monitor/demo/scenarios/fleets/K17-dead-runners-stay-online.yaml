@@ -1,6 +1,6 @@
 id: K17
-title: A region goes down, and GitHub shows its runners as online for five more minutes
-why: Opening the standby needs no proof, so it does not wait for GitHub's list of runners.
+title: A region goes down, but GitHub shows its runners as online for five more minutes
+why: Opening the standby needs no confirmation, so it doesn't wait for GitHub's runner list.
 fleet:
   policy: {rescue: auto}
 timeline:

@@ -1,6 +1,6 @@
 id: K1b
-title: A region goes down while it is idle, and the next jobs belong to a repository that is no sentinel
-why: If the daemon can't tell whether jobs are queued for an unreachable cluster, it opens the standby or pages.
+title: An idle region goes down, and the next jobs are not from a sentinel repository
+why: If arc-monitor can't tell whether jobs are queued for an unreachable cluster, it opens the standby or pages.
 fleet:
   traffic:
     linux: {repositories: [worker], runs_per_hour: 20, cancelled: 0, after: 360}

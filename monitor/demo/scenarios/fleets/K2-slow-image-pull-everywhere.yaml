@@ -1,6 +1,6 @@
 id: K2
 title: A new runner image takes six minutes to pull in every region
-why: A pod that is pulling its image is slow, not stalled, and the standby would need as long.
+why: A pod that is pulling its image is slow, not stalled, and the standby would take just as long.
 fleet:
   jobs_every: 30s
   jobs_last: 2m

@@ -1,6 +1,6 @@
 id: K20
-title: Runners stop starting, and the stranded jobs of three repositories are re-run
-why: With rescue auto no job waits for the broken region, whether its repository is a sentinel or not.
+title: Runners stop starting, and stranded jobs in three repositories are re-run
+why: With rescue set to auto, no job stays stuck in the failed region, even outside the sentinel repositories.
 fleet:
   policy: {rescue: auto}
 timeline:

@@ -1,6 +1,6 @@
 id: K21
-title: GitHub keeps assigning jobs to the closed region for 90 seconds, also those that were re-run
-why: These jobs are stranded too. A re-run that lands in the closed region again is repeated after a pause.
+title: GitHub keeps assigning jobs, including re-runs, to the closed region for 90 seconds
+why: These jobs are stranded too. A re-run that lands in the closed region is retried after a delay.
 fleet:
   policy: {rescue: auto}
 timeline:

@@ -1,6 +1,6 @@
 id: K22
-title: A full pool with a ghost job moves to a standby that has no nodes yet
-why: Every job that waits will start, except the ghost. None is stranded, so rescue auto cancels nothing.
+title: A full pool with a ghost job switches over to a standby that has no nodes yet
+why: Every queued job except the ghost will start. None is stranded, so automatic rescue cancels nothing.
 fleet:
   policy: {rescue: auto}
   jobs_every: 60s

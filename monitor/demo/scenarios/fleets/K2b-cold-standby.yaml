@@ -1,6 +1,6 @@
 id: K2b
-title: The standby's node group starts from zero, which takes five minutes and leaves no Event
-why: The first start in a cluster that has had no job may be slow, which is no reason to close it or to page.
+title: The standby's node group takes five minutes to scale from zero and emits no events
+why: A slow first start on an idle cluster is no reason to close it or to page.
 fleet:
   jobs_every: 30s
   policy: {rescue: auto}

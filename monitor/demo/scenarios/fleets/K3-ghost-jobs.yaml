@@ -1,6 +1,6 @@
 id: K3
-title: GitHub lists three jobs as queued that it never offers, and then the pool falls idle
-why: Newer jobs have started at once and no runner is wanted, so these jobs are no evidence against the cluster.
+title: GitHub shows three queued jobs that it never assigns, and the pool then goes idle
+why: Newer jobs started promptly and no runners are pending, so these jobs don't count against the cluster.
 fleet:
   jobs_every: 0s
   config: {clusters: {eu-west: {listener_metrics: true}, us-east: {listener_metrics: true}}}

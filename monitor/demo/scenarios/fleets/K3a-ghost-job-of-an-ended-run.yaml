@@ -1,6 +1,6 @@
 id: K3a
-title: Webhooks report a queued job whose run has ended; jobs are rare, and later the cluster's API is unreachable
-why: A job that newer ones have overtaken does not turn an unreachable API into an outage.
+title: A webhook leaves a stale queued job in a quiet pool, and the cluster's API later becomes unreachable
+why: Newer jobs have already run, so the stale job doesn't turn an unreachable API into an outage.
 fleet:
   jobs_every: 10m
   webhooks: true

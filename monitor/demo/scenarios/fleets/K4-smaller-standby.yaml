@@ -1,6 +1,6 @@
 id: K4
-title: Nodes for six runners are left where fifteen are needed, and the standby has maxRunners 1
-why: A failover would trade six runners for one, so both regions stay in use.
+title: Only six of fifteen runners fit on the nodes, and the standby has maxRunners set to 1
+why: A failover would trade six runners for one, so both regions stay open.
 fleet:
   jobs_every: 6s
   jobs_last: 80s

@@ -1,6 +1,6 @@
 id: K5
-title: Jobs take twelve times as long in one region, so all its runners are busy next to an idle standby
-why: Queue times grow without bound, so the daemon uses the standby or pages.
+title: Jobs run twelve times slower in one region, keeping all runners busy while the standby is idle
+why: Queue times keep growing, so arc-monitor opens the standby or pages.
 fleet:
   jobs_every: 25s
   max_runners: 6

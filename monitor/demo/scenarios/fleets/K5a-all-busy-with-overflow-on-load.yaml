@@ -1,6 +1,6 @@
 id: K5a
-title: The same slow jobs in a pool with overflow on-load, until the region recovers
-why: The standby takes what the full region can't, and closes again by itself.
+title: Slow jobs fill a pool that has overflow set to on-load
+why: The standby handles the excess jobs and closes automatically when the region recovers.
 fleet:
   jobs_every: 25s
   max_runners: 6

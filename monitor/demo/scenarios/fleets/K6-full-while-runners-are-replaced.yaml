@@ -1,6 +1,6 @@
 id: K6
 title: A nightly run of 600 short jobs keeps 60 runners busy
-why: Some runner is always being replaced, but the pool is full all the same.
+why: The pool counts as full even though runners are constantly being replaced.
 fleet:
   jobs_every: 0s
   max_runners: 60

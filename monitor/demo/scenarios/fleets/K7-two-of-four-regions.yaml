@@ -1,6 +1,6 @@
 id: K7
-title: Four regions are active, and two of them run out of capacity together
-why: Jobs start in the other two, so the problem is not everywhere and closing the two helps.
+title: Two of four active regions run out of capacity at the same time
+why: Jobs are starting in the other two regions, so closing the affected ones helps.
 fleet:
   regions: {eu: [eu-west], us: [us-east], ap: [ap-south], sa: [sa-east]}
   layout: active-active

@@ -1,6 +1,6 @@
 id: K8
-title: A package is withdrawn, and every job of one repository fails after 20 seconds
-why: Webhooks show that only one repository is affected, which the cluster team can't fix.
+title: A package is unpublished, and every job in one repository fails after 20 seconds
+why: Webhooks show that only one repository is affected, so this is not a cluster problem.
 fleet:
   traffic:
     linux: {repositories: [api], runs_per_hour: 100, lasts: 60}

@@ -1,6 +1,6 @@
 id: K8a
-title: An operator switches an idle pool over, and no job follows
-why: The switch can't be verified without a job, but no user is waiting.
+title: An operator switches over an idle pool, and no jobs arrive
+why: The switchover can't be verified without a job, but no jobs are affected.
 fleet:
   jobs_every: 0s
 timeline:

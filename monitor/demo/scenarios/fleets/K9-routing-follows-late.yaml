@@ -1,6 +1,6 @@
 id: K9
-title: A region without a controller is closed, and GitHub keeps assigning jobs to it for 90 seconds
-why: Those jobs are stranded in the old region, and the new one starts every job that it gets.
+title: GitHub keeps assigning jobs to a failed region for 90 seconds after it is closed
+why: Those jobs are stranded in the old region. They don't count against the new one, which starts every job it gets.
 fleet:
   jobs_every: 0s
 timeline:

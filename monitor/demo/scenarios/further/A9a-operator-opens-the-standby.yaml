@@ -1,6 +1,6 @@
 id: A9a
-title: An operator opens the runner group of the standby
-why: Two open members are safe. arc-monitor restores only gates that it set itself, so it reports the difference.
+title: An operator opens the standby's runner group
+why: Having two open clusters is safe. arc-monitor only restores gates that it changed itself, so it just reports the drift.
 catalogue: [A9]
 timeline:
   - {at: 0s, fault: group_access_changed, group: arc-us-east, repositories: [web, api, worker, canary]}

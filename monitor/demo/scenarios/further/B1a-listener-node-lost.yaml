@@ -1,6 +1,6 @@
 id: B1a
-title: The node of a listener dies
-why: Kubernetes reports the pod as running for minutes. That it is not ready, and that jobs wait, shows the fault.
+title: A listener's node goes down
+why: Kubernetes reports the pod as Running for several minutes. Its readiness status and the queued jobs reveal the outage.
 catalogue: [B1]
 timeline:
   - {at: 0s, fault: listener_node_lost, cluster: eu-west, scale_set: linux}

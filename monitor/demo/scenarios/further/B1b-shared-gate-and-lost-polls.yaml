@@ -1,6 +1,6 @@
 id: B1b
-title: One of two pools behind a gate has no listener, and some API answers are lost
-why: The other pool is healthy, so only the standby opens, and an operator decides whether both move. Occasional missed polls do not prove that the region is down.
+title: One of two pools in a runner group loses its listener, and some API requests fail
+why: The other pool is healthy, so the standby opens but moving both pools needs approval. A few missed polls don't prove that the region is down.
 catalogue: [B1]
 fleet:
   pools: [linux, gpu]

@@ -1,6 +1,6 @@
 id: B8a
 title: The listener image can't be pulled in any cluster
-why: All clusters use the same registry, so the other region has the same fault.
+why: All clusters use the same registry, so the standby has the same problem.
 catalogue: [B8]
 timeline:
   - {at: 0s, fault: listener_pending, cluster: all}

@@ -1,6 +1,6 @@
 id: C4a
-title: Only the daemon's own token has expired
-why: The fault is the daemon's own and does not concern a region.
+title: Only arc-monitor's own token expires
+why: This affects monitoring, not the regions.
 catalogue: [C4]
 timeline:
   - {at: 0s, fault: github_unauthorised}

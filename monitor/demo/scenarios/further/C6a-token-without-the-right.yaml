@@ -1,6 +1,6 @@
 id: C6a
-title: The token is valid, but may not manage runners any more
-why: The key is good and has to stay; the token's owner lost a right, and meanwhile the other cluster runs the jobs.
+title: A valid token loses permission to manage runners
+why: The token doesn't need replacing, but its owner needs the permission back. The other cluster runs the jobs in the meantime.
 catalogue: [C6]
 timeline:
   - at: 0s

@@ -1,6 +1,6 @@
 id: C8a
 title: An operator gives a repository access to the parking runner group
-why: A scale set parked there would keep taking jobs, so its gate can't be shut. The active member is not changed.
+why: A parked scale set would keep getting jobs, so its gate can't be closed. The active cluster is unchanged.
 catalogue: [C8]
 fleet:
   layout: active-active

@@ -1,6 +1,6 @@
 id: D12a
-title: The API server stops answering in time, and runners end with their jobs
-why: Without an open standby to compare with, and while runners are online, an operator decides. Once the last one has ended with its job, no job can start there any more.
+title: The API server times out, and runners exit as their jobs finish
+why: While runners are online and no standby is open, failover needs approval. After the last runner exits, no more jobs can start there.
 catalogue: [D12]
 fleet:
   policy: {overflow: never}

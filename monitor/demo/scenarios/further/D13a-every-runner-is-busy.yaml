@@ -1,6 +1,6 @@
 id: D13a
-title: Every runner that the region may have is busy
-why: More jobs come than maxRunners allows. That is no fault of the region, and the answer stays the same while runners come and go.
+title: All runners in the region are busy
+why: Demand exceeds maxRunners, which is not an outage. The finding stays stable as runners are replaced.
 catalogue: [D13]
 fleet:
   jobs_last: 90s

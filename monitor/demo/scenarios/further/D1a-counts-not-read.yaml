@@ -1,6 +1,6 @@
 id: D1a
-title: Runner pods can't be scheduled, and GitHub's list of runners can't be read
-why: Without the list it is unknown whether jobs start, but GitHub's queued jobs confirm what the cluster shows.
+title: Runner pods can't be scheduled, and GitHub's runner list is unavailable
+why: Job starts can't be checked without the list, but GitHub's queued jobs confirm what the cluster reports.
 catalogue: [D1]
 timeline:
   - {at: 0s, fault: github_pages_fail, page: 1, of: runners}

@@ -1,6 +1,6 @@
 id: D1b
-title: Runner pods can't be scheduled, and no GitHub source shows whether jobs start or wait
-why: One source alone never fences a member. The standby opens, the block names the missing source, and an operator decides.
+title: Runner pods can't be scheduled, and GitHub provides no job data
+why: A single source never triggers an automatic failover. The standby opens, the missing source is reported, and an operator decides.
 catalogue: [D1]
 fleet:
   config: {github: {acme: {sentinel_repositories: []}}}

@@ -1,6 +1,6 @@
 id: D1c
-title: Runners have ended, and ARC still counts them as running a job
-why: Each keeps its slot until none is left, and GitHub's own list shows that these runners do not exist.
+title: ARC still counts exited runners as running
+why: The stale runners eventually use up maxRunners. GitHub's runner list shows that they no longer exist.
 catalogue: [D1]
 fleet:
   jobs_every: 10s

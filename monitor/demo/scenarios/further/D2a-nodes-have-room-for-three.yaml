@@ -1,6 +1,6 @@
 id: D2a
-title: Nodes have room for three runners, and jobs need more
-why: A job starts wherever another has ended, so no reading shows a full stop. Users wait ever longer beside an empty region.
+title: Only three runners fit on the nodes, and jobs need more
+why: Jobs still start as others finish, so the region never stalls completely. Queue times keep growing while the standby is idle.
 catalogue: [D1]
 fleet:
   jobs_every: 10s

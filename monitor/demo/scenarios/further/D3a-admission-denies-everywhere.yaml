@@ -1,6 +1,6 @@
 id: D3a
 title: An admission policy rejects runner pods in every cluster
-why: The policy applies to all clusters, so moving jobs does not help.
+why: The policy applies to all clusters, so failover won't help.
 catalogue: [D3]
 fleet:
   layout: active-active

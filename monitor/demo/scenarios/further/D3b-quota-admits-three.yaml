@@ -1,6 +1,6 @@
 id: D3b
-title: A quota admits three runner pods, and the other runners have failed for good
-why: Some jobs still start there, but users wait ever longer, so the other region opens too.
+title: A quota allows three runner pods, and the other runners fail permanently
+why: Some jobs still start, but queue times keep growing, so the standby opens too.
 catalogue: [D3]
 fleet:
   jobs_every: 10s

@@ -1,6 +1,6 @@
 id: D3c
-title: Jobs start and fail within seconds
-why: The failing region is free again at once and takes the next job, while GitHub and the other region are healthy.
+title: Jobs fail within seconds of starting
+why: The failing region frees up immediately and keeps attracting jobs. GitHub and the other region are healthy.
 catalogue: [D3]
 fleet:
   layout: active-active

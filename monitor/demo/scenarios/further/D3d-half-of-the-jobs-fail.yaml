@@ -1,6 +1,6 @@
 id: D3d
-title: Half of one cluster's jobs fail
-why: The pool's other cluster runs the same workflows without a failure, so the difference is the cluster's. Jobs still succeed there, so a person decides.
+title: Half of the jobs in one cluster fail
+why: The same workflows succeed in the other cluster, so this cluster is the cause. Some jobs still succeed there, so an operator decides.
 catalogue: [D3]
 fleet:
   layout: active-active

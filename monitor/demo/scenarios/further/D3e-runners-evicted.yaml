@@ -1,6 +1,6 @@
 id: D3e
-title: Nodes evict every runner that has a job
-why: GitHub ends such a job only ten minutes after its runner went silent, and the cluster replaces the runner at once, so nothing looks wrong.
+title: Every runner is evicted mid-job
+why: The cluster replaces each runner immediately and GitHub takes ten minutes to fail the job, so the problem is easy to miss.
 catalogue: [D3]
 timeline:
   - {at: 0s, fault: runners_evicted, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: D9a
 title: maxRunners is set to 0, with listener metrics enabled
-why: The listener's metrics show the fault, jobs wait at GitHub, and the other region is ready.
+why: The listener metrics show the problem, jobs are queued on GitHub, and the standby is ready.
 catalogue: [D9]
 fleet:
   config: {clusters: {eu-west: {listener_metrics: true}}}

@@ -1,6 +1,6 @@
 id: D9b
-title: maxRunners is set to 0 in the active region, without listener metrics
-why: The scale set may start no runner and its listener keeps taking jobs. The cluster shows the first, GitHub's queue the second, and a standby is ready.
+title: maxRunners is set to 0, without listener metrics
+why: The cluster shows that no runners can start, and GitHub shows queued jobs. The standby is ready.
 catalogue: [D9]
 timeline:
   - {at: 0s, fault: max_runners_zero, cluster: eu-west, scale_set: linux}

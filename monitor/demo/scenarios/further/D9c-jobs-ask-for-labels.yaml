@@ -1,6 +1,6 @@
 id: D9c
-title: maxRunners is set to 0 in the active region, and jobs ask for labels instead of the scale set's name
-why: From ARC 0.14 on a workflow may say `[self-hosted, x64]`. The queue of these jobs counts as the second source, as for jobs that name the scale set.
+title: maxRunners is set to 0, and jobs select runners by label
+why: Since ARC 0.14, workflows can use labels such as `[self-hosted, x64]`. These queued jobs confirm an outage just like jobs that use the scale set name.
 catalogue: [D9]
 fleet:
   labels: [self-hosted, x64]

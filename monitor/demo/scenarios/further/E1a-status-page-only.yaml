@@ -1,6 +1,6 @@
 id: E1a
-title: Only the status page reports an incident
-why: The status page alone can block a switch but never starts one.
+title: Only the GitHub status page reports an incident
+why: The status page can block a failover but never triggers one.
 catalogue: [E1]
 timeline:
   - {at: 0s, fault: status_incident}

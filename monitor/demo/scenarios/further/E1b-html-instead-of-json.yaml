@@ -1,6 +1,6 @@
 id: E1b
-title: GitHub answers 502 with an HTML page
-why: A 502 is a GitHub fault, whatever its body contains.
+title: GitHub returns a 502 with an HTML page
+why: A 502 is a GitHub error, regardless of the response body.
 catalogue: [E1]
 timeline:
   - {at: 0s, fault: github_errors, status: 502, html: true}

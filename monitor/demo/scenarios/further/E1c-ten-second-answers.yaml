@@ -1,6 +1,6 @@
 id: E1c
-title: GitHub answers later than the request timeout
-why: No answer from GitHub blocks a switch, just like an error.
+title: GitHub requests time out
+why: A timeout from GitHub blocks failover, just like an error.
 catalogue: [E1]
 timeline:
   - {at: 0s, fault: github_slow, seconds: 12}

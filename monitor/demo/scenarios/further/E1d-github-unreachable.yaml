@@ -1,6 +1,6 @@
 id: E1d
-title: GitHub can't be reached
-why: Without GitHub the daemon can neither judge nor switch.
+title: GitHub is unreachable
+why: Without GitHub, arc-monitor can neither confirm an outage nor fail over.
 catalogue: [E1]
 timeline:
   - {at: 0s, fault: github_unreachable}

@@ -1,6 +1,6 @@
 id: E2a
-title: After an incident, GitHub still counts ten jobs that have ended
-why: ARC keeps a runner for each of them. Jobs run as always, but the idle runners cost money until the scale set is replaced.
+title: After an incident, GitHub still counts ten finished jobs
+why: ARC keeps a runner for each of them. Jobs run normally, but the idle runners cost money until the scale set is recreated.
 catalogue: [E2]
 timeline:
   - {at: 0s, fault: jobs_miscounted, cluster: eu-west, scale_set: linux, jobs: 10}

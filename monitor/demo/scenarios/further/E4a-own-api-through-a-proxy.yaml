@@ -1,6 +1,6 @@
 id: E4a
-title: A proxy also gets the listener's requests to its own cluster's API
-why: The listener gets a session and exits, as it can't request runners; until noProxy is mended, the other cluster runs the jobs.
+title: The listener's Kubernetes API requests go through a proxy by mistake
+why: The listener gets a session but exits because it can't request runners. The other cluster runs the jobs until noProxy is fixed.
 catalogue: [E4]
 timeline:
   - {at: 0s, fault: api_proxied, cluster: eu-west}

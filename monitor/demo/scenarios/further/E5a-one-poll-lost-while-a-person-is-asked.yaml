@@ -1,6 +1,6 @@
 id: E5a
-title: One answer of the cluster's API is lost while a proposal waits for an operator
-why: The member has failed for a long time, by a fault that an operator decides about. One missed poll does not prove that the region is down.
+title: One Kubernetes API request fails while a proposal is waiting for approval
+why: The existing problem still needs an operator's decision. One missed poll doesn't prove that the region is down.
 catalogue: [E5]
 fleet:
   config: {github: {acme: {actions_service: true}}}

@@ -1,6 +1,6 @@
 id: E5b
-title: The cluster's API is silent for a minute while a proposal waits for an operator
-why: For a minute it looks like a lost region, which would be left automatically. That is shorter than the confirmation time, which starts anew for each fault.
+title: The Kubernetes API is unreachable for a minute while a proposal is waiting for approval
+why: This briefly looks like a regional outage, which would fail over automatically. It ends before the confirmation period, which restarts for each new problem.
 catalogue: [E5]
 fleet:
   config: {github: {acme: {actions_service: true}}}

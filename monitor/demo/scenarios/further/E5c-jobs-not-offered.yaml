@@ -1,6 +1,6 @@
 id: E5c
-title: A listener polls, and GitHub never gives it a job
-why: GitHub's list of queued jobs alone proves nothing against a cluster. The standby opens and takes the jobs, and the cluster is not fenced.
+title: A listener is polling, but GitHub never assigns it a job
+why: GitHub's list of queued jobs alone doesn't prove that a cluster has failed. The standby opens and runs the jobs, without a failover.
 catalogue: [E5]
 timeline:
   - {at: 0s, fault: jobs_not_offered, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: E5d
-title: a workflow adds self-hosted to the scale set's name in runs-on
-why: No scale set has both labels, so the jobs stay queued although every cluster is healthy, and a switch would not help.
+title: A workflow adds self-hosted to the scale set name in runs-on
+why: No scale set has both labels, so the jobs stay queued. Every cluster is healthy, and failover won't help.
 catalogue: [E5]
 timeline:
   - {at: 0s, fault: burst, label: [self-hosted, linux], jobs: 3}

@@ -1,6 +1,6 @@
 id: F10a
-title: An operator removes the users' repositories from the open runner group
-why: Users reach no runner, but an operator changed the group on purpose. arc-monitor restores only gates that it set itself, so it alerts.
+title: An operator removes all user repositories from the active runner group
+why: Jobs can't reach any runner, but the change may be deliberate. arc-monitor only restores gates that it changed itself, so it raises an alert.
 catalogue: [F10]
 timeline:
   - {at: 0s, fault: group_access_changed, group: arc-eu-west, repositories: [canary]}

@@ -1,6 +1,6 @@
 id: F1a
-title: A region is silent for 43 seconds
-why: That is shorter than the confirmation time, so the standby only opens for a while. A partition of 43 seconds led to the wrong promotion at GitHub on 2018-10-21.
+title: A region is unreachable for 43 seconds
+why: This is shorter than the confirmation period, so the standby only opens temporarily. A 43-second partition caused an unwanted database failover at GitHub on 2018-10-21.
 catalogue: [F1]
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: F1b
-title: Both clusters of a region go dark, and another region serves as well
-why: The clusters of a region live and die together, so two of a pool's three members with the same fault are one region's fault. Both gates are shut, one after the other, as the cool-down does not keep the second one open.
+title: Both clusters in one of two active regions go down
+why: Clusters in a region fail together, so this counts as one regional outage. Both gates are closed in turn, and the cool-down doesn't delay the second.
 catalogue: [F1]
 fleet:
   regions: {eu: [eu-west, eu-north], us: [us-east]}
@@ -17,4 +17,4 @@ expect:
   open: [us-east]
 never:
   codes: [SameFaultEverywhere, GitHubUnwell]
-sources: ["design: a region's clusters live and die together"]
+sources: ["design: a region's clusters fail together"]

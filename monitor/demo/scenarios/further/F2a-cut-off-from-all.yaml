@@ -1,6 +1,6 @@
 id: F2a
-title: The daemon reaches no cluster at all
-why: All regions failing at once points to the daemon's own network.
+title: arc-monitor can't reach any cluster
+why: When all regions fail at once, the likely cause is arc-monitor's own network.
 catalogue: [F2]
 timeline:
   - {at: 0s, fault: api_unreachable, cluster: all}

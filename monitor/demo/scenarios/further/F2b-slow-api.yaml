@@ -1,6 +1,6 @@
 id: F2b
-title: A cluster answers later than the request timeout
-why: "Jobs keep starting there: the API is slow for the daemon, but the cluster works."
+title: Requests to one cluster time out
+why: Jobs keep starting there, so the cluster is working despite its slow API.
 catalogue: [F2]
 timeline:
   - {at: 0s, fault: api_slow, cluster: eu-west, seconds: 12}

@@ -1,6 +1,6 @@
 id: F2c
-title: A cluster's API is silent while a job waits for an approval
-why: Only the way to the API is cut, and a job that waits for an approval is no sign that a cluster is down.
+title: A cluster's API is unreachable while a job is waiting for approval
+why: Only the connection to the API is down. A job that is waiting for approval doesn't indicate an outage.
 catalogue: [F2]
 fleet:
   jobs_every: 0s

@@ -1,6 +1,6 @@
 id: F3a
-title: The daemon lacks one permission in a cluster
-why: What can't be read is unknown, and unknown is no evidence of a fault.
+title: arc-monitor is missing one permission in a cluster
+why: Missing data is not evidence of an outage.
 catalogue: [F3]
 timeline:
   - {at: 0s, fault: api_forbidden, cluster: eu-west, resource: pods}

@@ -1,6 +1,6 @@
 id: F5a
-title: Both regions fail, and GitHub-hosted runners take the jobs until one returns
-why: The pool has a last resort. It costs money, so jobs return as soon as a region can run them, whatever the policy says about failback.
+title: Both regions fail, and GitHub-hosted runners take over until one recovers
+why: The pool's last resort costs money, so jobs return as soon as a region can run them, regardless of the failback policy.
 catalogue: [F5]
 fleet:
   layout: name-per-cluster

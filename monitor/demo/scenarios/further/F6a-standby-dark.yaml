@@ -1,6 +1,6 @@
 id: F6a
 title: The standby region goes down while the active one is healthy
-why: No user waits, but there is no standby any more.
+why: No jobs are affected, but the pool has lost its standby.
 catalogue: [F6]
 timeline:
   - {at: 0s, fault: region_dark, cluster: us-east}

@@ -1,6 +1,6 @@
 id: F6b
-title: GitHub would refuse the standby's runner image
-why: The standby has no runners that could show it, so the image is judged in peace time, and no pool moves there.
+title: The standby's runner image is too old for GitHub
+why: An idle standby shows no errors, so its image version is checked in advance. No pool fails over to it.
 catalogue: [F6, D6]
 timeline:
   - {at: 0s, fault: runner_image, cluster: us-east, scale_set: linux, image: "registry.example/ci/github-runner:2.321.0-ubuntu"}

@@ -1,6 +1,6 @@
 id: F6c
-title: No runner has ever started in the standby
-why: Its image names no version and nothing runs there, so only a drill can show whether GitHub accepts its runners.
+title: The standby has never started a runner
+why: The image tag has no version, so only a drill can show whether GitHub accepts its runners.
 catalogue: [F6]
 fleet:
   runner_image: registry.example/ci/runner:2026-03

@@ -1,6 +1,6 @@
 id: M1
-title: Mode observe
-why: The daemon reports what it would do and changes nothing.
+title: Observe mode
+why: arc-monitor reports what it would do and changes nothing.
 fleet:
   policy: {mode: observe}
 timeline:

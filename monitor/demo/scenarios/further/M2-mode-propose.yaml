@@ -1,6 +1,6 @@
 id: M2
-title: Mode propose
-why: The daemon proposes the switch and waits for approval.
+title: Propose mode
+why: arc-monitor proposes a failover and waits for approval.
 fleet:
   policy: {mode: propose}
 timeline:

@@ -1,6 +1,6 @@
 id: M2a
-title: A proposed switch is approved while the standby can't be read
-why: Jobs move only to a target that is proven ready, also after an approval. The answer names what is missing.
+title: A proposed failover is approved while the standby is unreachable
+why: Even an approved failover needs a ready target. The response explains which check failed.
 fleet:
   policy: {mode: propose}
 timeline:

@@ -1,6 +1,6 @@
 id: M3
-title: One of two open members stops starting runners
-why: The failed member is shut and the healthy one stays open, so no gate has to be opened.
+title: One of two active clusters stops starting runners
+why: The failed cluster is closed and the healthy one stays open, so no gate needs to be opened.
 fleet:
   layout: active-active
   policy: {serve: all}

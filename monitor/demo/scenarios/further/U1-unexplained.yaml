@@ -1,6 +1,6 @@
 id: U1
-title: Runners start and never get a job, and no rule explains it
-why: Users wait in one region only, two independent sources confirm it, GitHub is healthy and a target is ready. The cause need not be known.
+title: Runners start but never get jobs, for an unknown reason
+why: Two independent sources confirm that jobs are queued in only one region. GitHub is healthy and the standby is ready, so failover doesn't need a known cause.
 catalogue: [E2]
 timeline:
   - {at: 0s, fault: runners_idle, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: O1
 title: Runner pods can't be scheduled for 100 seconds
-why: The standby opens without proof, and closes again by itself. The outage is too short for a failover or a page.
+why: The standby opens without confirmation and closes again automatically. The outage is too short for a failover or a page.
 timeline:
   - {at: 0s, fault: runners_pending, cluster: eu-west}
   - {at: 100s, clear: runners_pending}

@@ -1,6 +1,6 @@
 id: O3
-title: Nodes for three runners are left, and GitHub keeps assigning jobs to that region
-why: Closing the slow region's gate for a while is the only way to send new jobs to the standby. It is never fenced.
+title: Only three runners fit on the nodes, but GitHub keeps assigning jobs to that region
+why: Temporarily closing the slow region is the only way to send new jobs to the standby. There is no failover.
 fleet:
   jobs_every: 10s
   policy: {overflow: on-load}

@@ -1,6 +1,6 @@
 id: O4
 title: A full pool overflows to a standby whose runner image can't be pulled
-why: The standby is closed again while the active region still runs jobs, and is not reopened at once.
+why: The standby is closed again while the active region is still running jobs, and it isn't reopened right away.
 fleet:
   jobs_every: 15s
   max_runners: 3

@@ -1,6 +1,6 @@
 id: O5
 title: A region goes down while it is closed to shed load
-why: It is failed over and fenced like an open one, so that it does not reopen and its jobs count as stranded.
+why: arc-monitor fails over as usual, so the region doesn't reopen and its jobs count as stranded.
 fleet:
   jobs_every: 10s
   policy: {overflow: on-load}

@@ -1,6 +1,6 @@
 id: O6
-title: In mode propose, an operator approves an overflow for a full pool
-why: The proposal is no page, and the standby closes again without a second approval.
+title: In propose mode, an operator approves an overflow for a full pool
+why: The proposal doesn't page anyone, and the standby closes again without a second approval.
 fleet:
   jobs_every: 25s
   max_runners: 6

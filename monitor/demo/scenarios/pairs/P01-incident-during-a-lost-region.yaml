@@ -1,6 +1,6 @@
 id: P01
-title: A region is lost while GitHub has an incident
-why: During an incident a lost region can't be distinguished from a failed service, so every switch is blocked.
+title: A region goes down during a GitHub incident
+why: During an incident, a regional outage can't be distinguished from a GitHub failure, so failover is on hold.
 timeline:
   - {at: 0s, fault: status_incident}
   - {at: 30s, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P02
-title: The incident ends, and the region is still lost
-why: GitHub has been healthy for two minutes and the region is still down, so the blocked switch begins by itself.
+title: The GitHub incident ends, and the region is still down
+why: After GitHub has been healthy for two minutes, the blocked failover starts automatically.
 timeline:
   - {at: 0s, fault: status_incident}
   - {at: 30s, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P03
 title: A region stops starting runners during a GitHub incident
-why: The region's fault is reported too, but the switch waits until GitHub is healthy.
+why: Both problems are reported, but failover is on hold until GitHub recovers.
 timeline:
   - {at: 0s, fault: runners_pending, cluster: eu-west}
   - {at: 0s, fault: status_incident}

@@ -1,6 +1,6 @@
 id: P04
 title: GitHub fails while a controller is down
-why: The cluster has failed and GitHub too, so the gates could not even be changed.
+why: The cluster has failed, but the gates can't be changed while GitHub is down.
 timeline:
   - {at: 0s, fault: controller_down, cluster: eu-west}
   - {at: 0s, fault: github_errors}

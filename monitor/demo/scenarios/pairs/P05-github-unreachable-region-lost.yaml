@@ -1,6 +1,6 @@
 id: P05
-title: A region is lost, and GitHub can't be reached
-why: Without the second source the loss is not proven, and without GitHub no gate can be changed.
+title: A region goes down while GitHub is unreachable
+why: Without GitHub, the outage can't be confirmed and the gates can't be changed.
 timeline:
   - {at: 0s, fault: github_unreachable}
   - {at: 0s, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P06
-title: The standby's listener is refused its session while the active region starts no runners
-why: The target has no session, so after a switch users would reach no runner at all.
+title: The active region stops starting runners, and the standby's listener can't get a session
+why: The standby has no session, so no jobs would run after a failover.
 timeline:
   - {at: 0s, fault: session_stuck, cluster: us-east, scale_set: linux}
   - {at: 1m, fault: runners_pending, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P07
 title: The standby has a stale session when the active region fails
-why: The session expires within minutes, and the switch waits for that.
+why: The session expires within minutes, and the failover starts after that.
 timeline:
   - {at: 0s, fault: listener_oom, cluster: us-east, scale_set: linux}
   - {at: 0s, fault: controller_down, cluster: eu-west}

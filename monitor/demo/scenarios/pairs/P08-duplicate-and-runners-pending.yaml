@@ -1,6 +1,6 @@
 id: P08
-title: The scale set is installed twice, and the active cluster starts no runners
-why: The second installation is in the only target, whose own scale set is not affected. So the switch is made.
+title: A scale set is installed twice, and the active cluster stops starting runners
+why: The duplicate is in the standby cluster but doesn't affect the standby's own scale set, so the failover goes ahead.
 timeline:
   - {at: 0s, fault: session_conflict, cluster: us-east, victim: eu-west, scale_set: linux}
   - {at: 0s, fault: runners_pending, cluster: eu-west}

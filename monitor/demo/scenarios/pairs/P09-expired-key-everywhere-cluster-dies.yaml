@@ -1,6 +1,6 @@
 id: P09
-title: The key that all clusters share has expired, and a cluster goes down
-why: The standby uses the same expired key and can take no job, so no job is moved.
+title: The key shared by all clusters expires, and a cluster goes down
+why: The standby uses the same expired key and can't run jobs, so there is no failover.
 timeline:
   - {at: 0s, fault: bad_credentials}
   - {at: 3m, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P10
-title: The daemon's token has expired when a region is lost
-why: GitHub can be neither read nor changed, and the daemon reports that.
+title: arc-monitor's token has expired when a region goes down
+why: arc-monitor can't read or change anything on GitHub, and reports this.
 timeline:
   - {at: 0s, fault: github_unauthorised}
   - {at: 0s, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P11
-title: The daemon's credentials for a cluster are refused, and its runners stop starting
-why: 401 means unknown, not failed, and one source alone does not prove a fault, so the standby opens, and nothing is fenced.
+title: A cluster rejects arc-monitor's credentials, and its runners stop starting
+why: A 401 response doesn't mean that the cluster has failed, and one source can't confirm an outage. The standby opens without a failover.
 timeline:
   - {at: 0s, fault: api_unauthorised, cluster: eu-west}
   - {at: 0s, fault: runners_pending, cluster: eu-west}

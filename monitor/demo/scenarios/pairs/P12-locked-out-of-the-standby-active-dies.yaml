@@ -1,6 +1,6 @@
 id: P12
-title: The daemon's credentials for the standby are refused when the active region is lost
-why: A target that can't be read is not proven ready.
+title: The standby rejects arc-monitor's credentials when the active region goes down
+why: A standby that can't be checked doesn't count as ready.
 timeline:
   - {at: 0s, fault: api_unauthorised, cluster: us-east}
   - {at: 1m, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P13
-title: The daemon reaches no cluster, and one region is really lost
-why: A daemon that reaches no cluster can't prove which one has failed, so it makes no switch.
+title: arc-monitor can't reach any cluster, and one region really is down
+why: arc-monitor can't tell which region has failed, so it doesn't fail over.
 timeline:
   - {at: 0s, fault: api_unreachable, cluster: all}
   - {at: 1m, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P14
-title: The daemon reaches the clusters again, and a region is still lost
-why: Evidence counts from then on, with a full confirmation time.
+title: arc-monitor regains connectivity, and one region is still down
+why: The full confirmation period starts when connectivity returns.
 timeline:
   - {at: 0s, fault: api_unreachable, cluster: all}
   - {at: 1m, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P15
-title: The daemon can't reach the standby when the active region stops starting runners
-why: Readiness needs a current check, not an earlier result.
+title: The standby is unreachable when the active region stops starting runners
+why: Readiness requires a current check, not an earlier result.
 timeline:
   - {at: 0s, fault: api_unreachable, cluster: us-east}
   - {at: 1m, fault: runners_pending, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P16
-title: The target fails during the cool-down of the first switch
-why: "The first region stays fenced, and a second automatic switch so soon is blocked: an operator decides."
+title: The new active region fails during the cool-down after a failover
+why: The first region is still disabled, and the cool-down blocks a second automatic failover. An operator decides.
 timeline:
   - {at: 0s, fault: runners_pending, cluster: eu-west}
   - {at: 9m, clear: runners_pending}

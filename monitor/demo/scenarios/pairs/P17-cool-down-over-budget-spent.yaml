@@ -1,6 +1,6 @@
 id: P17
-title: A second fault occurs after the daily limit of one switch is used up
-why: An operator should look at a pool that keeps failing over.
+title: A second outage occurs after the daily failover limit is reached
+why: A pool that keeps failing over needs an operator's attention.
 fleet:
   policy: {cooldown: 5m, max_switches_per_day: 1}
 timeline:

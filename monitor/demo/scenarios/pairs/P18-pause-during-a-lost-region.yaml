@@ -1,6 +1,6 @@
 id: P18
-title: Automation is paused when a region is lost
-why: An operator paused it, so the fault is reported and no switch begins.
+title: Automation is paused when a region goes down
+why: The outage is reported, but there is no failover while the pool is paused.
 timeline:
   - {at: 0s, ask: pause, target: linux, reason: network change, for: 1h}
   - {at: 30s, fault: region_dark, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P19
-title: The pause ends, and the region is still lost
-why: Every pause has an end, and the evidence at that time decides.
+title: The pause expires, and the region is still down
+why: Every pause expires, and the decision is then based on current evidence.
 timeline:
   - {at: 0s, ask: pause, target: linux, reason: network change, for: 8m}
   - {at: 30s, fault: region_dark, cluster: eu-west}

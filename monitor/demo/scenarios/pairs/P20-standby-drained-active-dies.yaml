@@ -1,6 +1,6 @@
 id: P20
-title: The standby is drained when the active region is lost
-why: An operator keeps a drained member shut, and the daemon does not open it.
+title: The standby is drained when the active region goes down
+why: arc-monitor doesn't open a cluster that an operator has drained.
 timeline:
   - {at: 0s, ask: drain, target: linux@us-east, reason: upgrade}
   - {at: 1m, fault: region_dark, cluster: eu-west}

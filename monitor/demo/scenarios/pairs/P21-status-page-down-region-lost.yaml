@@ -1,6 +1,6 @@
 id: P21
-title: The status page can't be read when a region is lost
-why: The status page can only block a switch, and a page that has shown no fault before it failed blocks none. The other two sources decide.
+title: The GitHub status page is unreachable when a region goes down
+why: The status page showed no incident before it became unreachable, so it doesn't block the failover. The other two sources confirm the outage.
 timeline:
   - {at: 0s, fault: status_unreachable}
   - {at: 0s, fault: region_dark, cluster: eu-west}

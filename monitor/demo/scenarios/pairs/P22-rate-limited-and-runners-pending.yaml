@@ -1,6 +1,6 @@
 id: P22
-title: GitHub's hourly request limit is used up when a region stops starting runners
-why: GitHub can't be read, and the other source alone is not enough.
+title: The GitHub rate limit is exhausted when a region stops starting runners
+why: There is no data from GitHub, and the cluster alone can't confirm the outage.
 timeline:
   - {at: 0s, fault: github_rate_limited}
   - {at: 0s, fault: runners_pending, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P23
-title: GitHub answers slowly, and a region stops starting runners
-why: Slow answers are valid answers, so the switch is made.
+title: GitHub is slow, and a region stops starting runners
+why: Slow responses are still valid, so the failover goes ahead.
 timeline:
   - {at: 0s, fault: github_slow, seconds: 3}
   - {at: 0s, fault: runners_pending, cluster: eu-west}

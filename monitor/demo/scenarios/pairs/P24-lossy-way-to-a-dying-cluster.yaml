@@ -1,6 +1,6 @@
 id: P24
-title: A quarter of all requests to a cluster fails while it stops starting runners
-why: The readings that arrive are enough, and failed requests are no evidence.
+title: A quarter of requests to a cluster fail while it stops starting runners
+why: The successful polls are enough to confirm the outage, and the failed ones are ignored.
 timeline:
   - {at: 0s, fault: api_flaky, cluster: eu-west, share: 0.25}
   - {at: 0s, fault: runners_pending, cluster: eu-west}

@@ -1,6 +1,6 @@
 id: P25
-title: Both regions start no runners, for different reasons
-why: A fault in all members at once is not the fault of one, so neither is fenced. The first one only sheds load while the second still starts jobs.
+title: Both regions stop starting runners for different reasons
+why: Both regions are affected, so there is no failover. The first one sheds load only while the second is still starting jobs.
 fleet:
   layout: active-active
   policy: {serve: all}

@@ -1,6 +1,6 @@
 id: P26
-title: The active region starts no runners, and the standby has no controller
-why: Two different faults also leave no ready target.
+title: The active region stops starting runners, and the standby's controller is down
+why: The two problems are unrelated, but there is still no ready standby.
 timeline:
   - {at: 0s, fault: controller_down, cluster: us-east}
   - {at: 0s, fault: runners_pending, cluster: eu-west}

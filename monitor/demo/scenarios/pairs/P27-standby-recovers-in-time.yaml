@@ -1,6 +1,6 @@
 id: P27
-title: The standby recovers while the active region is lost
-why: The waiting switch begins once the target is proven ready.
+title: The standby recovers while the active region is down
+why: The blocked failover starts as soon as the standby is ready.
 timeline:
   - {at: 0s, fault: controller_down, cluster: us-east}
   - {at: 0s, fault: region_dark, cluster: eu-west}

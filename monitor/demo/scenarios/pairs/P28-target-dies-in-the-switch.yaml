@@ -1,6 +1,6 @@
 id: P28
-title: The target fails just after it was opened
-why: No job starts there, so the switch ends as incomplete. Jobs are not moved back to the other failed region.
+title: The standby fails just after it is opened
+why: No job starts there, so the failover ends as incomplete. Jobs are not moved back to the other failed region.
 fleet:
   policy: {verify_within: 5m, overflow: never}
 timeline:

@@ -1,6 +1,6 @@
 id: P29
-title: The region recovers just before the confirmation time is over
-why: A fault that ends before it is confirmed leads to no failover.
+title: The region recovers just before the outage is confirmed
+why: An outage that ends before it is confirmed doesn't trigger a failover.
 timeline:
   - {at: 0s, fault: controller_down, cluster: eu-west}
   - {at: 1m40s, clear: controller_down}

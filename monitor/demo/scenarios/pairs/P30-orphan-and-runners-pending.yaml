@@ -1,6 +1,6 @@
 id: P30
-title: An orphaned listener restarts again and again in a region that starts no runners
-why: The orphan does no harm. The missing runners are the fault, and the switch is made for them.
+title: An orphaned listener is crash-looping in a region that stops starting runners
+why: The orphan is harmless. The failover is triggered by the runners that aren't starting.
 timeline:
   - {at: 0s, fault: orphan_listener, cluster: eu-west, scale_set: linux}
   - {at: 0s, fault: runners_pending, cluster: eu-west}

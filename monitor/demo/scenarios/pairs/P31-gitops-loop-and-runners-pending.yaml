@@ -1,6 +1,6 @@
 id: P31
-title: A GitOps tool keeps replacing the listener of a region that starts no runners
-why: Both faults are reported. The one that makes users wait leads to the switch.
+title: A GitOps tool keeps replacing the listener in a region that stops starting runners
+why: Both problems are reported. The one that blocks jobs triggers the failover.
 timeline:
   - {at: 0s, fault: gitops_loop, cluster: eu-west, every: 60, scale_set: linux}
   - {at: 2m, fault: runners_pending, cluster: eu-west}

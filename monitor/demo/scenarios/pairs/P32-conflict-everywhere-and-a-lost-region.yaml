@@ -1,6 +1,6 @@
 id: P32
-title: Every session is refused, and one region is lost too
-why: The refused sessions are a GitHub fault, and the target would get none either.
+title: GitHub rejects every session, and one region also goes down
+why: The rejected sessions are a GitHub problem, and the standby wouldn't get a session either.
 timeline:
   - {at: 0s, fault: conflict_everywhere}
   - {at: 2m, fault: region_dark, cluster: eu-west}

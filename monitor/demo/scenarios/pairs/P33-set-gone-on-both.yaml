@@ -1,6 +1,6 @@
 id: P33
-title: GitHub has removed both scale sets
-why: "No target is ready: an operator has to register the scale sets again."
+title: GitHub deletes both scale sets
+why: There is no ready standby. An operator must register the scale sets again.
 timeline:
   - {at: 0s, fault: scale_set_deleted, cluster: eu-west, scale_set: linux}
   - {at: 0s, fault: scale_set_deleted, cluster: us-east, scale_set: linux}

@@ -1,6 +1,6 @@
 id: P34
-title: GitHub had removed the unused scale set of the standby when the active region is lost
-why: The missing scale set was reported when it happened. Now there is no target, and an operator is paged.
+title: The active region goes down after GitHub has deleted the standby's unused scale set
+why: The missing scale set was reported earlier. There is now nowhere to fail over to, so an operator is paged.
 timeline:
   - {at: 0s, fault: scale_set_deleted, cluster: us-east, scale_set: linux}
   - {at: 2m, fault: region_dark, cluster: eu-west}

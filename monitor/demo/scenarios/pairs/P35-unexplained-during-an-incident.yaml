@@ -1,6 +1,6 @@
 id: P35
-title: Runners stay idle for an unknown reason while GitHub has an incident
-why: "The incident explains it: a fault at GitHub is not the fault of one region."
+title: Runners stay idle for an unknown reason during a GitHub incident
+why: The incident explains the idle runners, so the region is not considered to have failed.
 timeline:
   - {at: 0s, fault: runners_idle, cluster: eu-west}
   - {at: 0s, fault: status_incident}

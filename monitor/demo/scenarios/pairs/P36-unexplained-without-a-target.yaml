@@ -1,6 +1,6 @@
 id: P36
 title: Runners stay idle for an unknown reason, and the standby is down
-why: The fault is proven, but there is no target.
+why: The outage is confirmed, but there is nowhere to fail over to.
 timeline:
   - {at: 0s, fault: region_dark, cluster: us-east}
   - {at: 0s, fault: runners_idle, cluster: eu-west}

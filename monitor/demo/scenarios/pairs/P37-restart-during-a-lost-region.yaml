@@ -1,6 +1,6 @@
 id: P37
-title: The daemon restarts while a region is lost
-why: Evidence is not carried over a restart. The daemon collects it again, then switches.
+title: arc-monitor restarts while a region is down
+why: Evidence isn't kept across restarts. arc-monitor confirms the outage again, then fails over.
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}
   - {at: 1m30s, daemon: restarted}

@@ -1,6 +1,6 @@
 id: P38
-title: Of three regions, the active one and the first standby have failed
-why: The next ready target in the configured order is used.
+title: The active region and the first of two standbys both fail
+why: arc-monitor fails over to the next ready standby in the configured order.
 fleet:
   regions: {eu: [eu-west], us: [us-east], ap: [ap-south]}
 timeline:

@@ -1,6 +1,6 @@
 id: P39
-title: One of two clusters of a region is lost, and GitHub lists only its first pages
-why: An incomplete list is unknown, not a shorter list. The other sources prove the fault.
+title: One of a region's two clusters goes down, and GitHub returns incomplete lists
+why: An incomplete list is treated as missing data. The other sources confirm the outage.
 timeline:
   - {at: 0s, fault: github_pages_fail, page: 2}
   - {at: 0s, fault: region_dark, cluster: eu-west}

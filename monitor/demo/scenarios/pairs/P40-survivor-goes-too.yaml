@@ -1,6 +1,6 @@
 id: P40
-title: One open member loses its scale set, and the other one lost its listener a minute before the switch
-why: The member that stays open must be able to take the jobs. The newest readings are checked for that, not only confirmed verdicts.
+title: One active cluster loses its scale set, and the other loses its listener just before the failover
+why: The remaining cluster must be able to run the jobs. This is checked against the latest poll, not only against confirmed health.
 fleet:
   layout: active-active
   policy: {serve: all}

@@ -1,6 +1,6 @@
 id: P41
-title: A cluster's API does not answer while its few runners start slowly
-why: A runner is registered before its pod runs. That it is not online yet does not mean that it went offline.
+title: A cluster's API is unreachable while its few runners are starting slowly
+why: A runner registers before its pod starts, so a runner that isn't online yet doesn't count as lost.
 fleet:
   jobs_every: 150s
 timeline:

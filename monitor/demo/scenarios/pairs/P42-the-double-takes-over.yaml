@@ -1,6 +1,6 @@
 id: P42
-title: A pool is installed twice, and the listener that held the session can't start any more
-why: The second installation, whose listener had crashed until now, gets the session and runs the jobs. An operator should decide which one is right.
+title: A pool is installed twice, and the listener that held the session can no longer start
+why: The second installation's listener stops crashing, gets the session and runs the jobs. An operator should decide which installation to keep.
 fleet:
   jobs_every: 150s
 timeline:
