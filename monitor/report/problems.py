@@ -17,7 +17,7 @@ def incident_lines(incident: IncidentDoc, detail: int) -> Iterator[Line]:
     style = _STYLES.get(incident.severity, "") if incident.state == "ongoing" else ""
     state = _STATES.get(incident.state, f", {incident.state}")
     yield Line(incident.title, lead="! ", style=style or "bold")
-    yield Line(f"{incident.cause_title} ({span(incident.duration)}{state})", indent=2)
+    yield Line(f"{incident.cause_title}. Duration: {span(incident.duration)}{state}.", indent=2)
     if detail > 1:
         yield Line(incident.impact.sentence, indent=2)
     found = _COMMAND.fullmatch(incident.next_step)

@@ -16,7 +16,16 @@ from monitor.report.document.schema import FindingDoc, HistoryDoc, MemberDoc, Po
 from monitor.report.layout import GAP, ROOM, Line, Listing, clock, date, page, rule
 from monitor.report.problems import checklist_lines, incident_lines
 from monitor.report.records.schema import OverviewDoc, PoolRowDoc
-from monitor.report.wording import decision_name, event_name, gate_name, health_name, kind_name, policy_name, role_name
+from monitor.report.wording import (
+    answer_name,
+    decision_name,
+    event_name,
+    gate_name,
+    health_name,
+    kind_name,
+    policy_name,
+    role_name,
+)
 
 MORE = "All clusters: arc-monitor status --long   Evidence: arc-monitor explain POOL"
 LEGEND = "! = differs from the desired state   ? = no data"
@@ -181,7 +190,7 @@ class _History:
         table.add_column("Event", overflow="fold")
         for entry, (when, pool, *_) in zip(self._entries, rows, strict=True):
             source = ", ".join(filter(None, (entry.by and f"by {entry.by}", entry.intent)))
-            what = f"{event_name(entry.what)}: {entry.sentence}" + (f" ({source})" if source else "")
+            what = event_name(entry.what) + (f" ({source})" if source else "") + f". {entry.sentence}"
             table.add_row(Text(when.replace(" / ", "\n")), _cell(pool), _cell(what))
         yield table
 
@@ -510,7 +519,8 @@ def _health(verdict: VerdictDoc) -> Text:
     mark = "? " if verdict.health == "blind" else ""
     text = Text(mark + health_name(verdict.health), style=_STYLES.get(verdict.health, ""))
     if verdict.run is not None:
-        text.append(f" (-> {health_name(verdict.seen)}, {verdict.run.readings}/{verdict.run.needed})", style="yellow")
+        checks = f"{min(verdict.run.readings, verdict.run.needed)}/{verdict.run.needed}"
+        text.append(f" (-> {health_name(verdict.seen)}, {checks})", style="yellow")
     return text
 
 
@@ -536,7 +546,7 @@ def _signals(verdict: VerdictDoc) -> Text:
         return Text("ok", style=_SIGNAL_STYLES["ok"])
     text = Text()
     for signal in trouble:
-        mark = "?" if signal.answer == "unknown" else signal.answer
+        mark = "?" if signal.answer == "unknown" else answer_name(signal.answer)
         text.append(f"{' ' if text else ''}{signal.path}:").append(mark, style=_SIGNAL_STYLES.get(signal.answer, ""))
     return text or Text("-")
 

@@ -35,12 +35,18 @@ _EVENTS: dict[str, str] = {
     IncidentEvent.OVER: "incident resolved",
 }
 _SWITCH_KINDS = frozenset(SwitchKind)
-_VERDICT_EVENT = re.compile(r"(?:member )?(.+) (healthy|degraded|failed|blind)")
+_SUBJECTS = {"member": "", "cluster": "Cluster ", "pool": "Pool ", "github": "GitHub connection ", "observer": ""}
+_VERDICT_EVENT = re.compile(rf"({'|'.join(_SUBJECTS)}) (.+) (healthy|degraded|failed|blind)")
 
 
 def health_name(health: str) -> str:
     """Return the display name of a ``Health``'s word."""
     return _HEALTH.get(health, health)
+
+
+def answer_name(answer: str) -> str:
+    """Return the display name of a signal's ``Answer``."""
+    return "failing" if answer == "bad" else answer
 
 
 def gate_name(state: str) -> str:
@@ -76,8 +82,9 @@ def policy_name(mode: str, serve: str) -> str:
 def event_name(what: str) -> str:
     """Return the display name of a history entry's ``what``."""
     if verdict := _VERDICT_EVENT.fullmatch(what):
-        return f"{verdict[1]} {health_name(verdict[2])}"
+        return f"{_SUBJECTS[verdict[1]]}{verdict[2]} {health_name(verdict[3])}"
     kind, _, outcome = what.partition(" ")
     if kind in _SWITCH_KINDS:
-        return f"{kind_name(kind)} {outcome_name(outcome)}".rstrip()
-    return _EVENTS.get(what, what)
+        return f"{decisions.kind_name(kind)} {outcome_name(outcome)}".rstrip()
+    name = _EVENTS.get(what, what)
+    return name[:1].upper() + name[1:]

@@ -298,7 +298,11 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
 
 def _lost_source(status: Status) -> HeadlineDoc | None:
     lost = next((chore for chore in status.records.checklist if chore.code == SOURCE_LOST), None)
-    return HeadlineDoc("warn", OURSELVES, f"{lost.title}: {name_list(lost.subjects)}", lost.detail) if lost else None
+    return (
+        HeadlineDoc("warn", OURSELVES, f"{lost.title}: {name_list(lost.subjects)}", full_stop(lost.detail))
+        if lost
+        else None
+    )
 
 
 def _fleet_problem(status: Status, verdicts: Iterable[Verdict], health: Health, level: str) -> HeadlineDoc | None:
@@ -382,7 +386,7 @@ def _places(subjects: Sequence[Subject]) -> str:
     pools, clusters = _distinct(pool for pool, _, _ in members), _distinct(cluster for _, _, cluster in members)
     if len(members) == len(subjects) and 1 in {len(pools), len(clusters)}:
         return f"{name_list(pools)} in {name_list(clusters)}"
-    return name_list([subject.name for subject in subjects])
+    return name_list([subject.name for subject in _outermost(subjects)])
 
 
 def _no_data(status: Status) -> HeadlineDoc | None:
@@ -410,17 +414,18 @@ def _no_data(status: Status) -> HeadlineDoc | None:
         title = f"{what} from the standby: {_places(standbys)}{f'; {jobs} in {serving}' if jobs else ''}"
         why += " The standby won't be used for failover until it can be checked."
         return HeadlineDoc("blind", OURSELVES, title, why, attention)
-    title = f"{what} from {name_list([_subject(item.subject) for item in _outermost(blind)])}"
+    subjects = _outermost([verdict.subject for verdict in blind])
+    title = f"{what} from {name_list([_subject(subject) for subject in subjects])}"
     return HeadlineDoc("blind", OURSELVES, title, why, attention)
 
 
-def _outermost(verdicts: Sequence[Verdict]) -> list[Verdict]:
-    """Return the verdicts without those of members whose cluster is among them."""
-    clusters = {verdict.subject.name for verdict in verdicts if verdict.subject.kind is SubjectKind.CLUSTER}
+def _outermost(subjects: Sequence[Subject]) -> list[Subject]:
+    """Return the subjects without members whose cluster is among them."""
+    clusters = {subject.name for subject in subjects if subject.kind is SubjectKind.CLUSTER}
     return [
-        verdict
-        for verdict in verdicts
-        if verdict.subject.kind is not SubjectKind.MEMBER or verdict.subject.name.rpartition("@")[2] not in clusters
+        subject
+        for subject in subjects
+        if subject.kind is not SubjectKind.MEMBER or subject.name.rpartition("@")[2] not in clusters
     ]
 
 

@@ -56,9 +56,9 @@ def _open(job: StrandedJob, now: float) -> bool:
 
 
 def _explanation(manual: Sequence[StrandedJob], automatic: int) -> str:
-    they = "It" if len(manual) == 1 else "They"
+    needs = "This job needs" if len(manual) == 1 else "These jobs need"
     more = f" arc-monitor is re-running {automatic} more." if automatic else ""
-    return f"{they} must be re-run.{more}"
+    return f"{needs} a manual re-run.{more}"
 
 
 def _remedy(jobs: Sequence[StrandedJob], clusters: Sequence[str]) -> str:

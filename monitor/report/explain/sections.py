@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
+from monitor.decide.wording import full_stop
 from monitor.model.text import ago, count, duration, is_command, listed, reach
 from monitor.report.document.outlook import timed_outlook
 from monitor.report.document.schema import (
@@ -16,7 +17,7 @@ from monitor.report.document.schema import (
     VerdictDoc,
 )
 from monitor.report.layout import Line, clock
-from monitor.report.wording import decision_name, health_name, policy_name
+from monitor.report.wording import answer_name, decision_name, health_name, policy_name
 
 STYLES = {"healthy": "green", "degraded": "yellow", "failed": "bold red", "blind": "magenta"}
 QUIET = "dim"
@@ -102,7 +103,7 @@ def signals(verdict: VerdictDoc, now: float) -> Iterator[Line]:
     for signal in verdict.signals:
         style = {"ok": "green", "unknown": "magenta"}.get(signal.answer, "bold red")
         when = ago(signal.at, now)
-        text = f"{signal.path} {signal.answer}" + (f"  {signal.detail}" if signal.detail else "")
+        text = f"{signal.path} {answer_name(signal.answer)}" + (f"  {signal.detail}" if signal.detail else "")
         yield Line(text, indent=2, lead=f"{when:<{_AGE}}", style=style, lead_style=QUIET)
 
 
@@ -117,7 +118,7 @@ def _finding(finding: FindingDoc, now: float, *, chosen: bool, outranked: Sequen
         yield Line(text, indent=2, lead=f"{clock(item.at)}  ", lead_style=QUIET)
     if chosen and outranked:
         yield Line(", ".join(outranked), indent=2, lead="Ruled out as the root cause: ", lead_style=QUIET)
-    yield Line(finding.would_change, indent=2, lead="Clears when: ", lead_style=QUIET)
+    yield Line(finding.would_change, indent=2, lead="Clears when ", lead_style=QUIET)
     if not chosen:
         yield Line(f"arc-monitor explain {finding.code}", indent=2, lead="Runbook: ", style=QUIET)
         return
@@ -149,7 +150,7 @@ def decided(pool: PoolDoc, now: float, printed: Collection[str] = ()) -> Iterato
     if pool.takeover is not None and pool.takeover.sentence != pool.outlook.sentence:
         yield Line(pool.takeover.sentence, indent=2)
     if pool.cooldown_until is not None:
-        yield Line(f"{clock(pool.cooldown_until)}, {ago(pool.cooldown_until, now)}", indent=2, lead="Cooldown until ")
+        yield Line(f"{clock(pool.cooldown_until)} ({ago(pool.cooldown_until, now)})", indent=2, lead="Cooldown until ")
     yield Line(
         f"{pool.switches_today} of {pool.switches_allowed}",
         indent=2,
@@ -184,8 +185,8 @@ def _decision(decision: DecisionDoc, pool: PoolDoc, now: float, printed: Collect
     lead = "" if decision.kind == "none" else f"{decision_name(decision.kind).capitalize()} ({decision.code}): "
     yield Line(_without_repeats(decision.sentence, printed), indent=2, lead=lead, lead_style=style)
     for block in decision.blocks:
-        clears = "" if block.clears_at is None else f" (clears {ago(block.clears_at, now)})"
-        yield Line(f"{block.sentence}{clears}", indent=2, lead=f"Blocked by {block.code}: ", lead_style="yellow")
+        clears = f" Clears {ago(block.clears_at, now)}." if (block.clears_at or 0.0) > now else ""
+        yield Line(full_stop(block.sentence) + clears, indent=2, lead=f"Blocked by {block.code}: ", lead_style="yellow")
     if not decision.source or (not decision.target and pool.serve == "one"):
         return
     steps = [f"open {', '.join(decision.target)}"] if decision.target else []

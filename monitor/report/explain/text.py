@@ -335,8 +335,8 @@ def _facts(member: MemberDoc, now: float) -> Iterator[Line]:
 
 
 _FLOW_STATES = {
-    "serves": "starting normally",
-    "serves less than asked": "not keeping up",
+    "serves": "serving",
+    "serves less than asked": "slow",
     "does not serve": "stalled",
     "nothing asked": "idle",
     "not known": "no data",
@@ -345,7 +345,9 @@ _FLOW_STATES = {
 
 def _flow(flow: FlowDoc) -> str:
     """Return whether jobs run, with the numbers that are known."""
-    parts = [f"Jobs: {_FLOW_STATES.get(flow.state, flow.state)}"]
+    # Older daemons report only the coarser ``state``.
+    state = _FLOW_STATES.get(flow.state, flow.state) if flow.service == "unknown" else flow.service
+    parts = [f"State: {state}"]
     if flow.waiting:
         oldest = f", oldest {span(flow.oldest)}" if flow.oldest is not None else ""
         parts.append(f"{flow.waiting} queued{oldest}")

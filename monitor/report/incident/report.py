@@ -388,7 +388,7 @@ def _evidence(intent: Intent, course: RecordedTimeline | None) -> str:
     rows = [f"| {clock(item.at)} | {item.path} | {prose(item.text)} |" for item in finding.evidence]
     table = "| Time | Source | Observation |\n|---|---|---|\n" + "\n".join(rows)
     known = "" if finding.sentence in intent.reason else f"{prose(finding.sentence)}\n\n"
-    return f"{known}{table}\n\nClears when: {prose(finding.would_change)}"
+    return f"{known}{table}\n\nThe finding clears when {prose(full_stop(finding.would_change))}"
 
 
 def _timeline(intent: Intent, history: Sequence[HistoryEntry], later: Sequence[Intent], since: float | None) -> str:
@@ -412,7 +412,7 @@ def _events(intent: Intent, history: Sequence[HistoryEntry]) -> list[tuple[float
     """Return history entries, with pools if the switch has several; equal entries of different pools are merged."""
     pools: dict[tuple[float, str], list[str]] = {}
     for entry in history:
-        event = f"{prose(event_name(entry.what))}: {prose(entry.sentence)}{_by(entry)}"
+        event = f"{prose(event_name(entry.what))}{_by(entry)}. {prose(entry.sentence)}"
         pools.setdefault((entry.at, event), []).extend(() if entry.intent else entry.pools)
     several = len(intent.pools) > 1
     return [(at, f"{names(owners)}: {event}" if several and owners else event) for (at, event), owners in pools.items()]
@@ -428,7 +428,8 @@ def _step(intent: Intent, number: int) -> str:
     step = intent.steps[number]
     records: list[StepRecord] = [record for record in intent.records if record.step == step.name]
     state = f"done at {clock(records[-1].at)}" if records else "not done"
-    lines = [f"{number + 1}. **{prose(step_label(step.name))}** ({names(step.members)}): {state}"]
+    members = "" if step.action is StepAction.VERIFY else f" ({names(step.members)})"
+    lines = [f"{number + 1}. **{prose(step_label(step.name))}**{members}: {state}"]
     for record in records:
         lines += [f"   - {prose(record.text)}"] if record.text else []
         lines += [f"   - `{code(call)}`" for call in record.calls]
