@@ -1,16 +1,16 @@
-# The image of arc-monitor. docs/deploy.md says how to build it by digest, and how it is run read-only and without root.
+# The arc-monitor image. See docs/deploy.md for how to pin the base image, and how to run it read-only and without root.
 ARG PYTHON_IMAGE=docker.io/library/python:3.13.16-slim-bookworm
 
 FROM ${PYTHON_IMAGE} AS build
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ROOT_USER_ACTION=ignore
 WORKDIR /src
 
-# What it needs to run, with what sends traces, from the hashed lock; no pip and no build tool comes along.
+# Runtime and tracing dependencies, from the hashed lock file. The final image has neither pip nor build tools.
 COPY requirements/otel.txt requirements/build.txt requirements/
 RUN python -m venv --without-pip /opt/arc-monitor && \
     python -m pip --python /opt/arc-monitor/bin/python install --require-hashes --only-binary :all: -r requirements/otel.txt
 
-# Its own wheel, made with build tools from a lock too.
+# Build the project's wheel, with locked build tools.
 RUN python -m pip install --require-hashes --only-binary :all: -r requirements/build.txt
 COPY pyproject.toml README.md LICENSE ./
 COPY monitor monitor
@@ -33,7 +33,7 @@ LABEL org.opencontainers.image.title="arc-monitor" \
       org.opencontainers.image.revision="${REVISION}"
 COPY --from=build /opt/arc-monitor /opt/arc-monitor
 RUN install -d -o 65532 -g 65532 -m 0750 /var/lib/arc-monitor
-# Nothing below / is written but /var/lib/arc-monitor and /tmp.
+# The daemon writes only to /var/lib/arc-monitor and /tmp.
 ENV PATH=/opt/arc-monitor/bin:$PATH \
     HOME=/tmp \
     PYTHONUNBUFFERED=1 \

@@ -1,11 +1,11 @@
-# `make demo` and `make test` do all their own set-up: Python 3.11 or later, git and make are enough.
+# `make demo` and `make test` install their own dependencies. They need only Python 3.11 or later, git and make.
 PYTHON ?= python3
 VENV   ?= .venv
 BIN    := $(VENV)/bin
 PIP    := $(BIN)/python -m pip --disable-pip-version-check --quiet
-# What each is for is in pyproject.toml, under dependency-groups. Each keeps to the versions of those before it.
+# See dependency-groups in pyproject.toml. Each lock file is constrained by the ones before it.
 LOCKS  := otel test full browser lint docs release
-# Python compiles what it loads, once: compiling all of the Kubernetes client takes longer than the rest of the set-up.
+# Compile modules on first use. Precompiling the whole Kubernetes client would take longer than the rest of the setup.
 export PYTHONDONTWRITEBYTECODE :=
 UV_LOCK := uv pip compile --quiet --universal --generate-hashes --no-emit-index-url --no-header --no-strip-extras
 
@@ -28,13 +28,13 @@ $(VENV)/.with-%: requirements/%.txt $(BIN)/arc-monitor
 	@$(PIP) install --require-hashes --no-deps --no-compile -r $<
 	@touch $@
 
-demo: $(BIN)/arc-monitor  ## play the main job on a simulated world (DEMO="--serve" keeps the status page up)
+demo: $(BIN)/arc-monitor  ## run the failover demo in a simulated fleet (DEMO="--serve" keeps the status page up)
 	@$(BIN)/arc-monitor demo $(DEMO)
 
-test: $(VENV)/.with-test  ## run the tests that need no real component (TEST="-k name" narrows)
+test: $(VENV)/.with-test  ## run the tests that need no real component (TEST="-k name" selects some)
 	@$(BIN)/python -m pytest -n auto --dist loadgroup -m "not full" $(TEST)
 
-test-all: $(LOCKS:%=$(VENV)/.with-%)  ## run every test; real components that are missing are skipped loudly (TEST="-m full" leaves out what `make test` runs)
+test-all: $(LOCKS:%=$(VENV)/.with-%)  ## run every test; tests whose components are missing are skipped and listed (TEST="-m full" leaves out what `make test` runs)
 	@$(BIN)/python -m pytest -n auto --dist loadgroup $(TEST)
 
 lint: $(VENV)/.with-otel $(VENV)/.with-lint  ## ruff, mypy (strict), import-linter, hadolint
@@ -44,7 +44,7 @@ lint: $(VENV)/.with-otel $(VENV)/.with-lint  ## ruff, mypy (strict), import-lint
 	@$(BIN)/lint-imports --no-cache
 	@$(BIN)/hadolint Dockerfile
 
-format: $(VENV)/.with-lint  ## let ruff mend what it can
+format: $(VENV)/.with-lint  ## format the code and apply ruff's automatic fixes
 	@$(BIN)/ruff check --fix --quiet .
 	@$(BIN)/ruff format --quiet .
 
@@ -54,23 +54,23 @@ kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm, actionlint and GitHub's
 	@PYTHONPATH=tests $(BIN)/python -m helm.build
 	@PYTHONPATH=tests $(BIN)/python -m setup_plan.actionlint
 
-cluster: $(VENV)/.with-otel $(VENV)/.with-test $(VENV)/.with-full  ## run a real cluster whose pods are watched, until Ctrl-C (needs root and `make kube`)
+cluster: $(VENV)/.with-otel $(VENV)/.with-test $(VENV)/.with-full  ## run and monitor a real local cluster until Ctrl-C (needs root and `make kube`)
 	@PYTHONPATH=tests $(BIN)/python -m cluster
 
-bench: $(VENV)/.with-test  ## run the benchmarks, the quick way, and print their tables (BENCH="scrape" names some)
+bench: $(VENV)/.with-test  ## run the quick benchmarks and print the results (BENCH="scrape" selects some)
 	@$(BIN)/python -m benchmarks --quick $(BENCH)
 
-chaos: $(VENV)/.with-test  ## random faults on two daemons, counted from outside (CHAOS_SEED=1 CHAOS_MINUTES=2 or CHAOS_STORIES=10; CHAOS_STORE=kubernetes)
+chaos: $(VENV)/.with-test  ## inject random failures into two daemons and check the invariants (CHAOS_SEED=1 CHAOS_MINUTES=2 or CHAOS_STORIES=10; CHAOS_STORE=kubernetes)
 	@PYTHONPATH=tests $(BIN)/python -m chaos
 
-soak: $(VENV)/.with-test  ## 1,000 random timelines of faults, judged from outside (SOAK_SEED=1 SOAK_TIMELINES=1000 SOAK_ONLY=1:17)
+soak: $(VENV)/.with-test  ## run 1,000 random failure timelines and check the results (SOAK_SEED=1 SOAK_TIMELINES=1000 SOAK_ONLY=1:17)
 	@PYTHONPATH=tests $(BIN)/python -m soak
 
-screenshots: $(VENV)/.with-test $(VENV)/.with-browser  ## picture every view of the status page into build/screenshots, and renew docs/images (needs chromium)
+screenshots: $(VENV)/.with-test $(VENV)/.with-browser  ## save a screenshot of every status page view in build/screenshots, and update docs/images (needs chromium)
 	@$(BIN)/python -m pytest -q tests/web/test_page_for_everybody.py tests/web/test_screenshots.py
 	@PYTHONPATH=.:tests $(BIN)/python -m web.pictures
 
-generate: $(VENV)/.with-test  ## rewrite what is made from code: config example, docs tables, runbooks, alerts, dashboards
+generate: $(VENV)/.with-test  ## regenerate derived files: config example, docs tables, runbooks, alerts, dashboards
 	@$(BIN)/python -m tools.generate
 
 docs: $(VENV)/.with-docs  ## build the documentation site into build/docs; a warning is an error
@@ -80,19 +80,19 @@ docs: $(VENV)/.with-docs  ## build the documentation site into build/docs; a war
 manifests: $(VENV)/.with-test  ## render the plain manifests in deploy/manifests from the chart (needs `make kube`)
 	@PYTHONPATH=tests $(BIN)/python -m helm.manifests
 
-dist: $(BIN)/arc-monitor  ## build source archive and wheel into dist, the same bytes every time
+dist: $(BIN)/arc-monitor  ## build a reproducible source archive and wheel in dist
 	@SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) $(BIN)/hatchling build -d dist
 
-sbom: $(VENV)/.with-release  ## write what runs, from the hashed lock, as CycloneDX into dist/sbom.cdx.json
+sbom: $(VENV)/.with-release  ## write a CycloneDX SBOM of the runtime dependencies to dist/sbom.cdx.json
 	@mkdir -p dist
 	@$(BIN)/cyclonedx-py requirements --pyproject pyproject.toml --mc-type application --output-reproducible \
 		--output-format JSON --output-file dist/sbom.cdx.json requirements/otel.txt
 	@echo dist/sbom.cdx.json
 
-audit: $(VENV)/.with-release  ## look for known advisories against what is locked (needs the network)
+audit: $(VENV)/.with-release  ## check the locked dependencies for known vulnerabilities (needs the network)
 	@$(BIN)/python -m tools.audit
 
-lock:  ## renew the hashed requirements (needs uv)
+lock:  ## update the lock files (needs uv)
 	$(UV_LOCK) --upgrade pyproject.toml -o requirements/run.txt
 	$(UV_LOCK) --upgrade --extra otel pyproject.toml -c requirements/run.txt -o requirements/otel.txt
 	@known="-c requirements/otel.txt"; for name in build $(filter-out otel,$(LOCKS)); do \

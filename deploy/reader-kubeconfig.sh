@@ -1,17 +1,17 @@
 #!/bin/sh
-# Write a kubeconfig by which arc-monitor can read one cluster, and nothing else:
+# Create a read-only service account for arc-monitor in one cluster, and print its kubeconfig:
 #
 #   deploy/reader-kubeconfig.sh CONTEXT > eu-west.kubeconfig
 #
-# CONTEXT is one of your own kubeconfig, with the right to give rights. The token has no end; delete the Secret
-# arc-monitor-reader in the namespace arc-monitor to revoke it. For a token that ends, and that you then have to renew:
+# CONTEXT is a context in your kubeconfig that can create RBAC objects. The token doesn't expire. To revoke it, delete
+# the Secret arc-monitor-reader in the arc-monitor namespace. For a token that expires and must be renewed:
 #
 #   DURATION=720h deploy/reader-kubeconfig.sh CONTEXT > eu-west.kubeconfig
 #
-# With LISTENER_METRICS=1 the account may also get pods/proxy, which clusters.NAME.listener_metrics needs.
+# Set LISTENER_METRICS=1 to also grant 'get pods/proxy', which clusters.NAME.listener_metrics needs.
 set -eu
 
-context=${1:?"name a context of your kubeconfig: $0 CONTEXT > NAME.kubeconfig"}
+context=${1:?"missing kubeconfig context. Usage: $0 CONTEXT > NAME.kubeconfig"}
 own() { kubectl --context "$context" "$@"; }
 
 own apply -f "$(dirname "$0")/watched-cluster-rbac.yaml" >&2
@@ -42,7 +42,7 @@ END
     [ -z "$token" ] || break
     sleep 1
   done
-  [ -n "$token" ] || { echo "the cluster made no token for the Secret arc-monitor-reader; try DURATION=720h" >&2; exit 1; }
+  [ -n "$token" ] || { echo "Timed out waiting for a token in Secret arc-monitor-reader. Try again with DURATION=720h." >&2; exit 1; }
 fi
 cluster=$(own config view --raw --minify --flatten --output 'jsonpath={.clusters[0].cluster}')
 

@@ -1,6 +1,6 @@
-# What arc-monitor may do in the management cluster when its state is kept there (store.kubernetes).
-# In one namespace: ConfigMaps and Leases, and nothing else. Watched clusters are only ever read, with rights of
-# their own. Change the namespace in every object if yours is another; see docs/replicas.md.
+# Permissions for keeping arc-monitor's state in the management cluster (store.kubernetes): ConfigMaps and Leases in
+# one namespace. Monitored clusters use a separate, read-only role. To use another namespace, change it in every
+# object. See docs/replicas.md.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -39,9 +39,8 @@ subjects:
     name: arc-monitor
     namespace: arc-monitor
 ---
-# For people who give commands with a kubeconfig of their own: they read the state and hand in requests, which the
-# leading replica carries out. Bind it to whoever is on call. 'arc-monitor-requests' is store.kubernetes.name and
-# '-requests'.
+# For operators who run commands with their own kubeconfig. They can read the state and submit requests to the leader.
+# Bind it to your on-call team. If you change store.kubernetes.name, change 'arc-monitor-requests' to 'NAME-requests'.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

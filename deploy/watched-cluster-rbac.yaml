@@ -1,6 +1,6 @@
-# What arc-monitor may do in a cluster that it watches: read ARC, and nothing else. Every right here is used; take one away
-# and 'arc-monitor check' names it (docs/rbac.md). Apply it to each watched cluster, and give the daemon a kubeconfig of
-# this service account, or of any other user bound to this role: docs/credentials.md has both.
+# Read-only access to ARC. Apply this to each monitored cluster, and give the daemon a kubeconfig for this service
+# account or for another identity bound to the role (see docs/credentials.md). Every permission is required;
+# 'arc-monitor check' reports any that are missing (see docs/rbac.md).
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -47,8 +47,8 @@ subjects:
     name: arc-monitor-reader
     namespace: arc-monitor
 ---
-# Only where clusters.NAME.listener_metrics is on: it reads the listeners' own metrics through the API server. This right
-# reaches every port of every pod, so leave it out unless you use it.
+# Needed only with clusters.NAME.listener_metrics, to read the listeners' metrics through the API server. It gives access
+# to every port of every pod, so don't bind it unless you use that setting.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
-UNKNOWN = "audit: the advisory database can't be reached; nothing is known of what is locked"
+UNCHECKED = "audit: could not check the locked packages against the advisory database"
 # The locks are complete and hashed, so pip-audit need not resolve or install anything.
 OPTIONS = ("--disable-pip", "--require-hashes", "--progress-spinner", "off", "--format", "json")
 
@@ -21,20 +21,23 @@ def main(run: Run | None = None) -> int:
     try:
         found: list[dict[str, Any]] = json.loads((run or _pip_audit)([*OPTIONS, *locks]))["dependencies"]
     except (json.JSONDecodeError, KeyError, TypeError):
-        sys.stderr.write(f"{UNKNOWN}\n")
+        sys.stderr.write(f"{UNCHECKED}\n")
         return 2
-    flaws = {(one["name"], one["version"], flaw["id"]): flaw for one in found for flaw in one.get("vulns", ())}
-    for (name, version, number), flaw in sorted(flaws.items()):
-        mended = ", ".join(flaw.get("fix_versions", ())) or "nothing yet"
-        sys.stdout.write(f"{name} {version}: {number}, mended in {mended}\n")
+    advisories = {
+        (one["name"], one["version"], advisory["id"]): advisory for one in found for advisory in one.get("vulns", ())
+    }
+    for (name, version, number), advisory in sorted(advisories.items()):
+        versions = ", ".join(advisory.get("fix_versions", ()))
+        fix = f"fixed in {versions}" if versions else "no fix available"
+        sys.stdout.write(f"{name} {version}: {number}, {fix}\n")
     skipped = {one["name"] for one in found if "skip_reason" in one}
     if skipped:
-        sys.stderr.write(f"{UNKNOWN}: {len(skipped)} of {len({one['name'] for one in found})} packages\n")
+        sys.stderr.write(f"{UNCHECKED}: {len(skipped)} of {len({one['name'] for one in found})} packages skipped\n")
         return 2
     sys.stdout.write(
-        f"{len({(one['name'], one['version']) for one in found})} locked packages, {len(flaws)} known advisories\n"
+        f"{len({(one['name'], one['version']) for one in found})} locked packages, {len(advisories)} known advisories\n"
     )
-    return 1 if flaws else 0
+    return 1 if advisories else 0
 
 
 def _pip_audit(arguments: Iterable[str]) -> str:

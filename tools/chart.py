@@ -24,18 +24,18 @@ README_HEAD = """\
 # arc-monitor
 
 Health monitor and failover daemon for GitHub Actions Runner Controller (ARC) in several clusters.
-[How to install it](../../docs/deploy.md) has the whole way; with image, Secrets and `values.yaml` ready:
+See the [deployment guide](../../docs/deploy.md) for the full steps. Once you have an image, Secrets and `values.yaml`:
 
 ```sh
 helm upgrade --install arc-monitor deploy/chart --namespace arc-monitor --create-namespace --values values.yaml
 helm test arc-monitor --namespace arc-monitor --logs
 ```
 
-Whole sets of values are in [`ci`](ci). Helm refuses a key that does not exist, also below `config`.
+[`ci`](ci) has complete examples. Helm rejects unknown keys, including those under `config`.
 
 """
 
-_SAID_ELSEWHERE = frozenset({"title", "default", "examples"})
+_REDUNDANT = frozenset({"title", "default", "examples"})
 
 
 def chart_files(dashboards: dict[str, str]) -> dict[str, str]:
@@ -49,7 +49,7 @@ def chart_files(dashboards: dict[str, str]) -> dict[str, str]:
         "deploy/chart/values.yaml": "\n".join(_values_lines()),
         "deploy/chart/README.md": README_HEAD + values_table(),
         "deploy/chart/values.schema.json": json.dumps(values_schema(), indent=2) + "\n",
-        "deploy/chart/files/rules.yaml": _made(RULES) + yaml.safe_dump(rules, sort_keys=False, width=1000),
+        "deploy/chart/files/rules.yaml": _notice(RULES) + yaml.safe_dump(rules, sort_keys=False, width=1000),
         "deploy/chart/files/watched-cluster-rules.yaml": _rules(WATCHED, "arc-monitor-reader"),
         "deploy/chart/files/state-rules.yaml": _rules(STATE, "arc-monitor-state"),
         **{f"deploy/chart/files/{path}": text for path, text in dashboards.items()},
@@ -76,7 +76,7 @@ def values_schema() -> dict[str, Any]:
 
 def values_table() -> str:
     """Return a Markdown table of all values with their defaults."""
-    rows = ["| value | default | what it is |", "|---|---|---|"]
+    rows = ["| value | default | description |", "|---|---|---|"]
     for name, about in _leaves(_described()["properties"]):
         default = f"`{json.dumps(about['default'])}`" if "default" in about else ""
         rows.append(f"| `{name}` | {default} | {about.get('description', '')} |")
@@ -95,7 +95,7 @@ def _leaves(properties: dict[str, Any], above: str = "") -> Iterator[tuple[str, 
 
 
 def _values_lines() -> Iterator[str]:
-    yield "# Every value with its default. Made from tools/chart.values.yaml by 'make generate'; edit that."
+    yield "# Default values. Generated from tools/chart.values.yaml by 'make generate'. Do not edit."
     for name, about in _described()["properties"].items():
         if "default" in about or "properties" in about:
             yield from ("", *_value_lines(name, about, 0))
@@ -145,17 +145,17 @@ def _lean(schema: Any) -> Any:
     return {
         name: {key: _lean(one) for key, one in value.items()} if name in {"properties", "$defs"} else _lean(value)
         for name, value in schema.items()
-        if name not in _SAID_ELSEWHERE
+        if name not in _REDUNDANT
     }
 
 
-def _made(source: str) -> str:
-    return f"# Made from {source} by 'make generate'; edit that.\n"
+def _notice(source: str) -> str:
+    return f"# Generated from {source} by 'make generate'. Do not edit.\n"
 
 
 def _rules(manifest: str, role: str) -> str:
     rules = yaml.safe_dump(rules_of(manifest, role), sort_keys=False, default_flow_style=None, width=1000)
-    return _made(manifest) + rules
+    return _notice(manifest) + rules
 
 
 def _read(path: str) -> str:

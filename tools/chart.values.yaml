@@ -1,5 +1,5 @@
-# The chart's values: what each is, its type and its default. `make generate` makes values.yaml, values.schema.json and the
-# table in the chart's README of it. `config` gets arc-monitor's own schema.
+# Descriptions, types and defaults of the chart's values. `make generate` turns this into values.yaml, values.schema.json
+# and the table in the chart's README. The schema of `config` comes from arc-monitor itself.
 $schema: https://json-schema.org/draft/2020-12/schema
 title: Values of the arc-monitor chart
 type: object
@@ -7,27 +7,27 @@ additionalProperties: false
 properties:
   global: {type: object}
   replicas:
-    description: Number of daemons. Each polls and judges; one leads and acts. More than one needs the state in Kubernetes, which is the default.
+    description: "Number of replicas. All of them monitor, but only the leader makes changes. More than one requires the Kubernetes store, which is the default."
     type: integer
     minimum: 0
     maximum: 9
     default: 1
   image:
-    description: The image that you built and pushed to a registry of yours (docs/deploy.md). The project publishes none, so that the repository has no default.
+    description: "The project doesn't publish an image. Build one and push it to your own registry (see docs/deploy.md)."
     type: object
     additionalProperties: false
     properties:
-      registry: {description: "Put before the repository, where you keep the two apart.", type: string, default: ""}
-      repository: {description: "Required, such as registry.example/arc-monitor.", type: string, default: ""}
-      tag: {description: "Default: the chart's appVersion.", type: string, default: ""}
-      digest: {description: "sha256:...; used instead of the tag. Runs exactly the image that you verified.", type: string, pattern: "^(sha256:[0-9a-f]{64})?$", default: ""}
+      registry: {description: "Optional registry host, prepended to the repository.", type: string, default: ""}
+      repository: {description: "Required. For example, registry.example/arc-monitor.", type: string, default: ""}
+      tag: {description: "Defaults to the chart's appVersion.", type: string, default: ""}
+      digest: {description: "Image digest (sha256:...). Overrides the tag, so that you run exactly the image that you verified.", type: string, pattern: "^(sha256:[0-9a-f]{64})?$", default: ""}
       pullPolicy: {enum: [Always, IfNotPresent, Never], default: IfNotPresent}
-  imagePullSecrets: {description: "Secrets for the registry, such as [{name: registry}].", type: array, items: {$ref: "#/$defs/LocalObjectReference"}, default: []}
-  nameOverride: {description: "Replaces the chart's name in object names. The state's name follows from it, see moveStoreFrom.", type: string, default: ""}
-  fullnameOverride: {description: "Replaces the whole name of the objects; likewise.", type: string, default: ""}
-  commonLabels: {description: "Labels for every object and pod.", type: object, additionalProperties: {type: string}, default: {}}
+  imagePullSecrets: {description: "Image pull secrets. For example, [{name: registry}].", type: array, items: {$ref: "#/$defs/LocalObjectReference"}, default: []}
+  nameOverride: {description: "Overrides the chart name in object names. This also renames the state objects; see moveStoreFrom.", type: string, default: ""}
+  fullnameOverride: {description: "Overrides the full object name. This also renames the state objects; see moveStoreFrom.", type: string, default: ""}
+  commonLabels: {description: "Labels added to all objects and pods.", type: object, additionalProperties: {type: string}, default: {}}
   config:
-    description: "arc-monitor's configuration; config.example.yaml explains every key. Secrets are named by file, never written here. Without 'store' the state is kept in the release's namespace, as a Lease and ConfigMaps."
+    description: "The arc-monitor configuration; see config.example.yaml for all keys. Refer to secrets by file path instead of including them. Unless 'store' is set, state is kept in a Lease and ConfigMaps in the release namespace."
     default:
       github: {}
       clusters: {}
@@ -35,34 +35,34 @@ properties:
       log: {format: json}
       web: {listen: "0.0.0.0:9630"}
   existingConfigMap:
-    description: "A ConfigMap of your own with the key config.yaml, instead of 'config'. The chart can't read it: write its sections store, web, webhook and clusters into 'config' as well, because ports, probes and rights follow from them."
+    description: "Name of an existing ConfigMap with a config.yaml key, used instead of 'config'. The chart can't read it, so repeat its store, web, webhook and clusters sections under 'config'. They determine ports, probes and RBAC rules."
     type: string
     default: ""
-  restartOnConfigChange: {description: "Restart the pods when the configuration changes. With false the mounted file changes and the daemon reloads it.", type: boolean, default: true}
+  restartOnConfigChange: {description: "Restart the pods when the configuration changes. If false, the daemon reloads the mounted file instead.", type: boolean, default: true}
   existingSecrets:
-    description: "Names of Secrets with tokens, App keys, webhook secrets and URLs. Each key becomes a file /etc/arc-monitor/secrets/SECRET/KEY, which is read again when it changes."
+    description: "Secrets that contain tokens, App keys, webhook secrets or URLs. Each key is mounted at /etc/arc-monitor/secrets/SECRET/KEY and reloaded when it changes."
     type: array
     uniqueItems: true
     items: {type: string, minLength: 1}
     default: []
   kubeconfigSecrets:
-    description: "Names of Secrets with kubeconfigs of watched clusters. Each key becomes a file /etc/arc-monitor/kubeconfigs/SECRET/KEY."
+    description: "Secrets that contain kubeconfigs for the monitored clusters. Each key is mounted at /etc/arc-monitor/kubeconfigs/SECRET/KEY."
     type: array
     uniqueItems: true
     items: {type: string, minLength: 1}
     default: []
   moveStoreFrom:
-    description: "Where the state is now, when its place changes: kubernetes:NAMESPACE/NAME, or a file such as /var/lib/arc-monitor/state.db. It is copied before the daemon starts, once. 'nothing' begins anew without fences, pauses and history."
+    description: "Previous location of the state, if you are moving it: kubernetes:NAMESPACE/NAME or a file such as /var/lib/arc-monitor/state.db. It is copied once, before the daemon starts. Use 'nothing' to start over without fences, pauses or history."
     type: string
     pattern: "^(|nothing|/.+|kubernetes:[a-z0-9-]+/[a-z0-9-]+)$"
     default: ""
   persistence:
-    description: A disk for each replica, for config.store.sqlite and for the flight recording, which takes up to config.recording.max_size (1 GiB by default).
+    description: "A persistent volume per replica, for config.store.sqlite and the flight recording. The recording uses up to config.recording.max_size (1 GiB by default)."
     type: object
     additionalProperties: false
     properties:
       enabled: {type: boolean, default: false}
-      existingClaim: {description: "A PersistentVolumeClaim of your own, for one replica.", type: string, default: ""}
+      existingClaim: {description: "Name of an existing PersistentVolumeClaim. Supports only one replica.", type: string, default: ""}
       size: {type: string, pattern: "^[0-9.]+([EPTGMk]i?)?$", default: 2Gi}
       storageClassName: {type: string, default: ""}
       accessModes: {type: array, items: {enum: [ReadWriteOnce, ReadWriteOncePod, ReadWriteMany]}, default: [ReadWriteOnce]}
@@ -72,15 +72,15 @@ properties:
     additionalProperties: false
     properties:
       create: {type: boolean, default: true}
-      name: {description: "Default: the release's full name.", type: string, default: ""}
-      annotations: {description: "For workload identity: eks.amazonaws.com/role-arn, iam.gke.io/gcp-service-account, azure.workload.identity/client-id.", type: object, default: {}}
+      name: {description: "Defaults to the release's full name.", type: string, default: ""}
+      annotations: {description: "Service account annotations, such as eks.amazonaws.com/role-arn, iam.gke.io/gcp-service-account or azure.workload.identity/client-id.", type: object, default: {}}
   rbac:
     type: object
     additionalProperties: false
     properties:
-      create: {description: "The role for the state in the namespace, when it is kept there.", type: boolean, default: true}
-      operatorRole: {description: "A role for people who give commands with kubeconfigs of their own; bind it yourself.", type: boolean, default: false}
-      watchThisCluster: {description: "Read-only rights to ARC in this cluster too, for a cluster with 'in_cluster: true'. A daemon fails together with the region that it runs in.", type: boolean, default: false}
+      create: {description: "Create the Role that the Kubernetes store needs.", type: boolean, default: true}
+      operatorRole: {description: "Create a Role for operators who run commands with their own kubeconfig. You must bind it yourself.", type: boolean, default: false}
+      watchThisCluster: {description: "Grant read-only access to ARC in this cluster, for use with 'in_cluster: true'. If this cluster goes down, so does the daemon.", type: boolean, default: false}
   service:
     type: object
     additionalProperties: false
@@ -95,7 +95,7 @@ properties:
       className: {type: string, default: ""}
       annotations: {type: object, default: {}}
       hosts:
-        description: "Such as [{host: arc-monitor.example, path: /}]; 'port: webhook' for GitHub's webhooks."
+        description: "For example, [{host: arc-monitor.example, path: /}]. Add 'port: webhook' to receive GitHub webhooks."
         type: array
         items:
           type: object
@@ -108,24 +108,24 @@ properties:
         default: []
       tls: {type: array, items: {type: object}, default: []}
   serviceMonitor:
-    description: Scraping by the Prometheus operator.
+    description: "A ServiceMonitor for the Prometheus Operator."
     type: object
     additionalProperties: false
     properties:
       enabled: {type: boolean, default: false}
-      labels: {description: "What your Prometheus selects by, such as release: kube-prometheus-stack.", type: object, default: {}}
+      labels: {description: "Labels that match your Prometheus's selector. For example, release: kube-prometheus-stack.", type: object, default: {}}
       interval: {type: string, pattern: "^[0-9]+(ms|s|m)$", default: 15s}
       scrapeTimeout: {type: string, pattern: "^[0-9]+(ms|s|m)$", default: 10s}
-      endpoint: {description: "More keys of the endpoint, such as authorization (config.web.token_file), tlsConfig (config.web.tls), relabelings.", type: object, default: {}}
+      endpoint: {description: "Extra endpoint settings, such as authorization (for config.web.token_file), tlsConfig (for config.web.tls) or relabelings.", type: object, default: {}}
   prometheusRule:
-    description: The alert rules, for the Prometheus operator. They link to the dashboards at config.alertmanager.grafana_url.
+    description: "A PrometheusRule with the alert rules. Set config.alertmanager.grafana_url to link them to your dashboards."
     type: object
     additionalProperties: false
     properties:
       enabled: {type: boolean, default: false}
       labels: {type: object, default: {}}
   dashboards:
-    description: ConfigMaps that Grafana's sidecar finds by their label.
+    description: "Dashboard ConfigMaps, labelled for discovery by the Grafana sidecar."
     type: object
     additionalProperties: false
     properties:
@@ -136,19 +136,19 @@ properties:
     type: object
     additionalProperties: false
     properties:
-      enabled: {description: "It also shuts off the addresses from which EKS Pod Identity and GKE hand out credentials; docs/credentials.md has the rule for extraEgress.", type: boolean, default: false}
-      from: {description: "Who may reach pages and metrics; empty for everybody.", type: array, items: {type: object}, default: []}
-      webhookFrom: {description: "Who may reach the port of webhooks; empty for everybody.", type: array, items: {type: object}, default: []}
-      egressPorts: {description: "Ports that the daemon may reach anywhere, beside name servers: GitHub and the clusters' API servers.", type: array, items: {type: integer, minimum: 1, maximum: 65535}, default: [443, 6443]}
-      extraEgress: {description: "Further egress rules, such as Alertmanager's.", type: array, items: {type: object}, default: []}
+      enabled: {description: "Create a NetworkPolicy. It also blocks the credential endpoints of EKS Pod Identity and GKE; see docs/credentials.md for the extraEgress rules.", type: boolean, default: false}
+      from: {description: "Peers allowed to reach the status page and metrics. Empty allows all.", type: array, items: {type: object}, default: []}
+      webhookFrom: {description: "Peers allowed to reach the webhook port. Empty allows all.", type: array, items: {type: object}, default: []}
+      egressPorts: {description: "Egress ports for GitHub and the clusters' API servers, allowed to any destination. DNS is always allowed.", type: array, items: {type: integer, minimum: 1, maximum: 65535}, default: [443, 6443]}
+      extraEgress: {description: "Additional egress rules, for example to reach Alertmanager.", type: array, items: {type: object}, default: []}
   podDisruptionBudget:
-    description: With two replicas or more.
+    description: "Applies only with two or more replicas."
     type: object
     additionalProperties: false
     properties:
       enabled: {type: boolean, default: true}
       maxUnavailable: {type: [integer, string], default: 1}
-  topologySpreadConstraints: {description: "Default: several replicas are spread over zones and nodes.", type: array, items: {$ref: "#/$defs/TopologySpreadConstraint"}, default: []}
+  topologySpreadConstraints: {description: "By default, replicas are spread across zones and nodes.", type: array, items: {$ref: "#/$defs/TopologySpreadConstraint"}, default: []}
   affinity: {$ref: "#/$defs/Affinity", default: {}}
   nodeSelector: {type: object, default: {}}
   tolerations: {type: array, items: {$ref: "#/$defs/Toleration"}, default: []}
@@ -157,15 +157,15 @@ properties:
   dnsPolicy: {enum: ["", ClusterFirst, ClusterFirstWithHostNet, Default, None], default: ""}
   dnsConfig: {$ref: "#/$defs/PodDNSConfig", default: {}}
   resources:
-    description: Enough for some tens of clusters; docs/development/benchmarks.md has figures for up to 1,000.
+    description: "The defaults are enough for a few dozen clusters. See docs/development/benchmarks.md for up to 1,000."
     $ref: "#/$defs/ResourceRequirements"
     default:
       requests: {cpu: 100m, memory: 192Mi}
       limits: {memory: 512Mi}
-  revisionHistoryLimit: {description: "Old revisions of the workload that are kept.", type: integer, minimum: 0, default: 10}
-  terminationGracePeriodSeconds: {description: "The daemon stops after the present step, within 25 s.", type: integer, minimum: 0, default: 60}
+  revisionHistoryLimit: {description: "Number of old workload revisions to keep.", type: integer, minimum: 0, default: 10}
+  terminationGracePeriodSeconds: {description: "The daemon finishes its current step and exits within 25 seconds.", type: integer, minimum: 0, default: 60}
   probes:
-    description: Over HTTPS where config.web.tls has a certificate.
+    description: "Probes use HTTPS if config.web.tls is set."
     type: object
     additionalProperties: false
     properties:
@@ -187,17 +187,17 @@ properties:
       allowPrivilegeEscalation: false
       readOnlyRootFilesystem: true
       capabilities: {drop: [ALL]}
-  workloadAnnotations: {description: "Annotations of the Deployment or StatefulSet itself.", type: object, default: {}}
+  workloadAnnotations: {description: "Annotations for the Deployment or StatefulSet.", type: object, default: {}}
   podAnnotations: {type: object, default: {}}
-  podLabels: {description: "Also on the pod of 'helm test'.", type: object, default: {}}
-  extraEnv: {description: "Such as HTTPS_PROXY and NO_PROXY.", type: array, items: {$ref: "#/$defs/EnvVar"}, default: []}
+  podLabels: {description: "Extra pod labels. They also apply to the 'helm test' pod.", type: object, default: {}}
+  extraEnv: {description: "Extra environment variables, such as HTTPS_PROXY and NO_PROXY.", type: array, items: {$ref: "#/$defs/EnvVar"}, default: []}
   extraEnvFrom: {type: array, items: {$ref: "#/$defs/EnvFromSource"}, default: []}
   extraVolumes: {type: array, items: {type: object, required: [name]}, default: []}
   extraVolumeMounts: {type: array, items: {$ref: "#/$defs/VolumeMount"}, default: []}
-  initContainers: {description: "Such as one that brings the plugin that a kubeconfig's 'exec' names.", type: array, items: {type: object, required: [name]}, default: []}
+  initContainers: {description: "Extra init containers, for example to install a kubeconfig exec plugin.", type: array, items: {type: object, required: [name]}, default: []}
   extraContainers: {type: array, items: {type: object, required: [name]}, default: []}
-  extraObjects: {description: "Any other manifests, as templates.", type: array, items: {type: [object, string]}, default: []}
-# Kubernetes' own types by their names there, with all their fields: Helm 3 drops a mistyped one without a word.
+  extraObjects: {description: "Extra manifests, rendered as templates.", type: array, items: {type: [object, string]}, default: []}
+# Kubernetes types and their fields. They are listed because Helm 3 silently drops a misspelled field.
 kubernetes:
   Affinity: [nodeAffinity, podAffinity, podAntiAffinity]
   EnvFromSource: [prefix, configMapRef, secretRef]

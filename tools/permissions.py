@@ -7,33 +7,31 @@ from monitor.model.urls import GitHubUrl
 from monitor.observe.github.auth import needed
 
 HEAD = """\
-# Permissions at GitHub, by use
+# GitHub permissions
 
-The minimum permissions of a GitHub App's installation, or of a fine-grained token, for each use: the name in GitHub's
-API and, in brackets, on its pages. The daemon itself requests even narrower tokens: it reads with a token that can't
-write ([requests to GitHub](github.md)).
+This table lists the minimum permissions that a GitHub App or fine-grained token needs for each use. It shows the API
+name of each permission, followed by its name in GitHub's settings. The daemon narrows its tokens further, so reads use
+a token that can't write (see [GitHub](github.md)).
 
-A test runs each use of an organisation with a simulated GitHub that checks permissions as GitHub does: with these
-permissions it works, and without any one of them a check of `arc-monitor check` fails and names it
-(`tests/e2e/test_permissions.py`).
+`tests/e2e/test_permissions.py` verifies each organisation-level use against a simulated GitHub. It must work with these
+permissions, and `arc-monitor check` must report any one that is missing.
 
-| use | mode | permissions | check that fails without the first |
+| use | mode | permissions | check that fails without the first permission |
 |---|---|---|---|
 """
 END = """
-`actions` and `metadata` are needed only with `sentinel_repositories` or webhooks. Give them for all repositories:
-credentials for selected ones [may see only a part of a group's list](github.md#permissions). In addition:
+`actions` and `metadata` are needed only with `sentinel_repositories` or webhooks. Grant access to all repositories,
+because other credentials [may see only part of a group's access list](github.md#permissions). Some features need more:
 
-| for | permission |
+| feature | permission |
 |---|---|
 | a pool's `canary_workflow` | `actions=write` on its repository |
 | `rescue: auto`, and `arc-monitor stranded --rescue` | `actions=write` on the repositories whose jobs are re-run |
-| an enterprise's runner groups | `manage_runners:enterprise` of a classic token; GitHub accepts no other kind |
-| a classic token instead | `admin:org` for an organisation; `repo` for a repository and private sentinels |
+| enterprise runner groups | a classic token with `manage_runners:enterprise`; GitHub accepts no other type |
+| using a classic token | `admin:org` for an organisation; `repo` for a repository or a private sentinel repository |
 
-GitHub has no API for the permissions of a fine-grained token. Whether it may write variables stays `unknown` in
-`arc-monitor check`, because only a write would show it. For runner groups the check creates a registration token and
-does not use it."""
+GitHub has no API that lists a fine-grained token's permissions. `arc-monitor check` therefore reports write access to
+variables as `unknown`. To test write access to runner groups, it creates a registration token, which it never uses."""
 NAMES = {
     "organization_self_hosted_runners": "organisation, Self-hosted runners",
     "administration": "repository, Administration",
@@ -57,13 +55,13 @@ _REPOSITORY = replace(_ORGANISATION, url=GitHubUrl.parse("https://github.com/acm
 _MOVED = replace(_ORGANISATION, actions_service=True)
 _VARIABLE = replace(_ORGANISATION, variables=True)
 _USES = (
-    _Use("look at runner groups, runners and queues", _ORGANISATION, False, "`sign-in`"),
-    _Use("the same, and the Actions service", _MOVED, False, "`Actions service`"),
-    _Use("gate `runner-group-access`", _ORGANISATION, True, "`may write`"),
-    _Use("gate `scale-set-group`", _MOVED, True, "`may write`, `Actions service`"),
-    _Use("gate `runs-on-variable`, an organisation's", _VARIABLE, False, "`sign-in`"),
-    _Use("gate `runs-on-variable`, an organisation's", _VARIABLE, True, "`sign-in`; of variables `may write`"),
-    _Use("gate `runs-on-variable`, a repository's", _REPOSITORY, True, "`sign-in`; of variables `may write`"),
+    _Use("monitor runner groups, runners and queues", _ORGANISATION, False, "`sign-in`"),
+    _Use("also monitor the Actions service", _MOVED, False, "`Actions service`"),
+    _Use("gate `runner-group-access`", _ORGANISATION, True, "`write access`"),
+    _Use("gate `scale-set-group`", _MOVED, True, "`write access`, `Actions service`"),
+    _Use("gate `runs-on-variable`, organisation variable", _VARIABLE, False, "`sign-in`"),
+    _Use("gate `runs-on-variable`, organisation variable", _VARIABLE, True, "`sign-in`; `write access` for variables"),
+    _Use("gate `runs-on-variable`, repository variable", _REPOSITORY, True, "`sign-in`; `write access` for variables"),
 )
 
 

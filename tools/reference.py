@@ -20,25 +20,26 @@ from monitor.web.app import openapi
 CONFIGURATION_HEAD = """\
 # Configuration
 
-One YAML file. `arc-monitor config validate FILE` names every problem with its line, `arc-monitor config schema` prints
-a JSON Schema for editors, and [`config.example.yaml`](../../config.example.yaml) has every key with its meaning.
+arc-monitor is configured with a single YAML file. [`config.example.yaml`](../../config.example.yaml) documents every
+key. `arc-monitor config validate FILE` reports each error with its line number, and `arc-monitor config schema` prints
+a JSON Schema for editors.
 
-Durations are written `250ms`, `15s`, `2m`, `1h30m`, `7d`, or as a number of seconds; sizes `512MiB`, `1GiB`. Relative
-paths are relative to the file, `~` is your home. A key with nothing after it counts as not written. Keys that do not
-exist are refused, so that a slip of the pen is never silently ignored.
+Write durations as `250ms`, `15s`, `2m`, `1h30m`, `7d` or a number of seconds, and sizes as `512MiB` or `1GiB`. Relative
+paths are resolved against the file's directory, and `~` is your home directory. A key without a value is treated as
+unset. Unknown keys are rejected, so typos don't go unnoticed.
 
 """
 COMMANDS_HEAD = """\
 # Command line
 
-Every command has `--help`. Acting commands write a request to the store, which the leading daemon carries out: see
-[switching](../switching.md).
+Every command supports `--help`. Commands that make changes write a request to the store, and the leader carries it
+out. See [Switching](../switching.md).
 """
 API_HEAD = """\
 # HTTP API
 
-Served by the daemon beside the status page, read-only. The whole description, for programs:
-[`openapi.json`](../openapi.json), served at `/api/v1/openapi.json`.
+The daemon serves this read-only API on the same port as the status page. Its OpenAPI description is in
+[`openapi.json`](../openapi.json) and at `/api/v1/openapi.json`.
 """
 Json = Mapping[str, Any]
 
@@ -80,14 +81,14 @@ def _definition(section: type[Section], schema: Json) -> str:
 
 def _key_table(section: type[Section], schema: Json) -> str:
     rows = [
-        f"| `{name}` | {_kind(schema['properties'][name])} | {_unwritten(field)} | {_cell(field.description or '')} |"
+        f"| `{name}` | {_kind(schema['properties'][name])} | {_default(field)} | {_cell(field.description or '')} |"
         for name, field in section.model_fields.items()
         if not (issubclass(section, PoolSection) and name in PolicySection.model_fields)
     ]
-    return "| key | type | unless written | meaning |\n|---|---|---|---|\n" + "\n".join(rows) + "\n"
+    return "| key | type | default | description |\n|---|---|---|---|\n" + "\n".join(rows) + "\n"
 
 
-def _unwritten(field: FieldInfo) -> str:
+def _default(field: FieldInfo) -> str:
     if field.is_required():
         return "**required**"
     if isinstance(field.default, Section):
@@ -109,7 +110,7 @@ def _kind(schema: Json) -> str:
     if one.get("type") == "array":
         return f"list of {_kind(one['items'])}"
     if one.get("type") == "object":
-        return f"name: {_kind(one['additionalProperties'])}"
+        return f"map of {_kind(one['additionalProperties'])}"
     bounds = f", {one['minimum']} to {one['maximum']}" if {"minimum", "maximum"} <= one.keys() else ""
     words = {"string": "text", "integer": "number", "boolean": "true or false"}
     return words.get(one["type"], str(one["type"])) + bounds
@@ -152,15 +153,15 @@ def _commands(name: str, command: Any) -> Iterator[tuple[str, Any]]:
 
 def _command(name: str, command: Any) -> str:
     rows = [_parameter(one) for one in command.params if not getattr(one, "hidden", False) and one.name != "help"]
-    table = f"\n\n| | type | meaning |\n|---|---|---|\n{chr(10).join(rows)}" if rows else ""
+    table = f"\n\n| parameter | type | description |\n|---|---|---|\n{chr(10).join(rows)}" if rows else ""
     return f"\n## {name}\n\n{_prose(command.help or '')}{table}\n"
 
 
 def _parameter(one: Any) -> str:
     names = f"`{one.name.upper()}`" if isinstance(one, TyperArgument) else ", ".join(f"`{name}`" for name in one.opts)
     default = one.default if one.default not in (None, False, "", (), []) and not callable(one.default) else None
-    unless = f"; unless given: `{getattr(default, 'value', default)}`" if default is not None else ""
-    return f"| {names} | {_value(one.type_descriptor.annotation)} | {_cell(one.help or '')}{unless} |"
+    suffix = f" (default: `{getattr(default, 'value', default)}`)" if default is not None else ""
+    return f"| {names} | {_value(one.type_descriptor.annotation)} | {_cell(one.help or '')}{suffix} |"
 
 
 def _value(annotation: Any) -> str:
@@ -185,9 +186,11 @@ def api_page() -> str:
 
 def _operation(operation: Json) -> str:
     parameters = operation.get("parameters", [])
-    asked = [f"| {one['in']} `{one['name']}` | {_cell(one['description'])} |" for one in parameters]
-    answers = [f"| answer {status} | {_cell(one['description'])} |" for status, one in operation["responses"].items()]
-    return "| | |\n|---|---|\n" + "\n".join([*asked, *answers]) + "\n"
+    inputs = [f"| {one['in']} `{one['name']}` | {_cell(one['description'])} |" for one in parameters]
+    responses = [
+        f"| response {status} | {_cell(one['description'])} |" for status, one in operation["responses"].items()
+    ]
+    return "| | |\n|---|---|\n" + "\n".join([*inputs, *responses]) + "\n"
 
 
 def _fields(shape: Json) -> str:
@@ -206,7 +209,7 @@ def _json_kind(schema: Json) -> str:
     if schema.get("type") == "array":
         return f"list of {_json_kind(schema['items'])}" if "items" in schema else "list"
     if schema.get("type") == "object" and isinstance(schema.get("additionalProperties"), dict):
-        return f"name to {_json_kind(schema['additionalProperties'])}"
+        return f"map of {_json_kind(schema['additionalProperties'])}"
     if "enum" in schema:
         return ", ".join(f"`{value}`" for value in schema["enum"])
     return str(schema.get("type", "any"))

@@ -4,74 +4,73 @@ from monitor.report.preflight.access import check_of
 from tools.chart import STATE, WATCHED, rules_of
 
 HEAD = """\
-# Rights in Kubernetes
+# Kubernetes RBAC
 
-arc-monitor reads the clusters that it watches and writes to none of them. Its own state is the one thing that it may
-write, in one namespace of the management cluster, and only when it is kept there. Both sets of rights are shipped,
-and both are as small as they can be: a test takes each right away on a real kube-apiserver and looks for the check
-that fails (`tests/integration/test_rights.py`).
+arc-monitor never writes to the clusters that it monitors. If you keep its state in Kubernetes, it writes to one
+namespace in the management cluster. Both roles are included and minimal: `tests/integration/test_rights.py` removes
+each permission on a real kube-apiserver and verifies that a check fails.
 
 ## In a watched cluster
 
-[`deploy/watched-cluster-rbac.yaml`](../deploy/watched-cluster-rbac.yaml): a service account, a ClusterRole, and their
-binding. The Helm chart uses the same rules for the cluster that it is installed in (`rbac.watchThisCluster`).
+[`deploy/watched-cluster-rbac.yaml`](../deploy/watched-cluster-rbac.yaml) creates a service account, a ClusterRole and a
+binding. With `rbac.watchThisCluster`, the Helm chart grants the same permissions in the cluster where it is installed.
 
 """
 BETWEEN = """
-`get pods/proxy` is a role of its own in that file, for `listener_metrics: true` alone: it reaches every port of every
-pod. What ARC's kinds, nodes or secrets hold beside this is never read. No right to write is ever used: the transport
-to a watched cluster has no verb but GET.
+`get pods/proxy` is needed only for `listener_metrics: true`. It has its own role in that file, because it gives access
+to every port of every pod. arc-monitor reads no other objects, including nodes and Secrets. Its client for monitored
+clusters can only send GET requests.
 
-**Optional: `list namespaces`.** If the credentials have this right, a scale set that is being deleted is reported with
-the state of its namespace. The shipped role does not have it, and no check fails without it.
+**Optional: `list namespaces`.** With this permission, a finding about a scale set that is being deleted includes the
+state of its namespace. The default role doesn't grant it, and no check requires it.
 
-**By namespace instead.** Where a ClusterRole is too much, bind the same rules with Roles in `controller_namespace`
-and in each of `runner_namespaces`, and name those in the configuration: a list is then asked for namespace by
-namespace. `arc-monitor check` tries each right in each namespace.
+**Namespaced roles.** If a ClusterRole is too broad, set `controller_namespace` and `runner_namespaces`, and grant the
+same rules with a Role in each of those namespaces. arc-monitor then lists objects one namespace at a time, and
+`arc-monitor check` tests every permission in each of them.
 
 ## In the management cluster
 
-[`deploy/state-rbac.yaml`](../deploy/state-rbac.yaml), or the chart: a Role in the namespace of `store.kubernetes`.
-With `store.sqlite` none of it is needed.
+[`deploy/state-rbac.yaml`](../deploy/state-rbac.yaml) and the chart create a Role in the namespace set in
+`store.kubernetes`. You don't need it with `store.sqlite`.
 
 """
 END = """
-Secrets are not among them: the kubelet mounts those. A second role, `arc-monitor-operator` (`rbac.operatorRole` in
-the chart), is for people who give commands with kubeconfigs of their own: it reads the state and updates the one
-ConfigMap that requests are handed in with. The leading replica carries them out.
+The daemon needs no access to Secrets, because the kubelet mounts them. A second role, `arc-monitor-operator`
+(`rbac.operatorRole` in the chart), is for operators who run commands with their own kubeconfig. It can read the state
+and update the ConfigMap that holds requests for the leader.
 
-## What is missing?
+## Find missing permissions
 
 ```sh
 arc-monitor check
 ```
 
-tries each right once and prints the rule to add for each that is missing. What a running daemon may not read is a gap
-in `arc-monitor status` and on its page, and counts as unknown: never as bad, never as zero.
+This tests each permission and prints the rule to add for any that are missing. A running daemon reports data that it
+can't read in `arc-monitor status` and on the status page. It treats that data as unknown, not as a failure or a zero.
 """
 FOR_WATCHING = {
-    "autoscalingrunnersets": "scale sets: runner group, id, bounds, phase",
-    "autoscalinglisteners": "which listener belongs to which scale set; orphans",
-    "ephemeralrunnersets": "pending, running and failed runners, as counts",
-    "ephemeralrunners": "why runners do not come up; which of them have a job",
-    "deployments": "the controller: its version, and whether it is up",
-    "pods": "listeners: running or dying, and how often",
-    "events": "how often listeners started in the last hour; what runner pods wait for; where a job ran",
-    "pods/log": "why a listener dies, such as a session conflict",
+    "autoscalingrunnersets": "read each scale set's runner group, ID, limits and phase",
+    "autoscalinglisteners": "match listeners to scale sets, and find orphans",
+    "ephemeralrunnersets": "count pending, running and failed runners",
+    "ephemeralrunners": "find out why runners aren't starting, and which ones have a job",
+    "deployments": "read the controller's version and readiness",
+    "pods": "track listener status and restarts",
+    "events": "count recent listener starts, diagnose pending runner pods, and find where a job ran",
+    "pods/log": "find out why a listener exited, such as a session conflict",
 }
-WATCH_PODS = "the last words of a listener that dies between two polls"
+WATCH_PODS = "capture the last log line of a listener that exits between polls"
 FOR_STATE = {
     "configmaps": {
-        "get": "what is desired, running switches, requests",
-        "list": "what has changed since the last look",
-        "create": "the first write of each",
-        "update": "compare-and-swap of each change",
-        "delete": "ended switches that are old",
+        "get": "read the desired state, running switches and requests",
+        "list": "detect changes",
+        "create": "create state objects",
+        "update": "save changes with compare-and-swap",
+        "delete": "remove old switch records",
     },
     "leases": {
-        "get": "who leads",
-        "create": "the first leader",
-        "update": "to take, renew and give up the lead",
+        "get": "identify the leader",
+        "create": "create the leader lease",
+        "update": "acquire, renew and release the lease",
     },
 }
 
@@ -86,7 +85,7 @@ def rights_page() -> str:
         _row(group, resource, verb, FOR_STATE[resource][verb], "store")
         for group, resource, verb in _single(STATE, "arc-monitor-state")
     ]
-    head = "| API group | resource | verb | what for | check that fails without it |\n|---|---|---|---|---|\n"
+    head = "| API group | resource | verb | purpose | check that fails without it |\n|---|---|---|---|---|\n"
     return HEAD + head + "\n".join(watched) + "\n" + BETWEEN + head + "\n".join(state) + "\n" + END
 
 

@@ -16,8 +16,8 @@ _OF_HELM: Final = re.compile(r"^\s+(helm\.sh/chart|app\.kubernetes\.io/managed-b
 _BLANK_AT_END: Final = re.compile(r"\n\n+(?=---\n|\Z)")
 _ELSEWHERE: Final = ("--set", "dashboards.enabled=false,prometheusRule.enabled=false,serviceMonitor.enabled=false")
 _BESIDE: Final = (
-    "# Replace the image's name by yours, and edit the configuration in the ConfigMap.\n"
-    "# For the Prometheus operator: servicemonitor.yaml beside this file, and alerts/arc-monitor.prometheusrule.yaml.\n"
+    "# Copy this file, then set your image name and the configuration in the ConfigMap.\n"
+    "# With the Prometheus Operator, also apply servicemonitor.yaml and alerts/arc-monitor.prometheusrule.yaml.\n"
 )
 _NAMESPACE: Final = "---\napiVersion: v1\nkind: Namespace\nmetadata:\n  name: arc-monitor\n"
 
@@ -31,14 +31,14 @@ def manifests() -> dict[Path, str]:
 def _operators() -> str:
     """What only a cluster with the Prometheus operator knows."""
     values = VALUES["replicas"]
-    made = f"# Made from deploy/chart and {values.relative_to(ROOT)} by 'make manifests'; edit those.\n"
+    made = f"# Generated from deploy/chart and {values.relative_to(ROOT)} by 'make manifests'.\n"
     return made + _OF_HELM.sub("", template(values, options=("--show-only", "templates/servicemonitor.yaml")))
 
 
 def _plain(name: str) -> str:
     values = VALUES[name]
     about = "".join(line for line in values.read_text("utf-8").splitlines(keepends=True) if line.startswith("#"))
-    made = f"# Made from deploy/chart and {values.relative_to(ROOT)} by 'make manifests'; edit those.\n"
+    made = f"# Generated from deploy/chart and {values.relative_to(ROOT)} by 'make manifests'.\n"
     text = template(values, options=("--skip-tests", *_ELSEWHERE))
     return about + _BESIDE + made + _NAMESPACE + _OF_HELM.sub("", text)
 

@@ -1,10 +1,10 @@
-# Every part of the chart at once, so that each template is rendered and taken by an API server.
+# Enables every feature, so that tests render each template and validate it against an API server.
 replicas: 3
 image: {repository: registry.example/ci/arc-monitor, digest: "sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"}
 imagePullSecrets: [{name: registry}]
 fullnameOverride: arc-monitor
 existingSecrets: [arc-monitor-github, arc-monitor-notify, arc-monitor-web, arc-monitor-tls]
-# As Cluster API names them, each with the key 'value'.
+# Named as Cluster API names them. Each has the key 'value'.
 kubeconfigSecrets: [eu-west-kubeconfig, us-east-kubeconfig]
 persistence: {enabled: true, size: 10Gi, storageClassName: fast, annotations: {backup: "yes"}}
 serviceAccount: {annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/arc-monitor"}}

@@ -1,4 +1,4 @@
-# Two daemons with their state in Kubernetes.
+# Two replicas with their state in Kubernetes.
 replicas: 2
 image: {repository: registry.example/arc-monitor}
 existingSecrets: [arc-monitor-github]

@@ -1,4 +1,4 @@
-# One daemon with its state in a file on a disk of its own, that watches two clusters and writes nothing.
+# One replica with its state on a persistent volume. It monitors two clusters and makes no changes.
 replicas: 1
 image: {repository: registry.example/arc-monitor}
 existingSecrets: [arc-monitor-github]

@@ -12,7 +12,7 @@
 {{- end -}}
 {{- end -}}
 
-{{- /* A list of mappings as one, each key once; a later one wins. */ -}}
+{{- /* Merge a list of maps. Later values win. */ -}}
 {{- define "arc-monitor.merged" -}}
 {{- $merged := dict -}}
 {{- range . -}}
@@ -21,14 +21,14 @@
 {{- toYaml $merged -}}
 {{- end -}}
 
-{{- define "arc-monitor.ours" -}}
+{{- define "arc-monitor.releaseLabels" -}}
 app.kubernetes.io/name: {{ include "arc-monitor.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
-{{- /* The daemon's pods, without the one of 'helm test'. A workload's selector and disks never change: add nothing here. */ -}}
+{{- /* Selects the daemon's pods, but not the 'helm test' pod. Selectors and volume claims are immutable, so don't add labels here. */ -}}
 {{- define "arc-monitor.selectorLabels" -}}
-{{ include "arc-monitor.ours" . }}
+{{ include "arc-monitor.releaseLabels" . }}
 app.kubernetes.io/component: daemon
 {{- end -}}
 
@@ -36,10 +36,10 @@ app.kubernetes.io/component: daemon
 {{- include "arc-monitor.labelsWith" (list . dict) -}}
 {{- end -}}
 
-{{- /* The labels of every object, with further ones. Takes the context and those. */ -}}
+{{- /* Common labels plus extra ones. Takes the context and the extra labels. */ -}}
 {{- define "arc-monitor.labelsWith" -}}
 {{- $context := first . -}}
-{{- $own := include "arc-monitor.ours" $context | fromYaml -}}
+{{- $own := include "arc-monitor.releaseLabels" $context | fromYaml -}}
 {{- $_ := set $own "app.kubernetes.io/version" $context.Chart.AppVersion -}}
 {{- $_ := set $own "app.kubernetes.io/managed-by" $context.Release.Service -}}
 {{- $_ := set $own "helm.sh/chart" (printf "%s-%s" $context.Chart.Name $context.Chart.Version | replace "+" "_") -}}
@@ -56,7 +56,7 @@ app.kubernetes.io/component: daemon
 
 {{- define "arc-monitor.image" -}}
 {{- if not .Values.image.repository -}}
-{{- fail "image.repository is empty: the project publishes no image. Build it, push it to a registry of yours (docs/deploy.md), and set image.repository to its name, such as registry.example/arc-monitor" -}}
+{{- fail "image.repository is required because the project doesn't publish an image. Build one, push it to your registry (see docs/deploy.md), and set image.repository, for example to registry.example/arc-monitor" -}}
 {{- end -}}
 {{- $name := .Values.image.repository -}}
 {{- with .Values.image.registry -}}{{- $name = printf "%s/%s" (trimSuffix "/" .) $name -}}{{- end -}}
@@ -67,7 +67,7 @@ app.kubernetes.io/component: daemon
 {{- end -}}
 {{- end -}}
 
-{{- /* "true" where others in the cluster are meant to read the page: they have a token, a way in, or a network policy. */ -}}
+{{- /* "true" if the page is meant to be shared: a token, ingress, external Service or network policy is configured. */ -}}
 {{- define "arc-monitor.sharesPage" -}}
 {{- $web := get (default dict .Values.config) "web" | default dict -}}
 {{- $shares := or $web.token_file (ne .Values.service.type "ClusterIP") (and .Values.networkPolicy.enabled .Values.networkPolicy.from) -}}
@@ -77,7 +77,7 @@ app.kubernetes.io/component: daemon
 {{- if $shares -}}true{{- end -}}
 {{- end -}}
 
-{{- /* The ConfigMap that the release's pods read now; empty without access to the cluster, as in 'helm template'. */ -}}
+{{- /* The ConfigMap that the release currently uses. Empty without cluster access, as in 'helm template'. */ -}}
 {{- define "arc-monitor.installedConfigMap" -}}
 {{- $found := dict -}}
 {{- range $kind := list "Deployment" "StatefulSet" -}}
@@ -96,7 +96,7 @@ app.kubernetes.io/component: daemon
 {{- end -}}
 
 {{- /*
-Who decides on access to the page: "values", or else the chart, with "local" or "kept-open".
+How access to the page is set: by the "values", or by the chart as "local" or "kept-open".
 "kept-open" is for an installation that was open before the chart closed the page by default. The ConfigMap records the
 result, so that the next upgrade can tell such an installation from one whose ingress or token has just been removed.
 */ -}}
@@ -116,7 +116,7 @@ local
 {{- end -}}
 {{- end -}}
 
-{{- /* The file that the daemon reads. Only its users pay for the look-ups in the cluster that an upgrade needs. */ -}}
+{{- /* The daemon's configuration file. Separate from arc-monitor.config because it needs cluster lookups during an upgrade. */ -}}
 {{- define "arc-monitor.configFile" -}}
 {{- $config := include "arc-monitor.config" . | fromYaml -}}
 {{- if eq (include "arc-monitor.access" .) "local" -}}
@@ -125,11 +125,11 @@ local
 {{- toYaml $config -}}
 {{- end -}}
 
-{{- /* Your configuration, with the state in this namespace unless you said where. */ -}}
+{{- /* The configuration from the values. The store defaults to the release namespace. */ -}}
 {{- define "arc-monitor.config" -}}
 {{- $config := deepCopy (default dict .Values.config) -}}
 {{- if not $config.store -}}
-{{- /* Not the release's own name: what prunes by the label app.kubernetes.io/instance would take the state for its own. */ -}}
+{{- /* Differs from the release name, so that tools that prune by app.kubernetes.io/instance leave the state alone. */ -}}
 {{- $here := dict "namespace" .Release.Namespace "name" (printf "%s-state" (include "arc-monitor.fullname" .)) "in_cluster" true -}}
 {{- $_ := set $config "store" (dict "kubernetes" $here) -}}
 {{- end -}}
@@ -139,12 +139,12 @@ local
 {{- toYaml $config -}}
 {{- end -}}
 
-{{- /* A section of the configuration; empty when it is not written. Takes the context and the section's name. */ -}}
+{{- /* A section of the configuration; empty if it is not set. Takes the context and the section's name. */ -}}
 {{- define "arc-monitor.section" -}}
 {{- get (include "arc-monitor.config" (first .) | fromYaml) (last .) | default dict | toYaml -}}
 {{- end -}}
 
-{{- /* "true" where the state is kept in this cluster, by the pod's own service account. */ -}}
+{{- /* "true" if the state is kept in this cluster, using the pod's own service account. */ -}}
 {{- define "arc-monitor.stateHere" -}}
 {{- $store := include "arc-monitor.section" (list . "store") | fromYaml -}}
 {{- if and $store.kubernetes $store.kubernetes.in_cluster -}}true{{- end -}}
@@ -158,14 +158,14 @@ local
 {{- if or $found.any .Values.rbac.watchThisCluster -}}true{{- end -}}
 {{- end -}}
 
-{{- /* "true" where the pod talks to this cluster's API server; only then it is given a token for it. */ -}}
+{{- /* "true" if the pod uses this cluster's API server. Only then is a service account token mounted. */ -}}
 {{- define "arc-monitor.needsToken" -}}
 {{- $moved := hasPrefix "kubernetes:" (default "" .Values.moveStoreFrom) -}}
 {{- or $moved (eq (include "arc-monitor.stateHere" .) "true") (eq (include "arc-monitor.watchesHere" .) "true") -}}
 {{- end -}}
 
-{{- /* "true" where this cluster's listeners are asked for their metrics, through its API server. */ -}}
-{{- define "arc-monitor.asksListenersHere" -}}
+{{- /* "true" if listener metrics are read through this cluster's API server. */ -}}
+{{- define "arc-monitor.readsListenerMetrics" -}}
 {{- $found := dict -}}
 {{- range $name, $cluster := include "arc-monitor.section" (list . "clusters") | fromYaml -}}
 {{- if and $cluster.in_cluster $cluster.listener_metrics -}}{{- $_ := set $found "any" true -}}{{- end -}}
@@ -173,10 +173,10 @@ local
 {{- if $found.any -}}true{{- end -}}
 {{- end -}}
 
-{{- /* The port of an address that others than the pod itself must reach; takes its key, the address, and its usual port. */ -}}
+{{- /* The port of an address that must be reachable from outside the pod. Takes the key, the address and the default port. */ -}}
 {{- define "arc-monitor.portOf" -}}
 {{- if regexMatch "^(127\\.|localhost:|\\[::1\\]:)" (lower .listen) -}}
-{{- fail (printf "config.%s is %s, which nobody outside of the pod reaches, the kubelet's probes neither; write 0.0.0.0:%d" .key .listen .usual) -}}
+{{- fail (printf "config.%s is %s, which is unreachable from outside the pod, even for kubelet probes. Use 0.0.0.0:%d" .key .listen .usual) -}}
 {{- end -}}
 {{- regexFind "[0-9]+$" .listen -}}
 {{- end -}}
@@ -186,7 +186,7 @@ local
 {{- include "arc-monitor.portOf" (dict "key" "web.listen" "listen" (default "127.0.0.1:9630" $web.listen) "usual" 9630) -}}
 {{- end -}}
 
-{{- /* The port that /metrics has for itself; empty where it is beside the pages. */ -}}
+{{- /* The dedicated metrics port. Empty if /metrics shares the status page's port. */ -}}
 {{- define "arc-monitor.metricsPort" -}}
 {{- $web := include "arc-monitor.section" (list . "web") | fromYaml -}}
 {{- if $web.metrics_listen -}}
@@ -194,7 +194,7 @@ local
 {{- end -}}
 {{- end -}}
 
-{{- /* Where the rules' links to dashboards begin; empty where they stay paths. */ -}}
+{{- /* Base URL for dashboard links in the rules. Empty leaves them as paths. */ -}}
 {{- define "arc-monitor.grafanaUrl" -}}
 {{- $alertmanager := include "arc-monitor.section" (list . "alertmanager") | fromYaml -}}
 {{- default "" $alertmanager.grafana_url | trimSuffix "/" -}}
@@ -205,7 +205,7 @@ local
 {{- ternary "HTTPS" "HTTP" (not (empty $web.tls)) -}}
 {{- end -}}
 
-{{- /* The port of GitHub's webhooks; empty where none are received. */ -}}
+{{- /* The webhook port. Empty if webhooks are disabled. */ -}}
 {{- define "arc-monitor.webhookPort" -}}
 {{- $webhook := include "arc-monitor.section" (list . "webhook") | fromYaml -}}
 {{- if $webhook.secret_file -}}
@@ -213,49 +213,49 @@ local
 {{- end -}}
 {{- end -}}
 
-{{- /* What can't be right is refused here, in one line that says what to write. */ -}}
+{{- /* Validate the values. Each error is one line and includes the fix. */ -}}
 {{- define "arc-monitor.refuse" -}}
 {{- $config := default dict .Values.config -}}
 {{- $store := include "arc-monitor.section" (list . "store") | fromYaml -}}
 {{- if and .Values.existingConfigMap (not $config.store) -}}
-{{- fail "existingConfigMap has a configuration that the chart can't read: write its 'store' section into config.store too, for without one the state would be lost with the pod" -}}
+{{- fail "config.store is required with existingConfigMap, because the chart can't read that ConfigMap. Copy its 'store' section to config.store. Without a store, the state is lost when the pod is replaced" -}}
 {{- end -}}
 {{- $web := default dict $config.web -}}
 {{- if and $web.token_file (hasKey $web "open_paths") -}}
 {{- range $path := list "/healthz" "/readyz" -}}
 {{- if not (has $path $web.open_paths) -}}
-{{- fail (printf "config.web.open_paths lacks %s, which the kubelet's probes ask for without a token: add it" $path) -}}
+{{- fail (printf "config.web.open_paths must include %s, because kubelet probes don't send a token" $path) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- if not .Values.existingConfigMap -}}
 {{- range $key := list "github" "clusters" "pools" -}}
 {{- if not (get $config $key) -}}
-{{- fail (printf "config.%s is empty: write there what config.example.yaml shows, or name a ConfigMap with existingConfigMap" $key) -}}
+{{- fail (printf "config.%s is empty. Fill it in (see config.example.yaml), or set existingConfigMap" $key) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- if and (gt (int .Values.replicas) 1) $store.sqlite -}}
-{{- fail (printf "replicas is %d, and config.store.sqlite is a file that one daemon writes: leave config.store out, so that the state lies in Kubernetes, or set replicas to 1" (int .Values.replicas)) -}}
+{{- fail (printf "replicas is %d, but config.store.sqlite supports only one replica. Remove config.store to keep the state in Kubernetes, or set replicas to 1" (int .Values.replicas)) -}}
 {{- end -}}
 {{- if and (gt (int .Values.replicas) 1) .Values.persistence.existingClaim -}}
-{{- fail (printf "replicas is %d, and persistence.existingClaim is one disk: leave it out, so that each replica gets its own" (int .Values.replicas)) -}}
+{{- fail (printf "replicas is %d, but persistence.existingClaim supports only one replica. Remove it so that each replica gets its own volume" (int .Values.replicas)) -}}
 {{- end -}}
 {{- if and $store.sqlite (not .Values.persistence.enabled) -}}
-{{- fail "config.store.sqlite would be lost with the pod: set persistence.enabled to true, or leave config.store out, so that the state lies in Kubernetes" -}}
+{{- fail "config.store.sqlite needs a persistent volume. Set persistence.enabled to true, or remove config.store to keep the state in Kubernetes" -}}
 {{- end -}}
 {{- if and $store.sqlite (not (hasPrefix "/var/lib/arc-monitor/" $store.sqlite)) -}}
-{{- fail (printf "config.store.sqlite is %s, which is not on the disk: name a file below /var/lib/arc-monitor/" $store.sqlite) -}}
+{{- fail (printf "config.store.sqlite is %s, which is not on the persistent volume. Use a path under /var/lib/arc-monitor/" $store.sqlite) -}}
 {{- end -}}
 {{- if and (hasPrefix "/" (default "" .Values.moveStoreFrom)) (not .Values.persistence.enabled) -}}
-{{- fail (printf "moveStoreFrom is %s, a file on the disk of this release: leave persistence.enabled at true until it is moved" .Values.moveStoreFrom) -}}
+{{- fail (printf "moveStoreFrom is %s, which is on this release's volume. Keep persistence.enabled set to true until the state has been moved" .Values.moveStoreFrom) -}}
 {{- end -}}
 {{- if .Release.IsUpgrade -}}
 {{- include "arc-monitor.refuseUpgrade" . -}}
 {{- end -}}
 {{- end -}}
 
-{{- /* Where a store is, as 'arc-monitor store copy' names it. */ -}}
+{{- /* A store's location, in the format of 'arc-monitor store copy'. */ -}}
 {{- define "arc-monitor.storeName" -}}
 {{- if .kubernetes -}}
 kubernetes:{{ .kubernetes.namespace }}/{{ default "arc-monitor" .kubernetes.name }}
@@ -264,7 +264,7 @@ kubernetes:{{ .kubernetes.namespace }}/{{ default "arc-monitor" .kubernetes.name
 {{- end -}}
 {{- end -}}
 
-{{- /* What an upgrade would lose, or what Kubernetes would refuse, by what the release has now. Nothing without a cluster. */ -}}
+{{- /* Reject upgrades that would lose state or that Kubernetes would reject. Does nothing without cluster access. */ -}}
 {{- define "arc-monitor.refuseUpgrade" -}}
 {{- $context := . -}}
 {{- $now := include "arc-monitor.storeName" (include "arc-monitor.section" (list . "store") | fromYaml) -}}
@@ -272,7 +272,7 @@ kubernetes:{{ .kubernetes.namespace }}/{{ default "arc-monitor" .kubernetes.name
 {{- with dig "data" "config.yaml" "" (include "arc-monitor.installedConfigMap" . | fromJson) -}}
 {{- $before := include "arc-monitor.storeName" (default dict (fromYaml .).store) -}}
 {{- if ne $before $now -}}
-{{- fail (printf "the state is in %s and would begin anew in %s, without fences, pauses and history: set moveStoreFrom to %s to take it along, or to nothing to begin anew" $before $now $before) -}}
+{{- fail (printf "this upgrade changes the state's location from %s to %s, which would lose all fences, pauses and history. Set moveStoreFrom to %s to migrate the state, or to 'nothing' to start over" $before $now $before) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -282,14 +282,14 @@ kubernetes:{{ .kubernetes.namespace }}/{{ default "arc-monitor" .kubernetes.name
 {{- range $claim := $one.spec.volumeClaimTemplates -}}
 {{- $size := $claim.spec.resources.requests.storage -}}
 {{- if and $context.Values.persistence.enabled (eq $one.metadata.name (include "arc-monitor.fullname" $context)) (ne $size $context.Values.persistence.size) -}}
-{{- fail (printf "persistence.size is %s and the disk has %s: Kubernetes changes no StatefulSet's disks. Run: kubectl -n %s patch pvc data-%s-0 --patch '{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%s\"}}}}' && kubectl -n %s delete statefulset %s --cascade=orphan; then upgrade again" $context.Values.persistence.size $size $context.Release.Namespace $one.metadata.name $context.Values.persistence.size $context.Release.Namespace $one.metadata.name) -}}
+{{- fail (printf "persistence.size is %s but the existing volume is %s, and a StatefulSet's volumes can't be resized by an upgrade. Run: kubectl -n %s patch pvc data-%s-0 --patch '{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%s\"}}}}' && kubectl -n %s delete statefulset %s --cascade=orphan; then upgrade again" $context.Values.persistence.size $size $context.Release.Namespace $one.metadata.name $context.Values.persistence.size $context.Release.Namespace $one.metadata.name) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 
-{{- /* What the daemon's pod and that of 'helm test' have in common: who they are and where they run. */ -}}
+{{- /* Identity and scheduling settings shared by the daemon and the 'helm test' pod. */ -}}
 {{- define "arc-monitor.pod" -}}
 serviceAccountName: {{ include "arc-monitor.serviceAccountName" . }}
 automountServiceAccountToken: {{ include "arc-monitor.needsToken" . }}
@@ -302,7 +302,7 @@ securityContext:
 {{- end }}
 {{- end -}}
 
-{{- /* Each Secret has a folder of its own: two may have keys of one name. */ -}}
+{{- /* Each Secret gets its own directory, because two Secrets may use the same key. */ -}}
 {{- define "arc-monitor.volumeMounts" -}}
 - {name: config, mountPath: /etc/arc-monitor/config, readOnly: true}
 {{- range $kind, $secrets := dict "secrets" .Values.existingSecrets "kubeconfigs" .Values.kubeconfigSecrets }}
@@ -341,7 +341,7 @@ securityContext:
 {{- end }}
 {{- end -}}
 
-{{- /* What every container of ours has: the image, its environment, and what it may do and see. */ -}}
+{{- /* Settings shared by all arc-monitor containers: image, environment, resources, security context and mounts. */ -}}
 {{- define "arc-monitor.container" -}}
 image: {{ include "arc-monitor.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}

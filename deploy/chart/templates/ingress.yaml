@@ -1,6 +1,6 @@
 {{- if .Values.ingress.enabled }}
 {{- if not .Values.ingress.hosts }}
-{{- fail "ingress.hosts is empty: name a host and a path, such as {host: arc-monitor.example, path: /}" }}
+{{- fail "ingress.hosts is empty. Add a host and a path, for example {host: arc-monitor.example, path: /}" }}
 {{- end }}
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -10,7 +10,7 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      {{- include "arc-monitor.ours" . | nindent 6 }}
+      {{- include "arc-monitor.releaseLabels" . | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
     - ports:

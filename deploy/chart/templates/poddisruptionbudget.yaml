@@ -8,7 +8,7 @@ metadata:
     {{- include "arc-monitor.labels" . | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
-  # Replicas share their store: when it takes no writes none is ready, and nodes must still be drained.
+  # If the shared store is unwritable, no replica is ready. That must not block node drains.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

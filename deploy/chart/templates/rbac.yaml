@@ -1,7 +1,7 @@
 {{- $store := get (include "arc-monitor.section" (list . "store") | fromYaml) "kubernetes" | default (dict "namespace" .Release.Namespace) }}
 {{- $moved := hasPrefix "kubernetes:" (default "" .Values.moveStoreFrom) }}
 {{- if and .Values.rbac.create (or $moved (eq (include "arc-monitor.stateHere" .) "true")) }}
-# Where our own state lies: the only objects that are ever written.
+# Access to arc-monitor's state. These are the only objects that it writes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -29,7 +29,7 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- if .Values.rbac.operatorRole }}
 ---
-# For people who give commands: they read the state and hand in requests, which the leading replica carries out.
+# For operators who run commands. They can read the state and submit requests to the leader.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -49,7 +49,7 @@ rules:
 {{- end }}
 {{- if and .Values.rbac.create (eq (include "arc-monitor.watchesHere" .) "true") }}
 ---
-# To watch ARC in this very cluster: read-only.
+# Read-only access to ARC in this cluster.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -58,7 +58,7 @@ metadata:
     {{- include "arc-monitor.labels" . | nindent 4 }}
 rules:
   {{- .Files.Get "files/watched-cluster-rules.yaml" | trim | nindent 2 }}
-  {{- if include "arc-monitor.asksListenersHere" . }}
+  {{- if include "arc-monitor.readsListenerMetrics" . }}
   - apiGroups: [""]
     resources: [pods/proxy]
     verbs: [get]

@@ -9,7 +9,7 @@ metadata:
 spec:
   selector:
     matchLabels:
-      {{- include "arc-monitor.ours" . | nindent 6 }}
+      {{- include "arc-monitor.releaseLabels" . | nindent 6 }}
   endpoints:
     {{- $port := ternary "metrics" "http" (not (empty (include "arc-monitor.metricsPort" .))) }}
     {{- $own := dict "port" $port "path" "/metrics" "scheme" (include "arc-monitor.scheme" . | lower) "honorLabels" true }}

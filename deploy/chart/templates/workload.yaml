@@ -24,7 +24,7 @@ spec:
   serviceName: {{ include "arc-monitor.fullname" . }}
   podManagementPolicy: Parallel
   {{- else if $moves }}
-  # The state can be copied once no daemon writes it.
+  # Stop the old daemon first, so that the state doesn't change while it is copied.
   strategy: {type: Recreate}
   {{- else }}
   strategy:

@@ -1,5 +1,5 @@
-# 'helm test' runs the preflight where the daemon runs, with what the daemon has. It fails when a check failed. What could
-# not be found out (status 8) fails nothing: some of it never can be, such as what a fine-grained token may do; the log names it.
+# 'helm test' runs 'arc-monitor check' with the daemon's configuration and credentials, and fails if a check fails.
+# Unknown results (exit status 8) are only logged, because some, such as a fine-grained token's permissions, can't be checked.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -9,7 +9,7 @@ metadata:
     {{- include "arc-monitor.labelsWith" (list . (include "arc-monitor.merged" (list .Values.podLabels (dict "app.kubernetes.io/component" "check")) | fromYaml)) | nindent 4 }}
   annotations:
     helm.sh/hook: test
-    # Kept until the next test: Helm 3 reads the log for '--logs' after it has carried this policy out.
+    # Keep the pod until the next test, because Helm 3 applies this policy before it reads the log for '--logs'.
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   restartPolicy: Never
