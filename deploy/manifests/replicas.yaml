@@ -1,7 +1,7 @@
-# Two daemons with their state in Kubernetes.
-# Replace the image's name by yours, and edit the configuration in the ConfigMap.
-# For the Prometheus operator: servicemonitor.yaml beside this file, and alerts/arc-monitor.prometheusrule.yaml.
-# Made from deploy/chart and deploy/chart/ci/replicas-values.yaml by 'make manifests'; edit those.
+# Two replicas with their state in Kubernetes.
+# Copy this file, then set your image name and the configuration in the ConfigMap.
+# With the Prometheus Operator, also apply servicemonitor.yaml and alerts/arc-monitor.prometheusrule.yaml.
+# Generated from deploy/chart and deploy/chart/ci/replicas-values.yaml by 'make manifests'.
 ---
 apiVersion: v1
 kind: Namespace
@@ -51,7 +51,7 @@ metadata:
     app.kubernetes.io/version: 0.2.0
 spec:
   maxUnavailable: 1
-  # Replicas share their store: when it takes no writes none is ready, and nodes must still be drained.
+  # If the shared store is unwritable, no replica is ready. That must not block node drains.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -123,7 +123,7 @@ data:
       listen: 0.0.0.0:9630
 ---
 # Source: arc-monitor/templates/rbac.yaml
-# Where our own state lies: the only objects that are ever written.
+# Access to arc-monitor's state. These are the only objects that it writes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -143,7 +143,7 @@ rules:
     verbs: [get, create, update]
 ---
 # Source: arc-monitor/templates/rbac.yaml
-# For people who give commands: they read the state and hand in requests, which the leading replica carries out.
+# For operators who run commands. They can read the state and submit requests to the leader.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,4 +1,4 @@
-# Made from deploy/chart and deploy/chart/ci/replicas-values.yaml by 'make manifests'; edit those.
+# Generated from deploy/chart and deploy/chart/ci/replicas-values.yaml by 'make manifests'.
 ---
 # Source: arc-monitor/templates/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1

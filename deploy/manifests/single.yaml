@@ -1,7 +1,7 @@
-# One daemon with its state in a file on a disk of its own, that watches two clusters and writes nothing.
-# Replace the image's name by yours, and edit the configuration in the ConfigMap.
-# For the Prometheus operator: servicemonitor.yaml beside this file, and alerts/arc-monitor.prometheusrule.yaml.
-# Made from deploy/chart and deploy/chart/ci/single-values.yaml by 'make manifests'; edit those.
+# One replica with its state on a persistent volume. It monitors two clusters and makes no changes.
+# Copy this file, then set your image name and the configuration in the ConfigMap.
+# With the Prometheus Operator, also apply servicemonitor.yaml and alerts/arc-monitor.prometheusrule.yaml.
+# Generated from deploy/chart and deploy/chart/ci/single-values.yaml by 'make manifests'.
 ---
 apiVersion: v1
 kind: Namespace
