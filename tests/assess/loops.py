@@ -33,7 +33,7 @@ def loop_pod(cluster: str, at: float, *exits: ListenerExit, age: float = 2.0) ->
 def looping(
     cluster: str, at: float, cause: ExitCause | None = ExitCause.CONFLICT, **changes: object
 ) -> ClusterObservation:
-    """A cluster whose listener dies every few seconds; a poll sees one young pod and, with a cause, its last words."""
+    """A cluster with a crash-looping listener; a poll sees one new pod and, with a cause, its last log line."""
     exits = (exit_info(cause, at, f"{cluster}-{at}"),) if cause else ()
     return cluster_obs(cluster, at, **{"listener_pods": (loop_pod(cluster, at, *exits),), **changes})
 

@@ -100,7 +100,7 @@ def test_a_status_page_that_is_watched_and_not_read_is_named() -> None:
     assert unknown(lost) == ["status page: timed out"]
 
 
-def test_a_stale_observation_says_nothing() -> None:
+def test_stale_observation_is_ignored() -> None:
     daemon = Daemon()
     daemon.walk(snapshot(START))
     at = START + 46.0
@@ -131,7 +131,7 @@ def test_an_unknown_answer_never_counts_as_bad(cause: UnknownCause) -> None:
         assert seen.member("linux@east").health in {Health.HEALTHY, Health.BLIND}
         assert seen.member("linux@east").seen is Health.BLIND
         assert seen.cluster("east").finding is None
-    assert seen.member("linux@east").health is Health.BLIND, "what nobody has seen for a quarter-hour is not held well"
+    assert seen.member("linux@east").health is Health.BLIND, "a member without data for 15m is not kept healthy"
 
 
 def test_unknown_neither_confirms_nor_clears_a_failure() -> None:
@@ -183,7 +183,7 @@ def test_a_fleet_with_several_pools_in_a_cluster() -> None:
     assert seen.readiness["gpu@west"].ready
 
 
-def test_registry_is_complete_and_written_with_care() -> None:
+def test_registry_is_complete_and_well_formed() -> None:
     codes_ = [rule.code for rule in RULES]
     assert len(set(codes_)) == len(codes_)
     assert len({rule.runbook for rule in RULES}) == len(RULES)

@@ -46,9 +46,9 @@ def walk(seconds=480.0, *, running=0, failed=0, online=0, busy=(), offline=None,
         at_work = busy(int(at - START)) if callable(busy) else busy
         east = counts("east", online=online, busy=at_work, **down)
         runners = {group_name("east"): east, group_name("west"): counts("west")}
-        told = {"runners": runners, "queue": waiting(at, jobs, at - START + 1.0 if jobs else None)}
+        at_github = {"runners": runners, "queue": waiting(at, jobs, at - START + 1.0 if jobs else None)}
         east = cluster_obs("east", at, runner_sets=(own,), runner_troubles=(quota,) if failed else None)
-        github = github_obs(at, ("west",) if fenced else ("east",), **told)
+        github = github_obs(at, ("west",) if fenced else ("east",), **at_github)
         seen = daemon.walk(snapshot(at, east, cluster_obs("west", at), github=github))
         at += POLL
     return seen
@@ -59,13 +59,13 @@ def of_east(seen, code):
 
 
 @pytest.mark.parametrize("gate", [GateStrategy.RUNNER_GROUP_ACCESS, GateStrategy.RUNS_ON_VARIABLE])
-def test_runners_that_github_does_not_know_are_left_when_users_wait(gate):
+def test_unregistered_runners_trigger_failover_when_jobs_are_queued(gate):
     finding = of_east(walk(running=20, gate=gate), "RunnersOffline")
     assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.SWITCH_MEMBER)
     assert "although 20 runners run" in finding.sentence
 
 
-def test_runners_that_come_and_go_at_github_have_jobs_though_it_lists_them_as_offline():
+def test_short_lived_runners_listed_as_offline_count_as_working():
     """GitHub is late: by the time it would show a short job's runner as online, the job has ended."""
     assert of_east(walk(running=2, offline=lambda elapsed: 100 + elapsed), "RunnersOffline") is None
     assert of_east(walk(running=2, offline=lambda _: 100), "RunnersOffline").health is Health.FAILED
@@ -75,7 +75,7 @@ def test_offline_runners_without_waiting_jobs_alert_but_start_no_switch():
     assert of_east(walk(running=20, jobs=0), "RunnersOffline").reaction is Reaction.ALERT
 
 
-def test_a_member_that_was_left_is_not_well_while_it_has_them():
+def test_failed_member_stays_unhealthy_while_its_runners_are_offline():
     seen = walk(running=20, jobs=0, fenced=True)
     assert not seen.readiness["linux@east"].ready
     assert of_east(seen, "ReturnedMember") is None
@@ -90,11 +90,11 @@ def test_a_member_that_was_left_is_not_well_while_it_has_them():
         {"running": 20, "seconds": 240.0},
     ],
 )
-def test_half_of_the_runners_none_that_runs_and_a_short_time_are_no_fault(changes):
+def test_few_or_briefly_offline_runners_are_not_reported(changes):
     assert of_east(walk(**changes), "RunnersOffline") is None
 
 
-def test_most_runners_offline_are_a_reason_to_switch_once_users_wait_for_them():
+def test_mostly_offline_runners_trigger_failover_once_jobs_are_queued():
     finding = of_east(walk(running=20, online=3, busy=(1, 2, 3)), "RunnersOffline")
     assert (finding.health, finding.reaction, finding.severity) == (
         Health.FAILED,

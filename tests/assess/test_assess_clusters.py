@@ -1,4 +1,4 @@
-"""Whole clusters: dark, only unreachable from here, refusing us, without a controller; and our own blindness."""
+"""Clusters that are down, unreachable, deny access or have no controller; and problems of the daemon itself."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -39,8 +39,8 @@ from monitor.model.github import RunnerCounts
 from monitor.model.signal import Answer, Path, UnknownCause
 from monitor.model.verdict import Assessment, Health, Reaction, Severity
 
-DARK = START + 120.0
-"""When the API of east falls silent in these stories; until then all is well and watched."""
+OUTAGE = START + 120.0
+"""When the API of east becomes unreachable in these tests; until then everything is healthy."""
 
 
 def story(
@@ -61,30 +61,28 @@ def runners(east: RunnerCounts) -> dict[str, RunnerCounts]:
 
 
 def dark_east(at: float, **github: object) -> Snapshot:
-    """East silent from DARK on; GitHub as told."""
-    east = failing_obs("east", at) if at >= DARK else cluster_obs("east", at)
+    """East is unreachable from OUTAGE on; GitHub is as given."""
+    east = failing_obs("east", at) if at >= OUTAGE else cluster_obs("east", at)
     return snapshot(at, east, github=github_obs(at, **github))  # type: ignore[arg-type]
 
 
 class TestRegionDark:
     @staticmethod
     def lost(at: float) -> Snapshot:
-        """Four runners work until the cluster dies; then all four are offline."""
-        alive = at < DARK + 60.0
+        """Four runners work until the cluster goes down; then all four are offline."""
+        alive = at < OUTAGE + 60.0
         east = counts("east", online=4, busy=(1, 2, 3, 4)) if alive else counts("east", offline=4)
         return dark_east(at, runners=runners(east))
 
     @staticmethod
     def hungry(at: float) -> Snapshot:
-        """A scale-to-zero pool: nothing runs, and jobs wait from the moment of death."""
-        jobs = waiting(at, 3, at - DARK) if at > DARK else {}
+        """A scale-to-zero pool: nothing runs, and jobs are queued from the start of the outage."""
+        jobs = waiting(at, 3, at - OUTAGE) if at > OUTAGE else {}
         return dark_east(at, queue=jobs)
 
     @pytest.mark.parametrize("make", [lost, hungry])
-    def test_silent_and_confirmed_by_github_it_fails_with_total_loss_on_two_paths(
-        self, make: Callable[[float], Snapshot]
-    ) -> None:
-        seen = story(make, DARK + 600.0)
+    def test_unreachable_cluster_confirmed_by_github_fails(self, make: Callable[[float], Snapshot]) -> None:
+        seen = story(make, OUTAGE + 600.0)
         finding = found(seen, "RegionDark", "east")
         assert (finding.reaction, finding.health, finding.impact) == (Reaction.SWITCH_CLUSTER, Health.FAILED, True)
         assert finding.paths == {Path.KUBERNETES, Path.GITHUB}
@@ -95,64 +93,68 @@ class TestRegionDark:
         assert verdict.finding.code == "RegionDark"
         assert seen.member("linux@west").health is Health.HEALTHY
 
-    def test_it_is_confirmed_neither_too_early_nor_too_late(self) -> None:
+    def test_outage_is_confirmed_on_time(self) -> None:
         daemon = Daemon()
         failed_at = 0.0
         at = START
-        while not failed_at and at < DARK + 900.0:
+        while not failed_at and at < OUTAGE + 900.0:
             if daemon.walk(self.hungry(at)).member("linux@east").health is Health.FAILED:
                 failed_at = at
             at += POLL
         # A serving window without a start, which counts as part of confirm_after, then a second reading.
-        assert 120.0 + POLL <= failed_at - DARK <= 120.0 + 3 * POLL
+        assert 120.0 + POLL <= failed_at - OUTAGE <= 120.0 + 3 * POLL
 
-    def test_one_lost_answer_is_no_dark_region_and_breaks_no_run(self) -> None:
+    def test_one_failed_request_neither_confirms_nor_resets_an_outage(self) -> None:
         """Jobs have waited for long, for whatever reason, when a single poll goes unanswered."""
 
         def make(at: float) -> Snapshot:
             jobs = waiting(at, 3, at - START)
-            return dark_east(at, queue=jobs) if at == DARK + 600.0 else snapshot(at, github=github_obs(at, queue=jobs))
+            return (
+                dark_east(at, queue=jobs) if at == OUTAGE + 600.0 else snapshot(at, github=github_obs(at, queue=jobs))
+            )
 
         daemon = Daemon()
-        before = story(make, DARK + 585.0, daemon).member("linux@east")
-        seen = daemon.walk(make(DARK + 600.0))
+        before = story(make, OUTAGE + 585.0, daemon).member("linux@east")
+        seen = daemon.walk(make(OUTAGE + 600.0))
         assert "RegionDark" not in {code for code, _ in codes(seen)}
         assert seen.member("linux@east").health is before.health
-        after = daemon.walk(make(DARK + 615.0)).member("linux@east")
+        after = daemon.walk(make(OUTAGE + 615.0)).member("linux@east")
         assert (after.seen_since, after.readings) == (before.seen_since, before.readings + 1)
 
-    def test_errors_from_the_api_are_as_good_as_silence(self) -> None:
+    def test_api_errors_count_as_unreachable(self) -> None:
         def make(at: float) -> Snapshot:
             board = self.hungry(at)
             broken = failing_obs("east", at, Answer.BAD)
-            return board if at < DARK else replace(board, clusters={**board.clusters, "east": broken})
+            return board if at < OUTAGE else replace(board, clusters={**board.clusters, "east": broken})
 
-        assert found(story(make, DARK + 600.0), "RegionDark", "east")
+        assert found(story(make, OUTAGE + 600.0), "RegionDark", "east")
 
-    def test_in_both_clusters_at_once_we_doubt_ourselves(self) -> None:
+    def test_losing_both_clusters_at_once_points_to_the_daemon(self) -> None:
         def make(at: float) -> Snapshot:
             board = self.hungry(at)
-            if at < DARK:
+            if at < OUTAGE:
                 return board
             return replace(board, clusters={name: failing_obs(name, at) for name in ("east", "west")})
 
-        seen = story(make, DARK + 600.0, Daemon(pools=states("east", "west")))
+        seen = story(make, OUTAGE + 600.0, Daemon(pools=states("east", "west")))
         assert found(seen, "ObserverBlind").reaction is Reaction.HOLD
         assert seen.observer.health is Health.BLIND
 
-    def test_a_dark_standby_is_an_alert(self) -> None:
+    def test_standby_outage_only_alerts(self) -> None:
         def make(at: float) -> Snapshot:
-            west = counts("west", online=2) if at < DARK + 60.0 else counts("west", offline=2)
+            west = counts("west", online=2) if at < OUTAGE + 60.0 else counts("west", offline=2)
             board = snapshot(at, github=github_obs(at, runners=runners(counts("east")) | {group_name("west"): west}))
-            return board if at < DARK else replace(board, clusters={**board.clusters, "west": failing_obs("west", at)})
+            return (
+                board if at < OUTAGE else replace(board, clusters={**board.clusters, "west": failing_obs("west", at)})
+            )
 
-        finding = found(story(make, DARK + 600.0), "RegionDark", "west")
+        finding = found(story(make, OUTAGE + 600.0), "RegionDark", "west")
         assert (finding.reaction, finding.impact) == (Reaction.ALERT, False)
 
     def test_the_verdict_stays_failed_when_the_queue_is_empty_again(self) -> None:
         daemon = Daemon()
-        story(self.hungry, DARK + 600.0, daemon)
-        seen = story(dark_east, DARK + 2000.0, daemon, DARK + 615.0)
+        story(self.hungry, OUTAGE + 600.0, daemon)
+        seen = story(dark_east, OUTAGE + 2000.0, daemon, OUTAGE + 615.0)
         assert seen.member("linux@east").health is Health.FAILED
         assert found(seen, "ClusterUnreachable", "east")
 
@@ -161,51 +163,51 @@ class TestControlPlaneOverloaded:
     @staticmethod
     def starving(at: float, *, online: int = 9) -> Snapshot:
         """Nine long jobs run on while the API is silent, and nothing new starts."""
-        jobs = waiting(at, 3, at - DARK) if at > DARK else {}
+        jobs = waiting(at, 3, at - OUTAGE) if at > OUTAGE else {}
         east = counts("east", online=online, busy=tuple(range(1, online + 1)))
         return dark_east(at, queue=jobs, runners=runners(east))
 
-    def test_runners_that_live_on_make_it_a_question_for_a_person(self) -> None:
-        seen = story(self.starving, DARK + 600.0)
+    def test_surviving_runners_require_approval(self) -> None:
+        seen = story(self.starving, OUTAGE + 600.0)
         finding = found(seen, "ControlPlaneOverloaded", "east")
         assert (finding.reaction, finding.health, finding.impact) == (Reaction.PROPOSE, Health.FAILED, True)
         assert finding.paths == {Path.KUBERNETES, Path.GITHUB}
         assert {"RegionDark", "ClusterUnreachable"}.isdisjoint(code for code, _ in codes(seen))
         assert seen.member("linux@east").health is Health.FAILED
 
-    def test_few_jobs_that_still_start_do_not_help_those_who_wait(self) -> None:
+    def test_few_job_starts_do_not_hide_overdue_jobs(self) -> None:
         def slow(at: float) -> Snapshot:
-            jobs = waiting(at, 9, at - DARK) if at > DARK else {}
+            jobs = waiting(at, 9, at - OUTAGE) if at > OUTAGE else {}
             return dark_east(at, queue=jobs, runners=runners(counts("east", online=1, busy=(int(at - START) // 90,))))
 
-        finding = found(story(slow, DARK + 600.0), "ControlPlaneOverloaded", "east")
+        finding = found(story(slow, OUTAGE + 600.0), "ControlPlaneOverloaded", "east")
         assert (finding.reaction, finding.impact) == (Reaction.PROPOSE, True)
         assert "starts jobs too slowly" in finding.sentence
 
-    def test_runners_that_go_offline_make_it_a_dark_region_without_waiting_anew(self) -> None:
+    def test_runners_going_offline_confirm_the_outage_without_a_new_delay(self) -> None:
         daemon = Daemon()
-        story(self.starving, DARK + 600.0, daemon)
+        story(self.starving, OUTAGE + 600.0, daemon)
 
         def lost(at: float) -> Snapshot:
-            jobs = waiting(at, 3, at - DARK)
+            jobs = waiting(at, 3, at - OUTAGE)
             return dark_east(at, queue=jobs, runners=runners(counts("east", offline=9)))
 
-        seen = story(lost, DARK + 615.0, daemon, DARK + 615.0)
+        seen = story(lost, OUTAGE + 615.0, daemon, OUTAGE + 615.0)
         assert found(seen, "RegionDark", "east").reaction is Reaction.SWITCH_CLUSTER
         assert seen.member("linux@east").health is Health.FAILED
 
-    def test_it_is_left_once_its_last_runner_has_ended(self) -> None:
+    def test_failover_follows_once_the_last_runner_has_ended(self) -> None:
         def finished(at: float) -> Snapshot:
-            return self.starving(at) if at < DARK + 300.0 else dark_east(at, queue=waiting(at, 3, at - DARK))
+            return self.starving(at) if at < OUTAGE + 300.0 else dark_east(at, queue=waiting(at, 3, at - OUTAGE))
 
         assert (
-            found(story(finished, DARK + 900.0), "ControlPlaneOverloaded", "east").reaction is Reaction.SWITCH_CLUSTER
+            found(story(finished, OUTAGE + 900.0), "ControlPlaneOverloaded", "east").reaction is Reaction.SWITCH_CLUSTER
         )
 
     def test_runners_of_another_cluster_in_the_same_group_prove_nothing(self) -> None:
         shared = replace(pool().members[1], gate=gate("east"))
         mixed = fleet(pool(members=(pool().members[0], shared)))
-        seen = story(self.starving, DARK + 600.0, Daemon(fleet=mixed))
+        seen = story(self.starving, OUTAGE + 600.0, Daemon(fleet=mixed))
         assert "ControlPlaneOverloaded" not in {code for code, _ in codes(seen)}
 
     @pytest.mark.parametrize(
@@ -222,29 +224,29 @@ class TestControlPlaneOverloaded:
         mixed = fleet(pool(), replace(builds, members=crossed))
 
         def starving(at: float) -> Snapshot:
-            west = counts("west", online=2, busy=(1, 2)) if at < DARK + ended else counts("west", offline=2)
+            west = counts("west", online=2, busy=(1, 2)) if at < OUTAGE + ended else counts("west", offline=2)
             west = replace(west, versions={"builds-x7k2p": "2.334.0"} if west.online else {})
-            jobs = waiting(at, 3, at - DARK) if at > DARK else {}
+            jobs = waiting(at, 3, at - OUTAGE) if at > OUTAGE else {}
             return dark_east(at, queue=jobs, runners={group_name("east"): counts("east"), group_name("west"): west})
 
-        assert found(story(starving, DARK + 900.0, Daemon(fleet=mixed)), code, "east").reaction is reaction
+        assert found(story(starving, OUTAGE + 900.0, Daemon(fleet=mixed)), code, "east").reaction is reaction
 
-    def test_a_silent_api_without_user_impact_is_no_lost_region(self) -> None:
+    def test_unreachable_api_without_user_impact_is_not_an_outage(self) -> None:
         def calm(at: float) -> Snapshot:
             return dark_east(at, runners=runners(counts("east", online=4, busy=(1, 2, 3, 4))))
 
-        assert codes(story(calm, DARK + 600.0)) == {("ClusterUnreachable", "east")}
+        assert codes(story(calm, OUTAGE + 600.0)) == {("ClusterUnreachable", "east")}
 
 
 class TestClusterUnreachable:
-    def test_jobs_that_go_on_starting_say_that_the_fault_is_between_us(self) -> None:
+    def test_continuing_job_starts_point_to_a_connectivity_problem(self) -> None:
         def make(at: float) -> Snapshot:
             number = int(at - START) // 30
             east = counts("east", online=2, busy=(number, number + 1))
             started = {group_name("east"): at - 30.0}
             return dark_east(at, runners=runners(east), queue=waiting(at, 2, 400.0), overtaken=started)
 
-        seen = story(make, DARK + 3600.0)
+        seen = story(make, OUTAGE + 3600.0)
         finding = found(seen, "ClusterUnreachable", "east")
         assert (finding.reaction, finding.health) == (Reaction.HOLD, Health.BLIND)
         assert "jobs keep starting" in finding.sentence
@@ -258,35 +260,37 @@ class TestClusterUnreachable:
             seen = dark_east(at, runners=runners(counts("east", online=1, busy=(number,))))
             return replace(seen, clusters={**seen.clusters, "west": cluster_obs("west", at, scale_sets=())})
 
-        seen = story(make, DARK + 900.0)
+        seen = story(make, OUTAGE + 900.0)
         assert found(seen, "ScaleSetMissing", "linux@west").health is Health.FAILED
         nowhere = [one.severity for one in seen.findings if one.code == "NoHealthyMember"]
         assert nowhere == ([] if serves else [Severity.TICKET]), "no job waits"
 
-    def test_without_word_from_github_it_is_not_yet_known(self) -> None:
-        seen = story(dark_east, DARK + 3600.0)
+    def test_outage_is_unconfirmed_without_github_data(self) -> None:
+        seen = story(dark_east, OUTAGE + 3600.0)
         assert "does not show yet" in found(seen, "ClusterUnreachable", "east").sentence
         assert seen.member("linux@east").health is Health.BLIND
 
     def test_old_offline_runners_of_an_idle_group_prove_nothing(self) -> None:
-        seen = story(lambda at: dark_east(at, runners=runners(counts("east", offline=3))), DARK + 3600.0)
+        seen = story(lambda at: dark_east(at, runners=runners(counts("east", offline=3))), OUTAGE + 3600.0)
         assert codes(seen) == {("ClusterUnreachable", "east")}
 
     def test_a_finished_warm_runner_beside_old_offline_ones_proves_nothing(self) -> None:
         def make(at: float) -> Snapshot:
             east = (
-                counts("east", online=1, offline=3, first=2) if at < DARK + 30.0 else counts("east", offline=3, first=2)
+                counts("east", online=1, offline=3, first=2)
+                if at < OUTAGE + 30.0
+                else counts("east", offline=3, first=2)
             )
             return dark_east(at, runners=runners(east))
 
-        assert codes(story(make, DARK + 3600.0)) == {("ClusterUnreachable", "east")}
+        assert codes(story(make, OUTAGE + 3600.0)) == {("ClusterUnreachable", "east")}
 
     def test_new_runners_that_have_not_come_up_yet_prove_nothing(self) -> None:
         def make(at: float) -> Snapshot:
-            east = counts("east", online=2) if at < DARK + 30.0 else counts("east", offline=4, first=3)
+            east = counts("east", online=2) if at < OUTAGE + 30.0 else counts("east", offline=4, first=3)
             return dark_east(at, runners=runners(east))
 
-        assert codes(story(make, DARK + 3600.0)) == {("ClusterUnreachable", "east")}
+        assert codes(story(make, OUTAGE + 3600.0)) == {("ClusterUnreachable", "east")}
 
     def test_jobs_that_wait_behind_a_full_cluster_prove_nothing(self) -> None:
         busy = tuple(range(20))
@@ -295,25 +299,25 @@ class TestClusterUnreachable:
             east = counts("east", online=20, busy=busy)
             return dark_east(at, runners=runners(east), queue=waiting(at, 9, 1800.0))
 
-        assert codes(story(make, DARK + 3600.0)) == {("ClusterUnreachable", "east"), ("AllBusy", "linux@east")}
+        assert codes(story(make, OUTAGE + 3600.0)) == {("ClusterUnreachable", "east"), ("AllBusy", "linux@east")}
 
     def test_jobs_that_wait_while_github_was_not_watched_prove_nothing(self) -> None:
         def make(at: float) -> Snapshot:
-            unread = START + 60.0 < at < DARK + 60.0
+            unread = START + 60.0 < at < OUTAGE + 60.0
             return dark_east(at, queue=waiting(at, 3, 500.0), **({"runners": None} if unread else {}))
 
-        seen = story(make, DARK + 60.0 + 105.0)
+        seen = story(make, OUTAGE + 60.0 + 105.0)
         assert "RegionDark" not in {code for code, _ in codes(seen)}
 
     def test_github_that_can_not_be_read_confirms_nothing(self) -> None:
         def make(at: float) -> Snapshot:
             board = TestRegionDark.hungry(at)
             bad = failing_github(at, Answer.UNKNOWN, UnknownCause.RATE_LIMITED)
-            return board if at < DARK else replace(board, github={CONNECTION: bad})
+            return board if at < OUTAGE else replace(board, github={CONNECTION: bad})
 
-        assert "RegionDark" not in {code for code, _ in codes(story(make, DARK + 3600.0))}
+        assert "RegionDark" not in {code for code, _ in codes(story(make, OUTAGE + 3600.0))}
 
-    def test_jobs_of_another_pool_that_start_there_are_a_sign_of_life_too(self) -> None:
+    def test_job_starts_of_another_pool_show_that_the_cluster_is_up(self) -> None:
         linux, gpu = pool(), pool("gpu")
         own_groups = tuple(replace(one, gate=gate(one.cluster, f"{one.cluster}-gpu")) for one in gpu.members)
         daemon = Daemon(fleet(linux, replace(gpu, members=own_groups)), states() | states(name="gpu"))
@@ -323,7 +327,7 @@ class TestClusterUnreachable:
             busy = RunnerCounts("east-gpu", 1, 1, 0, frozenset({number}))
             return dark_east(at, runners=runners(counts("east")) | {"east-gpu": busy}, queue=waiting(at, 3, 900.0))
 
-        seen = story(make, DARK + 900.0, daemon)
+        seen = story(make, OUTAGE + 900.0, daemon)
         assert "jobs keep starting" in found(seen, "ClusterUnreachable", "east").sentence
         assert "RegionDark" not in {code for code, _ in codes(seen)}
 
@@ -336,7 +340,7 @@ class TestClusterUnreachable:
 
 
 class TestClusterAccessDenied:
-    def test_401_is_our_fault(self) -> None:
+    def test_unauthorized_is_the_daemons_problem(self) -> None:
         seen = story(lambda at: snapshot(at, denied_obs("east", at)), START + 1800.0)
         finding = found(seen, "ClusterAccessDenied", "east")
         assert (finding.reaction, finding.health) == (Reaction.HOLD, Health.BLIND)
@@ -402,7 +406,7 @@ class TestControllerDown:
         assert finding.hints[-1].endswith(" scale deployment arc-gha-rs-controller --replicas=1")
         assert not any("restart deployment" in hint for hint in finding.hints)
 
-    def test_a_rollout_is_over_before_it_counts(self) -> None:
+    def test_controller_rollout_is_not_reported(self) -> None:
         daemon = Daemon()
         story(snapshot, START + 60.0, daemon)
         seen = story(self.east, START + 150.0, daemon, START + 75.0)
@@ -411,7 +415,7 @@ class TestControllerDown:
 
 
 class TestObserver:
-    def test_all_clusters_silent_is_our_own_network(self) -> None:
+    def test_all_clusters_unreachable_points_to_the_daemons_network(self) -> None:
         board = snapshot(START, *(failing_obs(name, START) for name in ("east", "west")))
         finding = found(Daemon().walk(board), "ObserverBlind")
         assert finding.health is Health.BLIND
@@ -421,15 +425,15 @@ class TestObserver:
         board = snapshot(START, failing_obs("east", START), denied_obs("west", START))
         assert found(Daemon().walk(board), "ObserverBlind")
 
-    def test_github_and_one_cluster_at_once_is_our_own_network(self) -> None:
+    def test_github_and_one_cluster_unreachable_points_to_the_daemons_network(self) -> None:
         board = snapshot(START, failing_obs("east", START), github=failing_github(START, Answer.UNREACHABLE))
         assert found(Daemon().walk(board), "ObserverBlind")
 
-    def test_one_cluster_alone_is_not(self) -> None:
+    def test_one_unreachable_cluster_does_not_blame_the_daemon(self) -> None:
         seen = Daemon().walk(snapshot(START, failing_obs("east", START)))
         assert seen.observer.health is Health.HEALTHY
 
-    def test_the_only_cluster_of_a_fleet_is_not(self) -> None:
+    def test_unreachable_only_cluster_does_not_blame_the_daemon(self) -> None:
         daemon = Daemon(fleet(clusters=("east",)))
         board = Snapshot(
             START, observer(), {"east": failing_obs("east", START)}, {CONNECTION: github_obs(START, clusters=("east",))}
@@ -440,28 +444,28 @@ class TestObserver:
     def test_a_late_cycle_or_a_jump_blinds_for_the_hold_and_drops_the_count(self, trouble: dict[str, float]) -> None:
         daemon = Daemon()
 
-        def sick(at: float, **changes: float) -> Snapshot:
+        def failing(at: float, **changes: float) -> Snapshot:
             return snapshot(
                 at, cluster_obs("east", at, controllers=(controller(ready=0),)), watching=observer(**changes)
             )
 
-        seen = story(sick, START + 105.0, daemon)
+        seen = story(failing, START + 105.0, daemon)
         assert seen.cluster("east").readings == 8
         at = START + 120.0
-        seen = daemon.walk(sick(at, **trouble))
+        seen = daemon.walk(failing(at, **trouble))
         assert seen.observer.seen is Health.BLIND
         assert seen.quiet_until == at + 30.0
         assert (seen.cluster("east").health, seen.cluster("east").readings) == (Health.DEGRADED, 1)
         at += POLL
-        assert daemon.walk(sick(at)).observer.health is Health.BLIND
+        assert daemon.walk(failing(at)).observer.health is Health.BLIND
         at += POLL
-        assert daemon.walk(sick(at)).observer.health is Health.HEALTHY
+        assert daemon.walk(failing(at)).observer.health is Health.HEALTHY
 
-    def test_a_cycle_that_is_a_little_late_is_none(self) -> None:
+    def test_slightly_late_cycle_is_tolerated(self) -> None:
         seen = Daemon().walk(snapshot(START, watching=observer(cycle_late=7.4, clock_jump=-7.4)))
         assert codes(seen) == set()
 
-    def test_a_pause_of_our_own_does_not_age_a_fault(self) -> None:
+    def test_daemon_pause_does_not_count_toward_confirmation(self) -> None:
         daemon = Daemon()
         one = scale_set("east")
         stuck = (runner_set(one, desired=4, pending=4),)
@@ -480,7 +484,7 @@ class TestObserver:
         assert finding.reaction is Reaction.HOLD
 
     @pytest.mark.parametrize(("seconds", "slow"), [(0.0, False), (0.9, False), (1.0, True), (2.5, True)])
-    def test_a_slow_store_is_named_and_holds_nothing_up(self, seconds: float, slow: bool) -> None:
+    def test_slow_store_is_reported_and_blocks_nothing(self, seconds: float, slow: bool) -> None:
         seen = Daemon().walk(snapshot(START, watching=observer(store_seconds=seconds)))
         assert ("StoreSlow" in {one.code for one in seen.findings}) is slow
         if slow:

@@ -83,7 +83,7 @@ class TestDuplicates:
         [(None, Reaction.SWITCH_MEMBER), (True, Reaction.SWITCH_MEMBER), (False, Reaction.PROPOSE)],
         ids=["no double", "the double loses", "the double serves"],
     )
-    def test_for_a_listener_whose_double_may_serve_a_person_is_asked(
+    def test_failover_needs_approval_if_a_duplicate_may_be_running_jobs(
         self, losing: bool | None, reaction: Reaction, hangs: bool
     ) -> None:
         own = listener(scale_set("east"))
@@ -97,7 +97,7 @@ class TestDuplicates:
         finding = found(seen, "ListenerSilent" if hangs else "ListenerPodMissing", "linux@east")
         assert finding.reaction is reaction
 
-    def test_a_double_in_a_cluster_that_is_not_watched_may_serve_too(self) -> None:
+    def test_duplicate_in_an_unmonitored_cluster_may_be_running_jobs(self) -> None:
         other = replace(counts("east", online=1), versions={"linux-x7k2p": "2.334.0"})
         daemon, at = Daemon(), START
         while at < START + 600.0:
@@ -108,7 +108,7 @@ class TestDuplicates:
 
     @pytest.mark.parametrize("hangs", [True, False], ids=["hangs", "is gone"])
     @pytest.mark.parametrize(("jobs", "severity"), [(0, Severity.TICKET), (2, Severity.PAGE)])
-    def test_dead_listener_with_a_working_double_pages_only_if_jobs_are_queued(
+    def test_dead_listener_with_a_working_duplicate_pages_only_if_jobs_are_queued(
         self, jobs: int, severity: Severity, hangs: bool
     ) -> None:
         daemon, at, asked = misgrouped_fleet(), START, runner_set(scale_set("east"), desired=1)
@@ -121,8 +121,8 @@ class TestDuplicates:
         finding = found(seen, "ListenerSilent" if hangs else "ListenerPodMissing", "linux@east")
         assert (finding.reaction, finding.severity) == (Reaction.PROPOSE, severity)
 
-    def test_a_double_that_no_longer_restarts_runs_the_jobs_of_a_dead_listener(self) -> None:
-        """The log of a listener that no member has is not read, so that only its starts tell."""
+    def test_duplicate_that_stopped_restarting_runs_the_jobs_of_a_dead_listener(self) -> None:
+        """The log of a listener outside any pool is not read, so its restarts are the only evidence."""
         daemon, at, died, asked = misgrouped_fleet(), START, START + 600.0, runner_set(scale_set("east"), desired=1)
         while at < died + 220.0:
             west = double(at, losing=False)[0]
@@ -134,8 +134,8 @@ class TestDuplicates:
             at += POLL
         assert found(seen, "ListenerPodMissing", "linux@east").severity is Severity.TICKET
 
-    def test_a_double_outside_the_configuration_is_found_too(self) -> None:
-        # West's member is another scale set; the double is one that nobody configured.
+    def test_duplicate_outside_the_configuration_is_found(self) -> None:
+        # West's member is another scale set; the duplicate is not in the configuration.
         def boards(at: float) -> list[ClusterObservation]:
             west = double(at, losing=False)[0]
             own = cluster_obs("west", at)
@@ -149,13 +149,13 @@ class TestDuplicates:
         assert finding.reaction is Reaction.ALERT
         assert not any(one.reaction.switches for one in seen.findings)
 
-    @pytest.mark.parametrize("told", [True, False])
-    def test_a_double_outside_the_configuration_that_loses_is_told_by_the_member_that_serves(self, told: bool) -> None:
+    @pytest.mark.parametrize("logged", [True, False])
+    def test_crashing_duplicate_outside_the_configuration_is_reported_on_the_active_member(self, logged: bool) -> None:
         def boards(at: float) -> list[ClusterObservation]:
             own = cluster_obs("west", at)
             intruder = double(at, losing=True, namespace="copy")[0]
             pods = intruder.listener_pods or ()
-            if not told:
+            if not logged:
                 pods = tuple(replace(one, exits=()) for one in pods)
             return [
                 cluster_obs(
@@ -173,7 +173,7 @@ class TestDuplicates:
         assert "installed a second time in west" in finding.sentence
         assert "the listener there loses" in finding.sentence
         assert any("in cluster west started" in item.text for item in finding.evidence)
-        assert any("session-conflict" in item.text for item in finding.evidence) is told
+        assert any("session-conflict" in item.text for item in finding.evidence) is logged
         remove, forget = finding.hints[2].split(" && ")
         assert remove == "kubectl --context west -n copy delete autoscalingrunnerset linux --wait=false"
         assert forget == "kubectl --context west -n copy annotate autoscalingrunnerset linux runner-scale-set-id-"
@@ -182,7 +182,7 @@ class TestDuplicates:
         assert [item.code for item in seen.findings] == ["DuplicateScaleSet"]
         assert seen.member("linux@east").seen is Health.HEALTHY
 
-    def test_while_no_listener_loses_every_finding_would_remove_the_one_that_does_not_serve(self) -> None:
+    def test_before_any_conflict_all_findings_remove_the_inactive_installation(self) -> None:
         east, west = (replace(scale_set(name), release="arc", runner_group=group_name("east"), registered_group="")
                       for name in ("east", "west"))  # fmt: skip
         boards = [cluster_obs(name, START, scale_sets=(one,)) for name, one in (("east", east), ("west", west))]
@@ -190,14 +190,14 @@ class TestDuplicates:
         removing = {one.hints[2].partition(" && ")[0] for one in seen.findings if one.code == "DuplicateScaleSet"}
         assert removing == {f"helm --kube-context west -n {NAMESPACE} uninstall arc"}
 
-    def test_one_cluster_under_two_names_is_no_double(self) -> None:
+    def test_one_cluster_under_two_names_is_not_a_duplicate(self) -> None:
         same = (scale_set("east", uid="628db358"),)
         seen = Daemon().walk(snapshot(START, *(cluster_obs(name, START, scale_sets=same) for name in ("east", "west"))))
         finding = found(seen, "OneClusterTwice", "west")
         assert finding.sentence.startswith("Clusters east and west of the configuration are the same cluster")
         assert {"DuplicateScaleSet", "SharedScaleSetId"}.isdisjoint({code for code, _ in codes(seen)})
 
-    def test_a_double_is_remembered_while_its_cluster_cannot_be_read(self) -> None:
+    def test_duplicate_is_remembered_while_its_cluster_is_unreachable(self) -> None:
         daemon = misgrouped_fleet()
         daemon.walk(snapshot(START, *double(START, losing=False)))
 
@@ -222,7 +222,7 @@ class TestDuplicates:
             {"config_url": "https://github.com/other"},
         ],
     )
-    def test_another_group_name_or_organisation_is_no_double(self, changes: dict[str, str]) -> None:
+    def test_another_group_name_or_organization_is_not_a_duplicate(self, changes: dict[str, str]) -> None:
         base: dict[str, Any] = {"runner_group": group_name("east"), "registered_group": "", "scale_set_id": 4711}
         one = scale_set("west", **{**base, **changes})
         board = cluster_obs("west", START, scale_sets=(one,), listeners=(), listener_pods=())
@@ -290,10 +290,10 @@ class TestUnwatchedClusters:
         assert not any(is_command(hint) and "autoscalingrunnerset" in hint for hint in finding.hints)
         assert {one for one, _ in codes(seen)} == {code}
 
-    def test_a_first_look_is_enough_where_names_differ(self) -> None:
+    def test_first_poll_is_enough_if_runner_set_names_differ(self) -> None:
         assert found(self.walk("linux-x7k2p", lasts=0.0), "DuplicateScaleSet")
 
-    def test_a_loop_whose_log_can_not_be_read_is_explained_by_it_too(self) -> None:
+    def test_unmonitored_duplicate_explains_a_crash_loop_without_logs(self) -> None:
         daemon = Daemon()
         other = replace(counts("east", online=1), versions={"linux-x7k2p": "2.334.0"})
         for at in (START, START + POLL, START + 2 * POLL, START + 3 * POLL):
@@ -301,11 +301,11 @@ class TestUnwatchedClusters:
             seen = daemon.walk(snapshot(at, looping("east", at, cause=None), github=github))
         assert codes(seen) == {("DuplicateScaleSet", "linux@east")}
 
-    def test_jobs_that_start_without_a_session_are_told(self) -> None:
+    def test_jobs_starting_without_a_session_are_reported(self) -> None:
         finding = found(self.walk(jobs=True), "SessionStuck")
         assert any("although this listener has no session" in item.text for item in finding.evidence)
 
-    def test_what_was_found_counts_while_the_conflict_lasts(self) -> None:
+    def test_duplicate_evidence_is_kept_while_the_conflict_lasts(self) -> None:
         daemon = Daemon()
         other = replace(counts("east", online=1), versions={"linux-x7k2p": "2.334.0"})
         shown = github_obs(START, runners=no_runners() | {group_name("east"): other})
@@ -360,7 +360,7 @@ class TestOrphans:
         board = cluster_obs("east", START, listeners=(only,), listener_pods=(pod(only),))
         assert codes(Daemon().walk(snapshot(START, board))) == set()
 
-    def test_one_that_is_being_deleted_is_no_orphan(self) -> None:
+    def test_terminating_listener_is_not_an_orphan(self) -> None:
         one = scale_set("east")
         old = listener(one, name="linux-754b578d-listener", deleting=True)
         board = cluster_obs("east", START, listeners=(old, listener(one)), listener_pods=(pod(listener(one)),))

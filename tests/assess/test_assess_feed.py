@@ -1,4 +1,4 @@
-"""What webhooks tell of starts is evidence on GitHub's path, like a runner that is seen busy."""
+"""Job starts from webhooks count as evidence from GitHub, like a busy runner."""
 
 import pytest
 from assess.values import POLL, START, Daemon, cluster_obs, counts, github_obs, group_name, no_runners, snapshot
@@ -6,11 +6,11 @@ from assess.values import POLL, START, Daemon, cluster_obs, counts, github_obs, 
 from monitor.model.github import JobFeed, RunnerCounts
 
 
-def last_job(*told: tuple[dict[str, float], dict[str, RunnerCounts]]) -> float | None:
+def last_job(*polled: tuple[dict[str, float], dict[str, RunnerCounts]]) -> float | None:
     """When a job last started in west, after polls that brought these starts and these runners."""
     daemon = Daemon()
     seen = None
-    for number, (starts, runners) in enumerate(told):
+    for number, (starts, runners) in enumerate(polled):
         at = START + number * POLL
         github = github_obs(at, feed=JobFeed(starts=starts), runners=runners)
         seen = daemon.walk(snapshot(at, cluster_obs("east", at), github=github))
@@ -24,7 +24,7 @@ WEST = group_name("west")
 
 
 @pytest.mark.parametrize(
-    ("told", "last"),
+    ("polled", "last"),
     [
         pytest.param([({}, IDLE)], None, id="nothing"),
         pytest.param([({WEST: START - 9}, IDLE)], START - 9, id="a start"),
@@ -35,5 +35,5 @@ WEST = group_name("west")
         pytest.param([({}, IDLE), ({WEST: START - 9}, BUSY)], START + POLL, id="a runner seen busy is later news"),
     ],
 )
-def test_the_newest_start_counts(told: list[tuple[dict[str, float], dict[str, RunnerCounts]]], last: float) -> None:
-    assert last_job(*told) == last
+def test_the_newest_start_counts(polled: list[tuple[dict[str, float], dict[str, RunnerCounts]]], last: float) -> None:
+    assert last_job(*polled) == last

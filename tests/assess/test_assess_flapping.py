@@ -29,12 +29,13 @@ def down(at: float, *, period: float = 60.0) -> bool:
     return at >= START + PERIOD and (at - START) % PERIOD < period
 
 
-def story(until: float, *sick: str, period: float = 60.0, daemon: Daemon | None = None) -> Assessment:
+def story(until: float, *failing: str, period: float = 60.0, daemon: Daemon | None = None) -> Assessment:
     """The controllers of these clusters die again and again, until so many seconds after the start."""
 
     def make(at: float) -> Snapshot:
         made = [
-            cluster_obs(name, at, controllers=(controller(ready=0 if down(at, period=period) else 1),)) for name in sick
+            cluster_obs(name, at, controllers=(controller(ready=0 if down(at, period=period) else 1),))
+            for name in failing
         ]
         return snapshot(at, *made)
 
@@ -64,30 +65,30 @@ def test_three_short_outages_alert_and_change_no_verdict() -> None:
     assert seen.member("linux@east").seen is Health.HEALTHY
 
 
-def test_the_spell_that_goes_on_is_not_yet_one() -> None:
+def test_ongoing_outage_does_not_count_as_a_flap() -> None:
     assert flaps(story(3 * PERIOD + 30.0, "east")) == set()
 
 
-def test_it_is_over_after_an_hour_without() -> None:
+def test_flapping_clears_after_an_hour() -> None:
     daemon = Daemon(pools=states("east", "west"))
     story(3 * PERIOD + 120.0, "east", daemon=daemon)
     later = START + 3 * PERIOD + 3700.0
     assert flaps(daemon.walk(snapshot(later))) == set()
 
 
-def test_a_fault_of_every_member_is_not_the_fault_of_one() -> None:
+def test_outage_of_all_members_is_not_flapping() -> None:
     assert flaps(story(4 * PERIOD + 120.0, "east", "west")) == set()
 
 
 @pytest.mark.parametrize("answer", [Answer.BAD, Answer.UNREACHABLE])
-def test_while_github_has_a_fault_no_member_fails(answer: Answer) -> None:
+def test_no_member_fails_while_github_is_degraded(answer: Answer) -> None:
     daemon = Daemon(pools=states("east", "west"))
     story(3 * PERIOD + 120.0, "east", daemon=daemon)
     at = START + 3 * PERIOD + 135.0
     assert flaps(daemon.walk(replace(snapshot(at, github=failing_github(at, answer))))) == set()
 
 
-def test_a_fault_that_lasts_is_no_flapping() -> None:
+def test_long_outage_is_not_flapping() -> None:
     seen = story(3 * PERIOD + 120.0, "east", period=PERIOD)
     assert flaps(seen) == set()
     assert found(seen, "ControllerDown", "east")

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from assess.test_assess_capacity import of_east, walk
-from assess.test_assess_service import STARVED, told
+from assess.test_assess_service import STARVED, reported
 from assess.test_assess_service import walk as service_walk
 from assess.values import (
     POLL,
@@ -39,7 +39,7 @@ from monitor.model.verdict import Health, Reaction, Severity
         ({"running": 20}, FlowState.STOPPED),
     ],
 )
-def test_the_state_answers_whether_jobs_run(runners, state):
+def test_service_state_shows_whether_jobs_run(runners, state):
     assert walk(**runners).flows["linux@east"].state is state
 
 
@@ -105,7 +105,7 @@ def test_jobs_that_fail_at_once_lead_to_a_proposal_if_others_succeed(source):
     assert len(finding.paths) == (2 if source == "metrics" else 1)
 
 
-def test_jobs_that_fail_everywhere_are_no_clusters_fault():
+def test_jobs_failing_everywhere_blame_no_cluster():
     assert of_east(counting((0, 1), (0, 1)), "JobsFail").reaction is Reaction.ALERT
 
 
@@ -116,22 +116,22 @@ def test_more_failed_jobs_than_in_the_pools_other_cluster_are_a_ticket():
     assert "0 of 40 in the pool's other clusters" in finding.sentence
 
 
-def test_failing_jobs_are_told_until_few_are_left():
+def test_failing_jobs_are_reported_until_few_are_left():
     """One finding that comes and goes with each job would be a message each time."""
     assert "8 of 16 jobs failed" in of_east(counting((1, 1), (1, 0), calmer=160), "JobsFail").sentence
 
 
 @pytest.mark.parametrize(("east", "west"), [((1, 1), (1, 1)), ((9, 1), (10, 0)), ((2, 1), (3, 1))])
-def test_some_failed_jobs_are_life(east, west):
+def test_occasional_job_failures_are_not_reported(east, west):
     assert of_east(counting(east, west), "JobsFail") is None
 
 
 @pytest.mark.parametrize(
-    ("pools", "gone", "told"),
+    ("pools", "gone", "reported"),
     [(("linux",), True, {"linux@east"}), (("linux",), False, set()), (("linux", "gpu"), True, {"linux@east"})],
     ids=["lost", "listed as offline by mistake", "in a group with another pool"],
 )
-def test_runners_that_vanish_with_their_jobs_are_told_before_github_ends_the_jobs(pools, gone, told):
+def test_vanished_runners_are_reported_before_github_fails_their_jobs(pools, gone, reported):
     """One job a minute loses its runner. A runner that GitHub lists as offline by mistake still runs in the cluster."""
     daemon, seen = Daemon(fleet(*map(pool, pools)), {}), None
     own = [scale_set("east", name) for name in pools]
@@ -145,7 +145,7 @@ def test_runners_that_vanish_with_their_jobs_are_told_before_github_ends_the_job
         github = github_obs(at, runners={group_name("east"): group})
         seen = daemon.walk(snapshot(at, cluster_obs("east", at, *pools, runner_sets=sets), github=github))
     found = [one for one in seen.findings if one.code == "JobsFail"]
-    assert {one.subject.name for one in found} == told
+    assert {one.subject.name for one in found} == reported
     assert all((one.reaction, "14 jobs lost" in one.sentence) == (Reaction.ALERT, True) for one in found)
 
 
@@ -164,21 +164,21 @@ def left_behind(*waited):
     return seen
 
 
-def test_a_job_from_before_the_switch_is_not_the_new_clusters():
+def test_job_from_before_the_switch_is_not_credited_to_the_new_cluster():
     seen = left_behind(700.0)
     assert not [one for one in seen.findings if one.subject.name == "linux@west"]
     assert (seen.flows["linux@west"].waiting, seen.flows["linux@east"].waiting) == (0, 1)
 
 
-def test_a_job_from_after_it_is():
+def test_job_from_after_the_switch_is_credited_to_the_new_cluster():
     seen = left_behind(700.0, 500.0)
     assert {one.code for one in seen.findings if one.subject.name == "linux@west"} == {"Unexplained"}
     assert (seen.flows["linux@west"].waiting, round(seen.flows["linux@west"].oldest)) == (1, 500)
 
 
 @pytest.mark.parametrize(("readings", "returned"), [((), True), ((STARVED,), False)])
-def test_a_member_with_a_fault_has_not_returned(readings, returned):
+def test_unhealthy_member_has_not_recovered(readings, returned):
     """Jobs that are bound to it without a runner are found by the Actions service, and by no readiness check."""
     daemon = Daemon(fleet(), states("west", fenced=("east",)))
-    seen = service_walk(lambda at: told(at, *readings, groups=groups(("west",))), 300.0, daemon=daemon)
+    seen = service_walk(lambda at: reported(at, *readings, groups=groups(("west",))), 300.0, daemon=daemon)
     assert (of_east(seen, "ReturnedMember") is not None) is returned

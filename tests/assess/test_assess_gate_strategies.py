@@ -1,4 +1,4 @@
-"""What a gate of each strategy lets through, and whether it can be worked, as told by one observation."""
+"""The state of each kind of gate, and whether it can be changed, from one observation."""
 
 from dataclasses import replace
 
@@ -72,7 +72,7 @@ def placed_in(group: str | None, *parked: Repository, **changes: object) -> GitH
 
 
 @pytest.mark.parametrize(
-    ("observation", "state", "passed", "told"),
+    ("observation", "state", "passed", "expected"),
     [
         (placed_in("east-runners"), GateState.OPEN, True, "in its home group east-runners"),
         (placed_in("EAST-runners"), GateState.OPEN, True, "in its home group"),
@@ -99,12 +99,12 @@ def placed_in(group: str | None, *parked: Repository, **changes: object) -> GitH
         (None, GateState.UNKNOWN, None, "did not answer"),
     ],
 )
-def test_where_a_scale_set_is_is_what_its_gate_lets_through(
-    observation: GitHubObservation | None, state: GateState, passed: bool | None, told: str
+def test_gate_state_follows_the_scale_sets_group(
+    observation: GitHubObservation | None, state: GateState, passed: bool | None, expected: str
 ) -> None:
     one = moving_pool()
     found, (proven, text) = judged(one.member("east"), one, observation)
-    assert (found, proven, told in text) == (state, passed, True), text
+    assert (found, proven, expected in text) == (state, passed, True), text
 
 
 def test_a_home_group_without_repositories_can_not_be_a_target() -> None:
@@ -121,7 +121,7 @@ def says(value: str, **changes: object) -> GitHubObservation:
 
 
 @pytest.mark.parametrize(
-    ("observation", "states", "passed", "told"),
+    ("observation", "states", "passed", "expected"),
     [
         (says("linux-east"), (GateState.OPEN, GateState.SHUT), True, "variable V is linux-east"),
         (says("linux-west"), (GateState.SHUT, GateState.OPEN), True, "variable V is linux-west"),
@@ -140,13 +140,13 @@ def says(value: str, **changes: object) -> GitHubObservation:
         (None, (GateState.UNKNOWN, GateState.UNKNOWN), None, "variable V was not read"),
     ],
 )
-def test_the_one_that_a_variable_names_is_open(
-    observation: GitHubObservation | None, states: tuple[GateState, ...], passed: bool | None, told: str
+def test_member_named_by_the_variable_is_open(
+    observation: GitHubObservation | None, states: tuple[GateState, ...], passed: bool | None, expected: str
 ) -> None:
     one = variable_pool()
     assert tuple(judged(member, one, observation)[0] for member in one.members) == states
     _, (proven, text) = judged(one.member("east"), one, observation)
-    assert (proven, told in text) == (passed, True), text
+    assert (proven, expected in text) == (passed, True), text
 
 
 @pytest.mark.parametrize(
@@ -177,14 +177,12 @@ def test_a_scale_set_in_neither_group_has_an_unknown_place() -> None:
         (variable_pool(), github_obs(START), False),
     ],
 )
-def test_a_gate_that_can_not_be_worked_is_found(
-    chosen: Pool, observation: GitHubObservation, *, expected: bool
-) -> None:
+def test_misconfigured_gate_is_reported(chosen: Pool, observation: GitHubObservation, *, expected: bool) -> None:
     assessment = Daemon(fleet(chosen)).walk(snapshot(START, github=observation))
     assert any(code == "GateOutOfPlace" for code, _ in codes(assessment)) is expected
 
 
-def test_a_repository_has_no_groups_and_misses_none() -> None:
+def test_repository_scale_set_needs_no_runner_group() -> None:
     observation = replace(says("linux-east"), groups=None, runners=None)
     assessment = Daemon(fleet(variable_pool("web"))).walk(snapshot(START, github=observation))
     assert not any(code == "RunnerGroupMissing" for code, _ in codes(assessment))
@@ -192,7 +190,7 @@ def test_a_repository_has_no_groups_and_misses_none() -> None:
     assert (checks["gate"], checks["policy"]) == (True, True)
 
 
-def test_a_standby_whose_home_keeps_somebody_out_that_the_active_one_lets_in_is_not_ready() -> None:
+def test_standby_with_narrower_access_is_not_ready() -> None:
     observation = placed_in("east-runners")
     west = replace(HOMES["west-runners"], repositories=(SITE,))
     east = replace(HOMES["east-runners"], repositories=(APP, SITE))

@@ -52,10 +52,10 @@ class TestScope:
     def of(*made: RunnerGroup) -> Access | None:
         return scope(pool(), snapshot(START, github=github_obs(START, groups={one.name: one for one in made})), fleet())
 
-    def test_it_is_the_union_without_canaries(self) -> None:
+    def test_scope_is_the_union_of_access_lists_without_canaries(self) -> None:
         assert self.of(group("east", APP), group("west", SITE)) == Access(Visibility.SELECTED, (APP, SITE))
 
-    def test_it_stays_the_same_through_a_switch(self) -> None:
+    def test_scope_is_stable_through_a_switch(self) -> None:
         both, none = (APP, SITE), ()
         halfway = [(both, none), (both, both), (none, both)]
         assert len({self.of(group("east", *east), group("west", *west)) for east, west in halfway}) == 1
@@ -92,7 +92,7 @@ class TestGateState:
             (replace(group("east"), visibility=Visibility.ALL, repositories=()), GateState.OPEN),
         ],
     )
-    def test_it_is_measured_against_the_scope(self, east: RunnerGroup, state: GateState) -> None:
+    def test_gate_state_is_relative_to_the_scope(self, east: RunnerGroup, state: GateState) -> None:
         assert with_groups(east, group("west", APP, SITE)).gates["linux@east"] is state
 
     def test_a_list_beside_a_wide_group_is_partial(self) -> None:
@@ -124,13 +124,13 @@ class TestReadiness:
             ("runners", {"runner_sets": None}),
         ],
     )
-    def test_in_the_cluster(self, check: str, changes: dict[str, Any]) -> None:
+    def test_cluster_checks(self, check: str, changes: dict[str, Any]) -> None:
         seen = Daemon().walk(snapshot(START, cluster_obs("west", START, **changes)))
         assert check in {one.name for one in seen.readiness["linux@west"].failing}
         assert not seen.readiness["linux@west"].ready
 
-    @pytest.mark.parametrize("last_log_at", [None, START - 89.0], ids=["not read", "spoke lately"])
-    def test_a_listener_that_may_well_live_is_ready(self, last_log_at: float | None) -> None:
+    @pytest.mark.parametrize("last_log_at", [None, START - 89.0], ids=["not read", "logged recently"])
+    def test_recently_active_listener_is_ready(self, last_log_at: float | None) -> None:
         made = pod(self.OWN, last_log_at=last_log_at)
         seen = Daemon().walk(snapshot(START, cluster_obs("west", START, listener_pods=(made,))))
         assert seen.readiness["linux@west"].ready
@@ -144,11 +144,11 @@ class TestReadiness:
             ("policy", {"restricted_to_workflows": True, "selected_workflows": ("a.yaml@main",)}),
         ],
     )
-    def test_at_github(self, check: str, changes: dict[str, Any]) -> None:
+    def test_github_checks(self, check: str, changes: dict[str, Any]) -> None:
         seen = with_groups(group("east", APP), replace(group("west"), **changes))
         assert [one.name for one in seen.readiness["linux@west"].failing] == [check]
 
-    def test_everything_else(self) -> None:
+    def test_other_checks(self) -> None:
         fenced = Daemon(pools=states(fenced=("west",))).walk(snapshot(START))
         assert [one.name for one in fenced.readiness["linux@west"].failing] == ["fence"]
         whole = pool()
@@ -166,8 +166,8 @@ class TestReadiness:
         warm = scale_set("west", min_runners=2)
         for poll in range(10):
             at = START + poll * POLL
-            sick = (runner_set(warm, desired=2, pending=2),)
-            seen = daemon.walk(snapshot(at, cluster_obs("west", at, scale_sets=(warm,), runner_sets=sick)))
+            unhealthy = (runner_set(warm, desired=2, pending=2),)
+            seen = daemon.walk(snapshot(at, cluster_obs("west", at, scale_sets=(warm,), runner_sets=unhealthy)))
         assert [one.name for one in seen.readiness["linux@west"].failing] == ["runners"]
 
     def test_a_standby_that_fails_a_check_is_a_ticket_and_never_a_trigger(self) -> None:
@@ -178,18 +178,18 @@ class TestReadiness:
         assert "maxRunners is 0" in finding.sentence
 
     @pytest.mark.parametrize("part", ["controllers", "runner_sets"])
-    def test_what_is_not_known_is_not_ready_and_no_fault(self, part: str) -> None:
+    def test_unknown_standby_is_not_ready_and_not_failed(self, part: str) -> None:
         seen = Daemon().walk(snapshot(START, cluster_obs("west", START, **{part: None})))
         assert not seen.readiness["linux@west"].ready
         assert codes(seen) == set()
 
-    def test_a_denied_standby_is_a_fault_of_ours_only(self) -> None:
+    def test_denied_access_to_a_standby_is_the_daemons_problem(self) -> None:
         seen = Daemon().walk(snapshot(START, denied_obs("west", START)))
         assert codes(seen) == {("ClusterAccessDenied", "west")}
 
 
 class TestDrift:
-    def test_a_gate_shut_by_others_pages_if_it_was_the_last_open_one(self) -> None:
+    def test_externally_closed_gate_pages_if_it_was_the_last_open_one(self) -> None:
         finding = found(with_groups(group("east"), group("west")), "GateNotAsDesired", "linux@east")
         assert (finding.health, finding.severity, finding.impact) == (Health.FAILED, Severity.PAGE, True)
         assert finding.reaction is Reaction.ALERT
@@ -199,7 +199,7 @@ class TestDrift:
         finding = found(with_groups(group("east", APP), group("west", SITE)), "GateNotAsDesired", "linux@east")
         assert (finding.health, finding.severity) == (Health.DEGRADED, Severity.TICKET)
 
-    def test_a_shut_gate_beside_an_open_one_has_a_hint_to_keep_it(self) -> None:
+    def test_closed_gate_beside_an_open_one_has_a_hint_to_keep_it(self) -> None:
         daemon = Daemon(pools=states("east", "west"))
         finding = found(daemon.walk(snapshot(START)), "GateNotAsDesired", "linux@west")
         assert "west-runners was changed, or the configuration" in finding.sentence
@@ -210,23 +210,23 @@ class TestDrift:
         assert codes(seen) == {("BothOpen", "linux")}
         assert found(seen, "BothOpen").reaction is Reaction.ALERT
 
-    @pytest.mark.parametrize(("ended", "told"), [(START - 1.0, True), (START + 1.0, False)])
-    def test_a_reading_from_before_the_end_of_a_switch_is_not_held_against_it(self, ended: float, told: bool) -> None:
+    @pytest.mark.parametrize(("ended", "reported"), [(START - 1.0, True), (START + 1.0, False)])
+    def test_poll_from_before_a_switch_ended_is_ignored(self, ended: float, reported: bool) -> None:
         desired = {name: replace(one, switched_at=ended) for name, one in states("west", fenced=("east",)).items()}
         seen = with_groups(group("east", APP), group("west", APP), pools=desired)
-        assert codes(seen) == ({("BothOpen", "linux"), ("FencedMemberServing", "linux@east")} if told else set())
+        assert codes(seen) == ({("BothOpen", "linux"), ("FencedMemberServing", "linux@east")} if reported else set())
 
     def test_all_gates_open_is_what_active_active_wants(self) -> None:
         both = Daemon(fleet(pool(policy=Policy(serve=Serve.ALL))), states("east", "west"))
         seen = both.walk(snapshot(START, github=github_obs(START, ("east", "west"))))
         assert codes(seen) == set()
 
-    def test_an_open_gate_that_active_active_wants_shut(self) -> None:
+    def test_open_gate_that_active_active_wants_closed(self) -> None:
         daemon = Daemon(fleet(pool(policy=Policy(serve=Serve.ALL))), states("east"))
         seen = daemon.walk(snapshot(START, github=github_obs(START, ("east", "west"))))
         assert found(seen, "GateNotAsDesired", "linux@west").health is Health.DEGRADED
 
-    def test_while_a_switch_runs_nothing_is_said_of_gates(self) -> None:
+    def test_gates_are_not_reported_during_a_switch(self) -> None:
         seen = with_groups(group("east", APP), group("west", APP), pools=states("west", fenced=("east",), intent="i-2"))
         assert codes(seen) == set()
 
@@ -247,7 +247,7 @@ class TestDrift:
             ("https://ghes.example/acme", False, "GH_HOST=ghes.example gh api /orgs/acme/actions/runner-groups "),
         ],
     )
-    def test_what_to_type_names_the_right_github(self, url: str, command: str, *, enterprise: bool) -> None:
+    def test_commands_use_the_right_github_host(self, url: str, command: str, *, enterprise: bool) -> None:
         chosen = pool()
         members = tuple(
             replace(one, gate=replace(one.gate, organization="acme", enterprise=enterprise)) for one in chosen.members
@@ -285,7 +285,7 @@ class TestFenced:
         assert found(seen, "FencedMemberServing", "linux@east").severity is Severity.PAGE
 
     @pytest.mark.parametrize(
-        ("created", "told"),
+        ("created", "reported"),
         [
             pytest.param({}, False, id="unknown: jobs stay bound for up to 24h"),
             pytest.param({"east": START - 4100.0}, False, id="assigned before the fence"),
@@ -293,16 +293,16 @@ class TestFenced:
             pytest.param({"west": START - 60.0}, False, id="created after the fence, and started elsewhere"),
         ],
     )
-    def test_jobs_that_start_there_long_after_the_fence(self, created: dict[str, float], *, told: bool) -> None:
+    def test_jobs_that_start_there_long_after_the_fence(self, created: dict[str, float], *, reported: bool) -> None:
         feed = JobFeed(created={group_name(cluster).upper(): at for cluster, at in created.items()})
         daemon = Daemon(pools=states("west", fenced=("east",), fenced_at=START - 4000.0))
         for poll, busy in enumerate(((1,), (1, 2))):
             at = START + poll * POLL
             runners = {group_name("east"): counts("east", online=2, busy=busy), group_name("west"): counts("west")}
             seen = daemon.walk(snapshot(at, github=github_obs(at, ("west",), runners=runners, feed=feed)))
-        assert (("FencedMemberServing", "linux@east") in codes(seen)) is told
+        assert (("FencedMemberServing", "linux@east") in codes(seen)) is reported
 
-    def test_well_again_it_stays_and_says_how_to_fail_back(self) -> None:
+    def test_recovered_member_stays_fenced_and_shows_how_to_fail_back(self) -> None:
         daemon = Daemon(pools=states("west", fenced=("east",)))
         seen = daemon.walk(snapshot(START, github=github_obs(START, ("west",))))
         finding = found(seen, "ReturnedMember", "linux@east")
@@ -314,17 +314,17 @@ class TestFenced:
         assert alone.sentence.startswith("linux has no standby")
         assert alone.hints == ("arc-monitor switchover --back i-1",)
 
-    def test_a_drained_one_had_not_failed_and_is_resumed(self) -> None:
+    def test_drained_member_is_resumed(self) -> None:
         drained = states("west", fenced=("east",), kind=SwitchKind.DRAIN)
         seen = Daemon(pools=drained).walk(snapshot(START, github=github_obs(START, ("west",))))
         assert codes(seen) == set()
         reopened = with_groups(group("east", APP), group("west", APP), pools=drained)
         assert found(reopened, "FencedMemberServing").hints[-1].endswith("arc-monitor resume linux@east")
 
-    def test_still_sick_it_has_not_returned(self) -> None:
+    def test_unhealthy_fenced_member_has_not_recovered(self) -> None:
         daemon = Daemon(pools=states("west", fenced=("east",)))
-        sick = cluster_obs("east", START, controllers=(controller(ready=0),))
-        seen = daemon.walk(snapshot(START, sick, github=github_obs(START, ("west",))))
+        unhealthy = cluster_obs("east", START, controllers=(controller(ready=0),))
+        seen = daemon.walk(snapshot(START, unhealthy, github=github_obs(START, ("west",))))
         assert "ReturnedMember" not in {code for code, _ in codes(seen)}
         assert found(seen, "ControllerDown").reaction is Reaction.ALERT
 

@@ -1,4 +1,4 @@
-"""GitHub itself: unwell, refusing us, or out of calls. Whatever it is, clusters are not blamed for it."""
+"""GitHub is degraded, denies access or rate limits the daemon. Clusters are never blamed for it."""
 
 from collections.abc import Callable
 from typing import Any
@@ -53,7 +53,7 @@ def github_codes(seen: Assessment) -> set[str]:
         (Answer.UNKNOWN, UnknownCause.RATE_LIMITED, "GitHubBudget", Health.BLIND),
     ],
 )
-def test_what_the_api_answers_takes_effect_at_once_and_holds(
+def test_api_errors_take_effect_at_once_and_hold_failover(
     answer: Answer, cause: UnknownCause, code: str, health: Health
 ) -> None:
     daemon = Daemon()
@@ -78,7 +78,7 @@ def test_what_the_api_answers_takes_effect_at_once_and_holds(
     ],
     ids=["all runs", "no runner starts", "out of sight", "out of sight for long", "a standby is out of sight"],
 )
-def test_refused_credentials_wake_people_only_if_users_may_wait(
+def test_rejected_credentials_page_only_if_jobs_may_be_queued(
     cluster: Callable[[float], ClusterObservation], minutes: float, severity: Severity
 ) -> None:
     daemon, at = Daemon(), START
@@ -90,7 +90,7 @@ def test_refused_credentials_wake_people_only_if_users_may_wait(
     assert found(seen, "GitHubAccessDenied").severity is severity
 
 
-def test_github_must_be_well_for_as_long_as_a_fault_must_last() -> None:
+def test_github_must_stay_healthy_for_the_confirmation_time() -> None:
     daemon = Daemon()
     daemon.walk(snapshot(START, github=failing_github(START, Answer.UNREACHABLE)))
     cleared = 0.0
@@ -111,7 +111,7 @@ def test_github_must_be_well_for_as_long_as_a_fault_must_last() -> None:
         ("runners", UnknownCause.SERVER_ERROR, False),
     ],
 )
-def test_waiting_jobs_that_github_fails_to_list_are_an_alert_once_users_may_wait_unseen(
+def test_failing_queue_listing_alerts_once_queued_jobs_could_be_hidden(
     part: str, cause: UnknownCause, reported: bool
 ) -> None:
     daemon, at, reactions = Daemon(), START, {}
@@ -165,13 +165,11 @@ class TestStatusPage:
             ),
         ],
     )
-    def test_a_green_an_old_or_an_unread_page_says_nothing(self, status: StatusObservation) -> None:
+    def test_green_old_or_unread_status_page_causes_no_finding(self, status: StatusObservation) -> None:
         assert codes(Daemon().walk(snapshot(START, status=status))) == set()
 
     @pytest.mark.parametrize(("later", "holds"), [(60.0, True), (3600.0, True), (3660.0, False)])
-    def test_what_the_page_said_last_counts_for_an_hour_while_it_cannot_be_read(
-        self, later: float, holds: bool
-    ) -> None:
+    def test_last_status_counts_for_an_hour_while_the_page_is_unreachable(self, later: float, holds: bool) -> None:
         daemon = Daemon()
         daemon.walk(snapshot(START, status=page(START, ServiceStatus.MAJOR_OUTAGE, "Actions is down")))
         at = START + later
@@ -180,13 +178,13 @@ class TestStatusPage:
         if holds:
             assert "its status page last said Actions major_outage" in found(seen, "GitHubUnwell").sentence
 
-    def test_a_green_page_ends_what_it_said_before(self) -> None:
+    def test_green_status_page_clears_the_incident(self) -> None:
         daemon = Daemon()
         daemon.walk(snapshot(START, status=page(START, ServiceStatus.MAJOR_OUTAGE)))
         daemon.walk(snapshot(START + 60.0, status=page(START + 60.0)))
         assert codes(daemon.walk(snapshot(START + 120.0, status=unread(START + 120.0)))) == set()
 
-    def test_a_page_that_is_configured_speaks_for_a_github_enterprise_server_too(self) -> None:
+    def test_configured_status_page_applies_to_enterprise_server(self) -> None:
         board = snapshot(
             START, github=github_obs(START, version="3.19.1"), status=page(START, ServiceStatus.MAJOR_OUTAGE)
         )
@@ -195,31 +193,31 @@ class TestStatusPage:
 
 class TestListeners:
     @staticmethod
-    def sick(cluster: str, at: float, cause: ExitCause) -> ClusterObservation:
+    def crashing(cluster: str, at: float, cause: ExitCause) -> ClusterObservation:
         own = listener(scale_set(cluster))
         uid = f"{cluster}-{at}"
         return cluster_obs(cluster, at, listener_pods=(pod(own, uid, at - 2.0, exits=(exit_info(cause, at, uid),)),))
 
     @pytest.mark.parametrize("cause", [ExitCause.NETWORK, ExitCause.SESSION_LOST, ExitCause.CONFLICT])
-    def test_the_same_trouble_in_every_cluster_is_githubs(self, cause: ExitCause) -> None:
+    def test_same_problem_in_every_cluster_points_to_github(self, cause: ExitCause) -> None:
         daemon = Daemon()
         for poll in range(10):
             at = START + poll * POLL
-            seen = daemon.walk(snapshot(at, *(self.sick(name, at, cause) for name in ("east", "west"))))
+            seen = daemon.walk(snapshot(at, *(self.crashing(name, at, cause) for name in ("east", "west"))))
         finding = found(seen, "GitHubUnwell")
         assert "all 2 clusters" in finding.sentence
         assert {fact.path for fact in finding.evidence} == {Path.KUBERNETES}
         assert not any(verdict.finding.reaction.switches for verdict in seen.verdicts.values() if verdict.finding)
 
-    def test_one_of_many_in_each_cluster_is_their_own(self) -> None:
+    def test_one_failing_listener_per_cluster_does_not_point_to_github(self) -> None:
         names = ("linux", "gpu", "arm")
         daemon = Daemon(fleet(*map(pool, names)))
         for poll in range(10):
             at = START + poll * POLL
             board = []
             for cluster, ill in (("east", "gpu"), ("west", "arm")):
-                sick, uid = listener(scale_set(cluster, ill)), f"{cluster}-{at}"
-                looping = pod(sick, uid, at - 2.0, exits=(exit_info(ExitCause.NETWORK, at, uid),))
+                crashing, uid = listener(scale_set(cluster, ill)), f"{cluster}-{at}"
+                looping = pod(crashing, uid, at - 2.0, exits=(exit_info(ExitCause.NETWORK, at, uid),))
                 others = (pod(listener(scale_set(cluster, name))) for name in names if name != ill)
                 board.append(cluster_obs(cluster, at, *names, listener_pods=(looping, *others)))
             seen = daemon.walk(snapshot(at, *board))
@@ -227,16 +225,16 @@ class TestListeners:
         assert found(seen, "ListenerCrashLoop", "gpu@east")
 
     @pytest.mark.parametrize("cause", [ExitCause.NETWORK, ExitCause.SESSION_LOST, ExitCause.CONFLICT])
-    def test_in_one_cluster_it_is_that_clusters(self, cause: ExitCause) -> None:
+    def test_problem_in_one_cluster_does_not_point_to_github(self, cause: ExitCause) -> None:
         daemon = Daemon()
         for poll in range(10):
             at = START + poll * POLL
-            seen = daemon.walk(snapshot(at, self.sick("east", at, cause)))
+            seen = daemon.walk(snapshot(at, self.crashing("east", at, cause)))
         assert github_codes(seen) == set()
 
 
 class TestBudget:
-    def test_no_calls_left_is_said_with_the_time_of_the_reset(self) -> None:
+    def test_exhausted_rate_limit_is_reported_with_its_reset_time(self) -> None:
         github = github_obs(START, budget=RateBudget(5000, 0, START + 600.0))
         finding = found(Daemon().walk(snapshot(START, github=github)), "GitHubBudget")
         assert "0 of 5000 requests left, more in 10m" in finding.sentence

@@ -22,7 +22,7 @@ def run(*readings: tuple[Health | None, int], every: float = 15.0, track: Track 
     return track
 
 
-def test_the_first_reading_counts_and_a_failure_has_to_last() -> None:
+def test_first_poll_sets_health_but_failure_needs_confirmation() -> None:
     assert run((FINE, 1)).held is FINE
     assert run((WEAK, 1)).held is WEAK
     assert run((BLIND, 1)).held is BLIND
@@ -48,7 +48,7 @@ def test_degraded_clears_slowly() -> None:
     assert run((WEAK, 1), (FINE, 21)).held is FINE
 
 
-def test_failed_clears_slowly_and_not_by_blindness() -> None:
+def test_failed_clears_slowly_and_not_on_missing_data() -> None:
     assert run((SICK, 10), (FINE, 20)).held is SICK
     assert run((SICK, 10), (FINE, 21)).held is FINE
     assert run((SICK, 10), (BLIND, 500)).held is SICK
@@ -99,7 +99,7 @@ def test_one_observation_is_counted_once() -> None:
     assert (track.readings, track.held) == (1, FINE)
 
 
-def test_another_judgement_of_the_same_observation_begins_a_run() -> None:
+def test_changed_health_for_the_same_observation_starts_a_new_run() -> None:
     track = run((FINE, 5))
     now = track.observed_at + 5.0
     again = step(track, SICK, track.observed_at, now, LIMITS)
@@ -147,19 +147,19 @@ def test_held_since_moves_exactly_when_held_does(history: list[Health | None]) -
         track = after
 
 
-def test_spells_that_pass_by_themselves_are_remembered_for_an_hour() -> None:
+def test_short_outages_are_remembered_for_an_hour() -> None:
     track = run((FINE, 4), (SICK, 3), (FINE, 4), (SICK, 3), (FINE, 4))
     assert len(track.relapses) == 2
     assert relapses(track, track.relapses[0] + 3600.0) == track.relapses
     assert relapses(track, track.relapses[0] + 3601.0) == track.relapses[1:]
 
 
-def test_a_spell_that_lasts_is_none_of_them_and_neither_is_what_comes_while_it_is_held() -> None:
+def test_confirmed_outage_is_not_a_short_outage() -> None:
     track = run((FINE, 4), (SICK, 3), (FINE, 4), (SICK, 12))
     assert (track.held, len(track.relapses)) == (SICK, 1)
     assert len(run((FINE, 3), (SICK, 2), (FINE, 3), track=track).relapses) == 1
 
 
-def test_silence_in_a_spell_makes_no_second_one_and_their_number_is_bounded() -> None:
+def test_missing_data_does_not_split_a_short_outage_and_their_number_is_bounded() -> None:
     assert len(run((FINE, 4), (SICK, 2), (None, 1), (SICK, 2), (FINE, 2)).relapses) == 1
     assert len(run(*((FINE, 1), (SICK, 1)) * 100).relapses) == KEPT_RELAPSES

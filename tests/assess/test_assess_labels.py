@@ -55,7 +55,7 @@ def walk(*, west_busy: bool = False, west_pending: bool = False, own: int = 0) -
         ({"west_busy": True, "own": 2}, True),
         ({"west_pending": True}, False),
     ],
-    ids=["nobody takes them", "the other pool works", "some name the scale set", "the other pool's runners are stuck"],
+    ids=["no pool runs them", "the other pool works", "some name the scale set", "the other pool's runners are stuck"],
 )
 def test_a_healthy_pool_is_not_blamed_for_anothers_backlog(about: dict[str, Any], blamed: bool) -> None:
     seen = walk(**about)

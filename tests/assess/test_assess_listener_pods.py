@@ -55,7 +55,7 @@ class TestListenerPodMissing:
         assert "has no AutoscalingListener" in finding.sentence
         assert f"-n {SYSTEM} rollout restart deployment arc-gha-rs-controller" in finding.hints[-1]
 
-    def test_a_scale_set_that_is_not_registered_says_so(self) -> None:
+    def test_unregistered_scale_set_is_reported_as_such(self) -> None:
         unregistered = (scale_set("east", scale_set_id=None),)
         seen = walk(lambda _: {"scale_sets": unregistered, "listeners": (), "listener_pods": ()}, 300.0)
         finding = found(seen, "ListenerPodMissing")
@@ -64,13 +64,13 @@ class TestListenerPodMissing:
         assert "installed for acme" in finding.hints[2]
         assert "runner group east-runners" in finding.hints[2]
 
-    def test_a_pod_seen_between_ends_the_spell(self) -> None:
+    def test_running_pod_resets_the_absence(self) -> None:
         def make(at: float) -> dict[str, Any]:
             return {} if int((at - START) / POLL) % 6 == 5 else {"listener_pods": ()}
 
         assert "ListenerPodMissing" not in names(walk(make, 900.0))
 
-    def test_polls_that_always_miss_the_pod_of_a_loop_are_no_absence(self) -> None:
+    def test_crash_loop_between_polls_is_not_a_missing_pod(self) -> None:
         def make(at: float) -> dict[str, Any]:
             return {
                 "listener_pods": (),
@@ -80,7 +80,7 @@ class TestListenerPodMissing:
         seen = walk(make, 600.0)
         assert names(seen) == {"ListenerCrashLoop"}
 
-    def test_jobs_that_wait_make_it_impact_on_a_second_path(self) -> None:
+    def test_queued_jobs_add_impact_and_a_second_source(self) -> None:
         seen = walk(lambda _: {"listener_pods": ()}, 600.0, github=lambda at: {"queue": waiting(at, 4, at - START)})
         finding = found(seen, "ListenerPodMissing")
         assert finding.impact
@@ -140,14 +140,14 @@ class TestListenerNotStarting:
 
 
 class TestListenerSilent:
-    def test_a_listener_that_says_nothing_hangs(self) -> None:
+    def test_listener_without_log_output_is_unresponsive(self) -> None:
         seen = walk(lambda _: {"listener_pods": (pod(OWN, last_log_at=START - 40.0),)}, 120.0)
         finding = found(seen, "ListenerSilent", "linux@east")
         assert finding.reaction is Reaction.SWITCH_MEMBER
         assert finding.since == START - 40.0
 
     @pytest.mark.parametrize("age", [None, 0.0, 149.0])
-    def test_one_that_speaks_or_was_not_listened_to_does_not(self, age: float | None) -> None:
+    def test_listener_with_recent_or_unread_log_is_not_unresponsive(self, age: float | None) -> None:
         def make(at: float) -> dict[str, Any]:
             return {"listener_pods": (pod(OWN, last_log_at=None if age is None else at - age),)}
 
@@ -157,7 +157,7 @@ class TestListenerSilent:
         made = pod(OWN, "young", START, last_log_at=START - 5000.0)
         assert "ListenerSilent" not in names(walk(lambda _: {"listener_pods": (made,)}, 120.0))
 
-    def test_its_log_is_read_when_jobs_wait_and_none_starts(self) -> None:
+    def test_listener_log_is_read_when_jobs_are_queued_and_none_starts(self) -> None:
         daemon = Daemon()
         walk(lambda _: {}, 150.0, daemon)
         assert suspects(daemon.memory, "east") == frozenset()

@@ -1,4 +1,4 @@
-"""Listeners that restart now and then, that are out of date, or whose name is taken; jobs that nobody scales for."""
+"""Listeners that restart intermittently, are out of date or have a name conflict; jobs without requested runners."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -104,13 +104,13 @@ class TestListenerRestarts:
         ],
         ids=["a rollout", "two restarts", "a crash loop that is over", "restarts that are over"],
     )
-    def test_what_does_not_come_round_is_nothing(self, ages: tuple[float, ...]) -> None:
+    def test_few_or_old_restarts_are_not_reported(self, ages: tuple[float, ...]) -> None:
         assert "ListenerRestarts" not in names(self.restarting(*ages))
 
-    def test_a_listener_that_was_made_anew_did_not_restart(self) -> None:
+    def test_recreated_listener_does_not_count_as_restarted(self) -> None:
         assert "ListenerRestarts" not in names(self.restarting(3000.0, 2200.0, 1100.0, 300.0, made=START - 320.0))
 
-    def test_a_crash_loop_is_a_crash_loop(self) -> None:
+    def test_crash_loop_is_not_reported_as_intermittent_restarts(self) -> None:
         seen = self.restarting(3000.0, 2000.0, 1000.0, 30.0, 20.0, 10.0)
         assert "ListenerCrashLoop" in names(seen)
         assert "ListenerRestarts" not in names(seen)
@@ -139,7 +139,7 @@ class TestListenerAstray:
         assert (finding.health, finding.reaction, finding.impact) == (Health.FAILED, Reaction.SWITCH_MEMBER, True)
 
     @pytest.mark.parametrize("changes", [{"scale_set_id": 0}, {"config_url": ""}, {"runner_set": ""}])
-    def test_what_is_not_written_is_no_difference(self, changes: dict[str, Any]) -> None:
+    def test_unset_listener_fields_are_not_a_mismatch(self, changes: dict[str, Any]) -> None:
         quiet = replace(OWN, **changes)
         seen = walk(lambda _: {"listeners": (quiet,), "listener_pods": (pod(quiet),)}, 300.0)
         assert "ListenerAstray" not in names(seen)
@@ -181,7 +181,7 @@ def trouble(**changes: Any) -> RunnerTrouble:
 
 
 class TestRunners:
-    def test_no_limit_and_no_room(self) -> None:
+    def test_unlimited_runners_without_capacity_are_reported(self) -> None:
         endless = replace(SET, max_runners=None)
         seen = walk(lambda _: {"scale_sets": (endless,), "runner_troubles": (trouble(),)}, 0.0)
         finding = found(seen, "RunnersUnbounded")
@@ -199,7 +199,9 @@ class TestRunners:
             (None, (trouble(namespace="elsewhere"),)),
         ],
     )
-    def test_room_or_a_limit_is_nothing(self, limit: int | None, troubles: tuple[RunnerTrouble, ...] | None) -> None:
+    def test_capacity_or_a_limit_causes_no_finding(
+        self, limit: int | None, troubles: tuple[RunnerTrouble, ...] | None
+    ) -> None:
         made = replace(SET, max_runners=limit)
         seen = walk(lambda _: {"scale_sets": (made,), "runner_troubles": troubles}, 0.0)
         assert "RunnersUnbounded" not in names(seen)
@@ -207,10 +209,10 @@ class TestRunners:
     def test_evidence_quotes_the_errors_of_pending_runners(self) -> None:
         stuck = (runner_set(SET, desired=7, pending=7),)
         seen = walk(lambda _: {"runner_sets": stuck, "runner_troubles": (trouble(),)}, 300.0)
-        told = [item.text for item in found(seen, "RunnersPending").evidence]
-        assert "7 Pending Unschedulable: 0/3 nodes are available: 3 Insufficient nvidia.com/gpu." in told
+        reported = [item.text for item in found(seen, "RunnersPending").evidence]
+        assert "7 Pending Unschedulable: 0/3 nodes are available: 3 Insufficient nvidia.com/gpu." in reported
 
-    def test_an_outdated_scale_set_says_what_its_runners_say(self) -> None:
+    def test_outdated_scale_set_quotes_its_runners(self) -> None:
         old = trouble(phase="Outdated", reason="Outdated", message="Runner is deprecated", count=2)
         changes = {
             "scale_sets": (replace(SET, phase="Outdated"),),
@@ -218,19 +220,19 @@ class TestRunners:
             "listener_pods": (),
             "runner_troubles": (old,),
         }
-        told = [item.text for item in found(walk(lambda _: changes, 0.0), "ScaleSetOutdated").evidence]
-        assert "2 Outdated runners: Runner is deprecated" in told
+        reported = [item.text for item in found(walk(lambda _: changes, 0.0), "ScaleSetOutdated").evidence]
+        assert "2 Outdated runners: Runner is deprecated" in reported
 
 
 class TestJobsNotScaled:
-    def told(self, assigned: int | None, running: int | None) -> tuple[ListenerGauges, ...]:
+    def reported(self, assigned: int | None, running: int | None) -> tuple[ListenerGauges, ...]:
         return (ListenerGauges(OWN.name, assigned, running),)
 
     def test_jobs_without_requested_runners(self) -> None:
         full = replace(SET, max_runners=0)
 
         def make(_: float) -> dict[str, Any]:
-            return {"scale_sets": (full,), "listener_gauges": self.told(1500, 0)}
+            return {"scale_sets": (full,), "listener_gauges": self.reported(1500, 0)}
 
         assert "JobsNotScaled" not in names(walk(make, 105.0))
         finding = found(walk(make, 150.0), "JobsNotScaled")
@@ -239,8 +241,8 @@ class TestJobsNotScaled:
         finding = found(walk(make, 900.0, queued=True), "JobsNotScaled")
         assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.SWITCH_MEMBER)
 
-    def test_with_room_left_a_person_is_asked(self) -> None:
-        finding = found(walk(lambda _: {"listener_gauges": self.told(7, 0)}, 900.0, queued=True), "JobsNotScaled")
+    def test_spare_capacity_requires_approval(self) -> None:
+        finding = found(walk(lambda _: {"listener_gauges": self.reported(7, 0)}, 900.0, queued=True), "JobsNotScaled")
         assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.PROPOSE)
 
     @pytest.mark.parametrize(
@@ -248,17 +250,19 @@ class TestJobsNotScaled:
         [(3, 3, 20, 3), (None, 0, 20, 0), (9, None, 20, 0), (25, 20, 20, 20), (9, 3, 20, 9), (9, 0, 20, 9)],
         ids=["all run", "not said", "half said", "full", "asked for", "runners idle"],
     )
-    def test_what_is_as_it_should_be(self, assigned: int | None, running: int | None, limit: int, desired: int) -> None:
+    def test_normal_scaling_causes_no_finding(
+        self, assigned: int | None, running: int | None, limit: int, desired: int
+    ) -> None:
         made = replace(SET, max_runners=limit)
         sets = (runner_set(made, desired=desired, running=running or desired),)
-        changes = {"scale_sets": (made,), "runner_sets": sets, "listener_gauges": self.told(assigned, running)}
+        changes = {"scale_sets": (made,), "runner_sets": sets, "listener_gauges": self.reported(assigned, running)}
         assert "JobsNotScaled" not in names(walk(lambda _: changes, 300.0))
 
     def test_a_busy_scale_set_always_has_a_job_that_was_just_assigned(self) -> None:
         def make(at: float) -> dict[str, Any]:
             running = 3 + round((at - START) / POLL) % 2
             sets = (runner_set(SET, desired=running, running=running),)
-            return {"runner_sets": sets, "listener_gauges": self.told(running + 1, running)}
+            return {"runner_sets": sets, "listener_gauges": self.reported(running + 1, running)}
 
         assert "JobsNotScaled" not in names(walk(make, 300.0))
 
@@ -269,16 +273,16 @@ class TestJobsNotScaled:
 
         assert "JobsNotScaled" not in names(walk(make, 300.0))
 
-    def test_it_ends_with_the_jobs(self) -> None:
+    def test_finding_clears_when_the_jobs_are_gone(self) -> None:
         daemon = Daemon()
-        walk(lambda _: {"listener_gauges": self.told(5, 0)}, 300.0, daemon)
-        board = cluster_obs("east", START + 315.0, listener_gauges=self.told(0, 0))
+        walk(lambda _: {"listener_gauges": self.reported(5, 0)}, 300.0, daemon)
+        board = cluster_obs("east", START + 315.0, listener_gauges=self.reported(0, 0))
         assert "JobsNotScaled" not in names(daemon.walk(snapshot(START + 315.0, board)))
 
 
 class TestMaxRunnersZero:
     @pytest.mark.parametrize(("limit", "queued"), [(0, True), (0, False), (1, True), (None, True)])
-    def test_it_needs_both_a_limit_of_none_and_users_who_wait(self, limit: int | None, queued: bool) -> None:
+    def test_finding_needs_max_runners_zero_and_queued_jobs(self, limit: int | None, queued: bool) -> None:
         made = replace(SET, max_runners=limit)
         seen = walk(lambda _: {"scale_sets": (made,)}, 300.0, queued=queued)
         assert ("MaxRunnersZero" in names(seen)) is (limit == 0 and queued)
@@ -323,7 +327,7 @@ class TestVersions:
         assert "VersionSkew" not in names(self.seen(replace(SET, version="0.13.0")))
 
     @pytest.mark.parametrize(("version", "newer"), [("0.15.1", False), ("0.16.0", True), ("1.0.0", True), ("", False)])
-    def test_a_release_that_nobody_has_tested_is_only_information(self, version: str, newer: bool) -> None:
+    def test_untested_release_is_informational(self, version: str, newer: bool) -> None:
         seen = self.seen(SET, controllers=(version,))
         assert ("UntestedRelease" in names(seen)) is newer
         if newer:

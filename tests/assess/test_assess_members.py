@@ -64,7 +64,7 @@ class TestScaleSetRollout:
             pytest.param("Pending", "eventual", {"running": 0}, "ListenerPodMissing", id="no runner is left"),
         ],
     )
-    def test_a_listener_that_is_away_on_purpose(
+    def test_rollout_explains_a_missing_listener(
         self, phase: str, strategy: str, runners: dict[str, int], code: str
     ) -> None:
         busy = {group_name("east"): counts("east", online=3, busy=(1, 2, 3)), group_name("west"): counts("west")}
@@ -78,13 +78,13 @@ class TestScaleSetRollout:
         assert "3 runners of the former spec have ended" in finding.sentence
         assert "at most 5h 10m more" in finding.sentence
 
-    def test_users_who_wait_longer_than_they_should_are_moved(self) -> None:
+    def test_rollout_triggers_failover_when_jobs_are_overdue(self) -> None:
         seen = walk(lambda _: self.rollout(), 600.0, github=lambda at: {"queue": waiting(at, 2, 300.0)})
         finding = found(seen, "ScaleSetRollout")
         assert (finding.health, finding.reaction, finding.impact) == (Health.FAILED, Reaction.SWITCH_MEMBER, True)
         assert finding.paths == {Path.KUBERNETES, Path.GITHUB}
 
-    def test_warm_runners_never_end_and_are_let_go_by_hand(self) -> None:
+    def test_warm_runners_block_the_rollout_until_removed(self) -> None:
         finding = found(walk(lambda _: self.rollout(warm=2), 60.0), "ScaleSetRollout")
         assert finding.severity is Severity.TICKET
         assert "2 runners without a job will not end" in finding.sentence
@@ -92,14 +92,14 @@ class TestScaleSetRollout:
             'patch ephemeralrunnerset linux-abcde --type merge -p \'{"spec":{"replicas":0,"patchID":0}}\''
         )
 
-    @pytest.mark.parametrize(("lasted", "told"), [(60.0, False), (600.0, True)])
-    def test_runners_that_hang_are_let_go_by_hand_too(self, lasted: float, *, told: bool) -> None:
+    @pytest.mark.parametrize(("lasted", "expected"), [(60.0, False), (600.0, True)])
+    def test_stuck_runners_block_the_rollout_until_removed(self, lasted: float, *, expected: bool) -> None:
         """Those with a wrong image keep the rollout waiting that corrects it."""
         finding = found(walk(lambda _: self.rollout(running=0, pending=2), lasted), "ScaleSetRollout")
-        assert ("2 runners without a job will not end" in finding.sentence) is told
-        assert any(" patch ephemeralrunnerset " in hint for hint in finding.hints) is told
+        assert ("2 runners without a job will not end" in finding.sentence) is expected
+        assert any(" patch ephemeralrunnerset " in hint for hint in finding.hints) is expected
 
-    def test_a_listener_that_does_not_come_back_afterwards_is_missing_from_then_on(self) -> None:
+    def test_listener_still_absent_after_a_rollout_is_reported_missing(self) -> None:
         def board(at: float) -> dict[str, Any]:
             return self.rollout(running=3 if at < START + 3600.0 else 0)
 
@@ -125,7 +125,7 @@ def test_a_member_whose_jobs_start_is_ready_while_others_wait_for_a_runner(
 
 class TestScaleSets:
     @staticmethod
-    def dying(cause: ExitCause, *clusters: str) -> Callable[[float], dict[str, Any]]:
+    def crashing(cause: ExitCause, *clusters: str) -> Callable[[float], dict[str, Any]]:
         def make(at: float) -> dict[str, Any]:
             pods = [
                 pod(listener(scale_set(name)), f"{name}{at}", at - 2.0, exits=(exit_info(cause, at, f"{name}{at}"),))
@@ -135,28 +135,28 @@ class TestScaleSets:
 
         return make
 
-    def test_gone_at_github(self) -> None:
-        finding = found(walk(self.dying(ExitCause.NOT_FOUND), 120.0), "ScaleSetGone", "linux@east")
+    def test_scale_set_deleted_on_github(self) -> None:
+        finding = found(walk(self.crashing(ExitCause.NOT_FOUND), 120.0), "ScaleSetGone", "linux@east")
         assert (finding.reaction, finding.health) == (Reaction.SWITCH_MEMBER, Health.FAILED)
         assert any("annotate autoscalingrunnerset linux runner-scale-set-id-" in hint for hint in finding.hints)
 
-    def test_gone_at_github_on_a_standby_is_an_alert_and_not_ready(self) -> None:
-        seen = walk(self.dying(ExitCause.NOT_FOUND), 120.0, Daemon(pools=states("west")), _open_west)
+    def test_deleted_standby_scale_set_alerts_and_is_not_ready(self) -> None:
+        seen = walk(self.crashing(ExitCause.NOT_FOUND), 120.0, Daemon(pools=states("west")), _open_west)
         assert found(seen, "ScaleSetGone").reaction is Reaction.ALERT
         assert not seen.readiness["linux@east"].ready
         assert found(seen, "StandbyNotReady", "linux@east").severity is Severity.INFO
         assert found(seen, "StandbyNotReady", "linux").severity is Severity.TICKET
 
-    def test_gone_everywhere_is_access_not_inactivity(self) -> None:
-        seen = walk(self.dying(ExitCause.NOT_FOUND, "east", "west"), 300.0, both=True)
+    def test_scale_sets_missing_everywhere_point_to_lost_access(self) -> None:
+        seen = walk(self.crashing(ExitCause.NOT_FOUND, "east", "west"), 300.0, both=True)
         assert found(seen, "SameFaultEverywhere").reaction is Reaction.HOLD
 
     def test_credentials_in_one_cluster(self) -> None:
-        finding = found(walk(self.dying(ExitCause.CREDENTIALS), 120.0), "CredentialsRejected", "linux@east")
+        finding = found(walk(self.crashing(ExitCause.CREDENTIALS), 120.0), "CredentialsRejected", "linux@east")
         assert finding.reaction is Reaction.SWITCH_MEMBER
 
     @pytest.mark.parametrize(
-        ("cause", "told", "hint"),
+        ("cause", "expected", "hint"),
         [
             (ExitCause.CREDENTIALS, "the secret in cluster east is outdated", "in that secret"),
             (
@@ -176,9 +176,9 @@ class TestScaleSets:
             ),
         ],
     )
-    def test_a_refused_login_is_reported_with_its_reason(self, cause: ExitCause, told: str, hint: str) -> None:
-        finding = found(walk(self.dying(cause), 120.0), "CredentialsRejected", "linux@east")
-        assert told in finding.sentence
+    def test_a_refused_login_is_reported_with_its_reason(self, cause: ExitCause, expected: str, hint: str) -> None:
+        finding = found(walk(self.crashing(cause), 120.0), "CredentialsRejected", "linux@east")
+        assert expected in finding.sentence
         assert any(hint in one for one in finding.hints)
 
     @pytest.mark.parametrize(
@@ -189,10 +189,10 @@ class TestScaleSets:
             ("https://github.com/enterprises/acme", "manage_runners:enterprise"),
         ],
     )
-    def test_the_missing_right_is_that_of_the_scale_sets_address(self, url: str, right: str) -> None:
+    def test_permission_hint_matches_the_scale_sets_scope(self, url: str, right: str) -> None:
         own = {"scale_sets": (scale_set("east", config_url=url),)}
-        dying = self.dying(ExitCause.NO_PERMISSION)
-        hints = found(walk(lambda at: dying(at) | own, 120.0), "CredentialsRejected").hints
+        crashing = self.crashing(ExitCause.NO_PERMISSION)
+        hints = found(walk(lambda at: crashing(at) | own, 120.0), "CredentialsRejected").hints
         rights = [hint for hint in hints if hint.startswith("To manage runners of")]
         assert len(rights) == 1
         assert right in rights[0]
@@ -210,27 +210,27 @@ class TestScaleSets:
     def test_a_login_refused_everywhere_is_reported_with_its_reason(
         self, causes: tuple[ExitCause, ExitCause], why: str, restarts: int
     ) -> None:
-        def dying(at: float) -> dict[str, Any]:
-            one, other = (self.dying(cause, name)(at) for name, cause in zip(("east", "west"), causes, strict=True))
+        def crashing(at: float) -> dict[str, Any]:
+            one, other = (self.crashing(cause, name)(at) for name, cause in zip(("east", "west"), causes, strict=True))
             return {"listener_pods": one["listener_pods"] + other["listener_pods"]}
 
-        finding = found(walk(dying, 300.0, both=True), "CredentialsRejectedEverywhere")
+        finding = found(walk(crashing, 300.0, both=True), "CredentialsRejectedEverywhere")
         assert why in finding.sentence
         assert sum("delete autoscalinglistener" in hint for hint in finding.hints) == restarts
 
     def test_credentials_in_all_clusters(self) -> None:
-        seen = walk(self.dying(ExitCause.CREDENTIALS, "east", "west"), 300.0, both=True)
+        seen = walk(self.crashing(ExitCause.CREDENTIALS, "east", "west"), 300.0, both=True)
         assert found(seen, "CredentialsRejectedEverywhere").reaction is Reaction.HOLD
         verdict = seen.member("linux@east")
         assert verdict.finding is not None
         assert verdict.finding.code == "CredentialsRejectedEverywhere"
         assert "CredentialsRejected" in verdict.outranked
 
-    def test_missing_from_the_start_is_a_question_of_configuration(self) -> None:
+    def test_scale_set_missing_from_the_start_is_a_misconfiguration(self) -> None:
         empty = {"scale_sets": (), "listeners": (), "listener_pods": (), "runner_sets": ()}
         assert found(walk(lambda _: empty, 60.0), "ScaleSetMissing", "linux@east").reaction is Reaction.ALERT
 
-    def test_one_that_was_there_and_is_gone_asks_for_a_switch(self) -> None:
+    def test_deleted_scale_set_triggers_failover(self) -> None:
         daemon = Daemon()
         walk(lambda _: {}, 60.0, daemon)
         empty = {"scale_sets": (), "listeners": (), "listener_pods": (), "runner_sets": ()}
@@ -238,7 +238,7 @@ class TestScaleSets:
         assert found(seen, "ScaleSetMissing").reaction is Reaction.SWITCH_MEMBER
         assert seen.member("linux@east").health is Health.FAILED
 
-    def test_one_in_another_group_is_named(self) -> None:
+    def test_scale_set_in_another_group_is_reported_with_that_group(self) -> None:
         moved = (scale_set("east", registered_group="parking"),)
         assert "parking" in found(walk(lambda _: {"scale_sets": moved}, 60.0), "ScaleSetMissing").sentence
 
@@ -251,27 +251,27 @@ class TestScaleSets:
 
 
 class TestListenerCrashLoop:
-    def test_with_users_waiting_it_asks_for_a_switch(self) -> None:
-        dying = TestScaleSets.dying(ExitCause.NETWORK)
-        seen = walk(dying, 600.0, github=lambda at: {"queue": waiting(at, 2, at - START)})
+    def test_crash_loop_triggers_failover_when_jobs_are_queued(self) -> None:
+        crashing = TestScaleSets.crashing(ExitCause.NETWORK)
+        seen = walk(crashing, 600.0, github=lambda at: {"queue": waiting(at, 2, at - START)})
         finding = found(seen, "ListenerCrashLoop")
         assert (finding.reaction, finding.health, finding.impact) == (Reaction.SWITCH_MEMBER, Health.FAILED, True)
 
-    @pytest.mark.parametrize(("age", "told"), [(99.0, True), (100.0, False)])
-    def test_it_is_over_once_a_pod_outlives_what_a_loop_can(self, age: float, *, told: bool) -> None:
+    @pytest.mark.parametrize(("age", "expected"), [(99.0, True), (100.0, False)])
+    def test_crash_loop_clears_once_the_pod_stays_up(self, age: float, *, expected: bool) -> None:
         # Three starts in 300 s: a loop that slow starts every 100 s at the latest.
         events = tuple(started(OWN, f"u{number}", START - age - number * 5.0) for number in range(1, 9))
         board = cluster_obs("east", START, listener_pods=(pod(OWN, "good", START - age),), listener_starts=events)
-        assert (names(Daemon().walk(snapshot(START, board))) == {"ListenerCrashLoop"}) is told
+        assert (names(Daemon().walk(snapshot(START, board))) == {"ListenerCrashLoop"}) is expected
 
-    def test_words_that_name_no_known_cause_are_quoted(self) -> None:
+    def test_unrecognized_last_log_line_is_quoted(self) -> None:
         line = "panic: {nothing} to see"
         exits = tuple(exit_info(ExitCause.OTHER, START - n * 5.0, f"u{n}", line) for n in range(1, 5))
         board = cluster_obs("east", START, listener_pods=(pod(OWN, "new", START - 1.0, exits=exits),))
         finding = found(Daemon().walk(snapshot(START, board)), "ListenerCrashLoop")
         assert f'its last log line was "{line}"' in finding.sentence
 
-    def test_words_are_not_lost_when_a_later_exit_has_none(self) -> None:
+    def test_log_line_is_kept_when_a_later_exit_has_none(self) -> None:
         ends = [replace(exit_info(ExitCause.OTHER, START - n * 5.0, f"u{n}"), line="") for n in range(1, 5)]
         exits = [*ends[:2], replace(ends[2], line="new words"), ends[3]]
         daemon = Daemon()
@@ -281,7 +281,7 @@ class TestListenerCrashLoop:
             exits = [replace(ends[0], at=at + 10.0, pod_uid="later")]
             assert "new words" in finding.sentence
 
-    def test_an_operators_restart_does_not_cover_the_cause(self) -> None:
+    def test_manual_restart_does_not_hide_the_cause(self) -> None:
         exits = (
             exit_info(ExitCause.NETWORK, START - 9.0, "a", "no such host"),
             exit_info(ExitCause.SHUTDOWN, START - 2.0, "b"),
@@ -292,7 +292,7 @@ class TestListenerCrashLoop:
         assert "can't reach GitHub" in found(Daemon().walk(snapshot(START, board)), "ListenerCrashLoop").sentence
 
     @pytest.mark.parametrize(
-        ("cause", "told", "hint"),
+        ("cause", "expected", "hint"),
         [
             (ExitCause.API_PROXY, "go to a proxy", "add 10.96.0.1 to proxy.noProxy"),
             (ExitCause.GITHUB_PROXY, "the proxy between cluster east and GitHub", "credentialSecretRef"),
@@ -306,25 +306,25 @@ class TestListenerCrashLoop:
             (ExitCause.OTHER, "its last log line was", "logs"),
         ],
     )
-    def test_each_cause_has_its_own_advice(self, cause: ExitCause, told: str, hint: str) -> None:
+    def test_each_cause_has_its_own_advice(self, cause: ExitCause, expected: str, hint: str) -> None:
         line = 'could not patch: Patch "https://10.96.0.1:443/apis/x": Forbidden'
         exits = tuple(exit_info(cause, START - n * 5.0, f"u{n}", line) for n in range(1, 5))
         board = cluster_obs("east", START, listener_pods=(pod(OWN, "new", START - 1.0, exits=exits),))
         finding = found(Daemon().walk(snapshot(START, board)), "ListenerCrashLoop")
-        assert told in finding.sentence
+        assert expected in finding.sentence
         assert any(hint in one for one in finding.hints)
         gitops = any("GitOps" in one for one in finding.hints)
         assert gitops is (cause in {ExitCause.SHUTDOWN, ExitCause.OTHER})
 
-    def test_a_rate_limit_never_does(self) -> None:
-        dying = TestScaleSets.dying(ExitCause.RATE_LIMIT)
-        seen = walk(dying, 600.0, github=lambda at: {"queue": waiting(at, 2, at - START)})
+    def test_rate_limit_never_triggers_failover(self) -> None:
+        crashing = TestScaleSets.crashing(ExitCause.RATE_LIMIT)
+        seen = walk(crashing, 600.0, github=lambda at: {"queue": waiting(at, 2, at - START)})
         assert found(seen, "ListenerCrashLoop").reaction is Reaction.HOLD
 
 
 class TestUnevenLoad:
-    @pytest.mark.parametrize(("east", "west", "told"), [(60, 1, True), (30, 30, False), (6, 0, False)])
-    def test_uneven_load_is_explained_and_no_fault(self, east: int, west: int, *, told: bool) -> None:
+    @pytest.mark.parametrize(("east", "west", "expected"), [(60, 1, True), (30, 30, False), (6, 0, False)])
+    def test_uneven_load_is_informational(self, east: int, west: int, *, expected: bool) -> None:
         daemon = Daemon(fleet(pool(policy=Policy(serve=Serve.ALL))), states("east", "west"))
         at = START
         board = snapshot(
@@ -336,7 +336,7 @@ class TestUnevenLoad:
             github=github_obs(at, ("east", "west")),
         )
         seen = daemon.walk(board)
-        assert names(seen) == ({"UnevenLoad"} if told else set())
+        assert names(seen) == ({"UnevenLoad"} if expected else set())
         assert all(verdict.health is Health.HEALTHY for verdict in seen.verdicts.values())
 
 
@@ -366,7 +366,7 @@ class TestLastJob:
 
         assert walk(make, 300.0).last_job_at == {"linux@east": START + 70.0, "linux@west": None}
 
-    def test_runners_that_were_asked_and_have_no_job_outweigh_their_number(self) -> None:
+    def test_inspected_runners_without_jobs_override_the_running_count(self) -> None:
         def make(at: float) -> dict[str, Any]:
             own, running = scale_set("east"), 0 if at < START + 60.0 else 3
             return {
@@ -389,7 +389,7 @@ class TestLastJob:
 
         assert walk(lambda _: {}, 300.0, github=github).last_job_at["linux@east"] == START + 90.0
 
-    def test_runners_that_were_busy_at_the_first_look_prove_nothing(self) -> None:
+    def test_runners_busy_on_the_first_poll_are_not_job_starts(self) -> None:
         east = counts("east", online=1, busy=(7,))
         seen = walk(lambda _: {}, 300.0, github=lambda _: {"runners": {group_name("east"): east}})
         assert seen.last_job_at["linux@east"] is None

@@ -70,8 +70,8 @@ def cluster_with(fault: str, cluster: str, at: float) -> ClusterObservation | No
     }
     if fault in causes:
         uid = f"{cluster}-{at}"
-        dying = pod(own, uid, at - 2.0, exits=(exit_info(causes[fault], at, uid),))
-        return cluster_obs(cluster, at, listener_pods=(dying,), listener_starts=(started(own, f"{uid}b", at - 6.0),))
+        crashing = pod(own, uid, at - 2.0, exits=(exit_info(causes[fault], at, uid),))
+        return cluster_obs(cluster, at, listener_pods=(crashing,), listener_starts=(started(own, f"{uid}b", at - 6.0),))
     changes: dict[str, dict[str, Any]] = {
         "fine": {},
         "pending": {"runner_sets": (runner_set(scale_set(cluster), desired=5, pending=5),)},
@@ -166,7 +166,7 @@ def test_every_assessment_is_whole_and_explained(story: list[tuple[dict[str, str
         max_size=6,
     )
 )
-def test_blindness_alone_never_becomes_a_failure(story: list[tuple[str, int]]) -> None:
+def test_missing_data_alone_never_becomes_a_failure(story: list[tuple[str, int]]) -> None:
     daemon = Daemon(fleet(pool(clusters=CLUSTERS), clusters=CLUSTERS), states())
     at = START
     for fault, polls in story:
@@ -180,7 +180,7 @@ def test_blindness_alone_never_becomes_a_failure(story: list[tuple[str, int]]) -
 
 @settings(max_examples=10, deadline=None)
 @given(some.lists(some.tuples(some.sampled_from(FAULTS), some.integers(1, 40)), max_size=5))
-def test_what_befalls_all_clusters_alike_never_asks_for_a_switch_first(story: list[tuple[str, int]]) -> None:
+def test_problem_in_all_clusters_never_triggers_failover_first(story: list[tuple[str, int]]) -> None:
     daemon = Daemon(fleet(pool(clusters=CLUSTERS), clusters=CLUSTERS), states(*CLUSTERS))
     at = START
     for fault, polls in story:
@@ -230,7 +230,7 @@ def test_members_that_leave_the_configuration_leave_the_memory() -> None:
     assert "gpu" not in repr(daemon.memory.members) + repr(daemon.memory.tracks)
 
 
-def test_arguments_are_left_as_they_were() -> None:
+def test_arguments_are_not_modified() -> None:
     memory, given_board = Memory(), snapshot(START)
     before = repr((memory, given_board))
     assess(memory, given_board, fleet(), states(), START)

@@ -58,7 +58,7 @@ def test_the_end_is_reported_four_weeks_before(days: int, *, warned: bool) -> No
     assert ("RunnerVersionEnding", "linux@west") not in codes(seen)
 
 
-def test_it_names_cluster_image_version_day_and_what_to_do() -> None:
+def test_finding_names_cluster_image_version_date_and_fix() -> None:
     finding = found(judge(PINNED, LATEST, ends(START + 10 * DAY)), "RunnerVersionEnding")
     for word in ("linux@east", PINNED, "version 2.400.0", "2027-01-25", "in 10d"):
         assert word in finding.sentence
@@ -95,14 +95,14 @@ def test_an_unknown_version_is_no_check_and_no_warning() -> None:
         pytest.param(PINNED, PINNED, ends(START - DAY), False, id="GitHub has ended it"),
     ],
 )
-def test_the_image_that_was_refused_elsewhere(
+def test_image_rejected_in_another_cluster_makes_the_standby_unready(
     east: str, west: str, github: GitHubObservation | None, *, ready: bool
 ) -> None:
     found_check = check(judge(east, west, github, phase="Outdated"))
     assert (found_check is None or found_check.passed is True) is ready
 
 
-def test_without_an_answer_the_dates_of_the_releases_decide_but_not_on_an_enterprise_server() -> None:
+def test_end_date_is_estimated_from_releases_except_on_enterprise_server() -> None:
     old = f"{GITHUBS}:2.330.0"
     unanswered = github_obs(START, runner_version_ends={"2.330.0": None})
     assert "since about 2026-03-13" in found(judge(old, LATEST, unanswered), "RunnerVersionEnding").sentence
@@ -139,7 +139,7 @@ def test_an_enterprise_server_needs_a_version_of_its_own(server: str, image: str
 
 
 class TestStandbyUntested:
-    """An idle standby whose image tells no version."""
+    """An idle standby whose image tag has no version."""
 
     @staticmethod
     def walk(minutes: int, *, started: float | None = START, drilled: float | None = None, **policy: Any) -> Assessment:
@@ -157,7 +157,7 @@ class TestStandbyUntested:
         assert seen is not None
         return seen
 
-    def test_it_is_reported_with_its_image_and_how_to_test_it(self) -> None:
+    def test_untested_standby_is_reported_with_its_image_and_a_test_command(self) -> None:
         assert "StandbyUntested" not in {code for code, _ in codes(self.walk(34))}
         finding = found(self.walk(36), "StandbyUntested", "linux@west")
         assert OWN in finding.sentence
@@ -175,14 +175,14 @@ class TestStandbyUntested:
         ],
         ids=str,
     )
-    def test_it_is_not_where_nobody_relies_on_it_or_it_was_tested(self, of: dict[str, Any]) -> None:
+    def test_unused_or_tested_standby_is_not_reported(self, of: dict[str, Any]) -> None:
         assert "StandbyUntested" not in {code for code, _ in codes(self.walk(36, **of))}
 
-    def test_a_test_proves_nothing_for_ever(self) -> None:
+    def test_standby_test_expires(self) -> None:
         assert "for 31d" in found(self.walk(36, drilled=START - 31 * DAY), "StandbyUntested").sentence
 
 
-def test_runners_that_github_lists_tell_the_version_of_latest_for_the_idle_standby_too() -> None:
+def test_version_of_latest_tag_comes_from_githubs_runner_list() -> None:
     listed = no_runners() | {group_name("east"): replace(counts("east", online=1), versions={"linux-abcde": "2.400.0"})}
     boards = [cluster_obs(name, START, scale_sets=(scale_set(name, runner_image=LATEST),)) for name in ("east", "west")]
     daemon = Daemon()

@@ -56,16 +56,16 @@ class TestRunnersIdle:
 
         return names(walk(make, hours * 3600.0, github=github))
 
-    def test_an_hour_is_enough(self) -> None:
+    def test_idle_runners_are_reported_after_an_hour(self) -> None:
         assert "RunnersIdle" not in self.walk(0.9)
         assert "RunnersIdle" in self.walk(1.1)
 
     @pytest.mark.parametrize("of", [{"idle": 3, "wanted": 0, "least": 3}, {"pause": 50}, {"jobs": 2}], ids=str)
-    def test_not_those_that_are_kept_were_needed_or_are_waited_for(self, of: dict[str, int]) -> None:
+    def test_warm_needed_or_awaited_runners_are_not_idle(self, of: dict[str, int]) -> None:
         assert "RunnersIdle" not in self.walk(1.1, **of)
 
     @pytest.mark.parametrize("deleting", [True, False])
-    def test_not_those_that_arc_starts_for_the_jobs_of_a_former_template(self, *, deleting: bool) -> None:
+    def test_runners_for_jobs_of_a_former_template_are_not_idle(self, *, deleting: bool) -> None:
         """As seen with ARC 0.14.2: the new listener asks for a runner for each job, old ones included."""
         one = scale_set("east")
         former = runner_set(one, desired=2, running=2, deleting=deleting)
@@ -75,7 +75,7 @@ class TestRunnersIdle:
         assert ("RunnersIdle" in names(seen)) is not deleting
 
     @pytest.mark.parametrize("whose", ["", "linux", "gpu"])
-    def test_in_a_shared_group_the_service_says_whose_they_are(self, whose: str) -> None:
+    def test_service_attributes_idle_runners_in_a_shared_group(self, whose: str) -> None:
         """One pool has ten idle runners, the other two busy ones."""
         pools = ("linux", "gpu")
         both = [replace(pool(name), members=(Member(name, "east", name, gate("east")),)) for name in pools]
@@ -87,15 +87,15 @@ class TestRunnersIdle:
             for name, (registered, busy) in many.items()
             if (counted := ServiceStatistics(registered=registered, busy=busy))
         ]
-        told: set[str] = set()
+        reported: set[str] = set()
         for at in (START + POLL * number for number in range(250)):
             runners = {group_name("east"): counts("east", online=12, busy=(1, 2)), group_name("west"): counts("west")}
             github = github_obs(at, runners=runners, scale_sets=tuple(readings) if whose else None)
             running = tuple(runner_set(one, desired=many[one.name][0], running=many[one.name][0]) for one in sets)
             board = cluster_obs("east", at, scale_sets=tuple(sets), runner_sets=running)
             seen = daemon.walk(snapshot(at, board, github=github))
-            told |= {one.subject.name for one in seen.findings if one.code == "RunnersIdle"}
-        assert told == ({f"{whose}@east"} if whose else set())
+            reported |= {one.subject.name for one in seen.findings if one.code == "RunnersIdle"}
+        assert reported == ({f"{whose}@east"} if whose else set())
 
 
 class TestRunnersPending:
@@ -104,19 +104,19 @@ class TestRunnersPending:
         return lambda _: {"runner_sets": (runner_set(scale_set("east"), **changes),)}
 
     @pytest.mark.parametrize(
-        "sick", [{"desired": 6, "pending": 6}, {"desired": 6, "failed": 6, "current": 6}, {"desired": 6, "running": 3}]
+        "stuck", [{"desired": 6, "pending": 6}, {"desired": 6, "failed": 6, "current": 6}, {"desired": 6, "running": 3}]
     )
-    def test_pending_runners_ask_for_a_switch(self, sick: dict[str, int]) -> None:
-        finding = found(walk(self.sets(**sick), 120.0), "RunnersPending", "linux@east")
+    def test_pending_runners_ask_for_a_switch(self, stuck: dict[str, int]) -> None:
+        finding = found(walk(self.sets(**stuck), 120.0), "RunnersPending", "linux@east")
         assert (finding.reaction, finding.health, finding.impact) == (Reaction.SWITCH_MEMBER, Health.FAILED, True)
-        assert f"with {6 - sick.get('running', 0)} jobs queued" in finding.sentence
-        assert "RunnersPending" not in names(walk(self.sets(**sick), 105.0))
+        assert f"with {6 - stuck.get('running', 0)} jobs queued" in finding.sentence
+        assert "RunnersPending" not in names(walk(self.sets(**stuck), 105.0))
 
-    def test_github_agrees_on_a_path_of_its_own(self) -> None:
-        sick = self.sets(desired=2, pending=2)
-        quiet = found(walk(sick, 300.0), "RunnersPending")
-        aged = found(walk(sick, 900.0, github=lambda at: {"queue": waiting(at, 2, at - START)}), "RunnersPending")
-        unread = found(walk(sick, 300.0, github=lambda _: {"runners": None}), "RunnersPending")
+    def test_github_confirms_pending_runners(self) -> None:
+        stuck = self.sets(desired=2, pending=2)
+        quiet = found(walk(stuck, 300.0), "RunnersPending")
+        aged = found(walk(stuck, 900.0, github=lambda at: {"queue": waiting(at, 2, at - START)}), "RunnersPending")
+        unread = found(walk(stuck, 300.0, github=lambda _: {"runners": None}), "RunnersPending")
         assert quiet.paths == aged.paths == {Path.KUBERNETES, Path.GITHUB}
         assert any("2 jobs are queued for linux" in fact.text for fact in aged.evidence)
         assert unread.paths == {Path.KUBERNETES}
@@ -129,7 +129,7 @@ class TestRunnersPending:
         online = {"runners": {group_name("east"): counts("east", online=2), group_name("west"): counts("west")}}
         assert names(walk(make, 600.0, github=lambda _: online)) == set()
 
-    def test_jobs_that_github_sees_start_end_the_spell(self) -> None:
+    def test_job_starts_on_github_clear_the_finding(self) -> None:
         def github(at: float) -> dict[str, Any]:
             number = int((at - START) / 60.0)
             return {
@@ -157,7 +157,7 @@ class TestRunnersPending:
         ],
         ids=["shared group", "GitHub unread", "GitHub late"],
     )
-    def test_the_runners_say_whether_a_full_cluster_works(
+    def test_runner_details_show_whether_a_full_cluster_works(
         self, pools: tuple[str, ...], github: dict[str, Any], *, starting: bool
     ) -> None:
         """One job begins where another has ended, so that no number changes; the group's may be the other pool's."""
@@ -178,7 +178,7 @@ class TestRunnersPending:
     @pytest.mark.parametrize(
         ("busy", "reaction"), [(0, Reaction.SWITCH_MEMBER), (1, Reaction.ALERT)], ids=["none has a job", "one has"]
     )
-    def test_the_runners_say_whether_they_have_jobs_where_their_group_runs_those_of_another_cluster(
+    def test_runner_details_show_jobs_in_a_group_shared_with_another_cluster(
         self, busy: int, reaction: Reaction
     ) -> None:
         builds = pool("builds", ("west",))
@@ -254,7 +254,7 @@ class TestRunnersPending:
     def test_nothing_wanted_is_idle(self) -> None:
         assert names(walk(self.sets(failed=3, current=3), 600.0)) == set()
 
-    def test_runners_that_arc_does_not_even_create_are_no_pods_fault(self) -> None:
+    def test_runners_without_pods_are_not_blamed_on_pods(self) -> None:
         finding = found(walk(self.sets(desired=4), 600.0), "RunnersPending")
         assert finding.health is Health.FAILED
         assert "ARC has created none" in finding.sentence
@@ -262,7 +262,7 @@ class TestRunnersPending:
         assert any("logs deployment/" in hint for hint in finding.hints), "the controller creates them"
 
     def test_last_demand_of_a_dead_listener_is_not_reported_as_pending_runners(self) -> None:
-        """Nothing lowers the number of wanted runners after it; its death has a finding of its own."""
+        """Nothing lowers the number of wanted runners after it; its exit has a finding of its own."""
         own = scale_set("east")
 
         def make(at: float) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Listeners that crash or get no session: found by churn, told apart by cause, and no reason to fail the peer."""
+"""Listeners that crash or get no session: detection by restarts, and classification by cause."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -60,14 +60,14 @@ class TestRecognition:
         assert "each time as a new pod" in finding.evidence[0].text
 
     @pytest.mark.parametrize(("read_at", "words"), [(None, "could not be read yet"), (START, "does not show it")])
-    def test_a_cause_that_is_not_known_is_no_promise(self, read_at: float | None, words: str) -> None:
+    def test_unknown_exit_cause_is_not_assumed(self, read_at: float | None, words: str) -> None:
         own = listener(scale_set("east"))
         events = tuple(started(own, f"u{number}", START - number * LOOP) for number in range(40))
         one = pod(own, "u0", START - LOOP, last_log_at=read_at)
         seen = Daemon().walk(snapshot(START, cluster_obs("east", START, listener_pods=(one,), listener_starts=events)))
         assert words in found(seen, "ListenerCrashLoop").sentence
 
-    def test_events_of_an_hour_ago_are_history(self) -> None:
+    def test_hour_old_events_are_ignored(self) -> None:
         own = listener(scale_set("east"))
         events = tuple(started(own, f"u{number}", START - 1800.0 - number * LOOP) for number in range(40))
         assert codes(Daemon().walk(snapshot(START, cluster_obs("east", START, listener_starts=events)))) == set()
@@ -83,23 +83,23 @@ class TestRecognition:
         assert "restart count 4" in found(seen, "ListenerCrashLoop", "linux@east").evidence[0].text
 
     @pytest.mark.parametrize(
-        ("restarts", "age", "told"),
+        ("restarts", "age", "reported"),
         [
             pytest.param(40, 3000.0, True, id="a loop since it was made"),
             pytest.param(5, 18_000.0, False, id="now and then"),
-            pytest.param(1, 250.0, False, id="one, lately"),
+            pytest.param(1, 250.0, False, id="one, recent"),
         ],
     )
     def test_a_daemon_that_just_started_knows_of_restarts_in_place(
-        self, restarts: int, age: float, *, told: bool
+        self, restarts: int, age: float, *, reported: bool
     ) -> None:
         own = listener(scale_set("east"))
         events = (started(own, "same", START - age), started(own, "same", START - 20.0))
         one = pod(own, "same", START - age, restart_count=restarts, running_since=START - 20.0)
         seen = Daemon().walk(snapshot(START, cluster_obs("east", START, listener_pods=(one,), listener_starts=events)))
-        assert codes(seen) == ({("ListenerCrashLoop", "linux@east")} if told else set())
+        assert codes(seen) == ({("ListenerCrashLoop", "linux@east")} if reported else set())
 
-    def test_crash_loop_back_off_is_a_conflict_at_first_sight(self) -> None:
+    def test_crash_loop_back_off_is_a_conflict_on_the_first_poll(self) -> None:
         own = listener(scale_set("east"))
         one = pod(
             own,
@@ -129,7 +129,7 @@ class TestRecognition:
         board = cluster_obs("east", START, listener_pods=(pod(own, "b", START - 20.0),), listener_starts=events)
         assert codes(Daemon().walk(snapshot(START, board))) == set()
 
-    def test_deaths_of_earlier_pods_that_a_watch_saw_count_as_starts(self) -> None:
+    def test_exits_of_earlier_pods_count_as_starts(self) -> None:
         exits = tuple(exit_info(ExitCause.SESSION_LOST, START - number * 3.0, f"u{number}") for number in range(1, 3))
         seen = Daemon().walk(
             snapshot(START, cluster_obs("east", START, listener_pods=(loop_pod("east", START, *exits),)))
@@ -138,7 +138,7 @@ class TestRecognition:
 
 
 class TestLonelyConflicts:
-    def test_within_the_grace_we_hold_and_say_what_was_killed(self) -> None:
+    def test_conflict_within_grace_holds_and_names_the_killed_listener(self) -> None:
         def boards(at: float) -> list[ClusterObservation]:
             exits = (
                 exit_info(ExitCause.OUT_OF_MEMORY, START - 20.0, "killed"),
@@ -153,7 +153,7 @@ class TestLonelyConflicts:
         assert "or a cluster that is not watched has the same scale set" in finding.sentence
         assert seen.member("linux@west").health is Health.HEALTHY
 
-    def test_an_exit_that_begins_the_wait_anew_does_not_keep_users_waiting(self) -> None:
+    def test_new_exit_does_not_extend_the_hold_while_jobs_are_overdue(self) -> None:
         def boards(at: float) -> dict[str, Any]:
             exits = (exit_info(ExitCause.OUT_OF_MEMORY, START + 200.0), exit_info(ExitCause.CONFLICT, at, f"p-{at}"))
             return {"listener_pods": (loop_pod("east", at, *exits),)}
@@ -166,7 +166,7 @@ class TestLonelyConflicts:
         finding = found(walk(boards, 120.0, daemon, github, START + 240.0 + POLL), "StaleSession", "linux@east")
         assert (finding.reaction, finding.impact) == (Reaction.SWITCH_MEMBER, True)
 
-    def test_past_the_grace_it_is_stuck_and_asks_for_a_switch(self) -> None:
+    def test_conflict_past_grace_triggers_failover(self) -> None:
         seen = polls(Daemon(), lambda at: [looping("east", at)], 600.0)
         finding = found(seen, "SessionStuck", "linux@east")
         assert (finding.reaction, finding.health) == (Reaction.SWITCH_MEMBER, Health.FAILED)
@@ -192,7 +192,7 @@ class TestLonelyConflicts:
         assert (finding.health, finding.reaction) == (health, reaction)
         assert ("GitHub may be at fault" in finding.evidence[-1].text) is (health is Health.DEGRADED)
 
-    def test_it_is_over_once_the_listener_outlives_a_loop(self) -> None:
+    def test_conflict_clears_once_the_listener_stays_up(self) -> None:
         daemon = Daemon()
         polls(daemon, lambda at: [looping("east", at)], 120.0)
         own = listener(scale_set("east"))
@@ -276,9 +276,7 @@ class TestLonelyConflicts:
             pytest.param((0, 4, 8, 1200, 1204), "StaleSession", "8s", id="a loop of long ago was another one"),
         ],
     )
-    def test_a_first_look_knows_from_events_how_long_it_has_lasted(
-        self, starts: Sequence[int], code: str, lasted: str
-    ) -> None:
+    def test_first_poll_dates_the_conflict_from_events(self, starts: Sequence[int], code: str, lasted: str) -> None:
         own = listener(scale_set("east"))
         events = tuple(started(own, f"u{ago}", START - ago) for ago in starts)
         seen = Daemon().walk(snapshot(START, looping("east", START, listener_starts=events)))
@@ -287,7 +285,7 @@ class TestLonelyConflicts:
 
 class TestEverywhere:
     @pytest.mark.parametrize(("ready", "common"), [(1, True), (0, False)], ids=["both alike", "one has a named fault"])
-    def test_what_a_named_fault_looks_like_is_no_common_fault(self, ready: int, common: bool) -> None:
+    def test_symptoms_of_a_known_cause_are_not_a_common_problem(self, ready: int, common: bool) -> None:
         def boards(at: float) -> list[ClusterObservation]:
             stuck = {name: (runner_set(scale_set(name), desired=6, pending=6),) for name in ("east", "west")}
             return [
@@ -295,9 +293,9 @@ class TestEverywhere:
                 cluster_obs("west", at, runner_sets=stuck["west"]),
             ]
 
-        told = {finding.code for finding in polls(Daemon(), boards, 600.0).findings}
-        assert "RunnersPending" in told
-        assert ("ControllerDown" in told, "SameFaultEverywhere" in told) == (not common, common)
+        reported = {finding.code for finding in polls(Daemon(), boards, 600.0).findings}
+        assert "RunnersPending" in reported
+        assert ("ControllerDown" in reported, "SameFaultEverywhere" in reported) == (not common, common)
 
     def test_conflicts_in_all_clusters_hold_and_outrank_the_members_own(self) -> None:
         seen = polls(Daemon(), lambda at: [looping("east", at), looping("west", at)], 900.0)
@@ -309,7 +307,7 @@ class TestEverywhere:
             assert "SessionStuck" in verdict.outranked
         assert found(seen, "GitHubUnwell").reaction is Reaction.HOLD
 
-    def test_far_apart_in_time_they_are_two_faults(self) -> None:
+    def test_conflicts_far_apart_in_time_are_separate(self) -> None:
         def boards(at: float) -> list[ClusterObservation]:
             later = [looping("west", at)] if at > START + 600.0 else []
             return [looping("east", at), *later]
@@ -317,11 +315,11 @@ class TestEverywhere:
         seen = polls(Daemon(), boards, 1000.0)
         assert not {"ConflictEverywhere", "GitHubUnwell"} & {code for code, _ in codes(seen)}
 
-    def test_one_of_three_is_its_own_trouble_two_are_common(self) -> None:
+    def test_conflict_is_common_in_two_of_three_clusters_but_not_in_one(self) -> None:
         clusters = ("east", "west", "north")
 
-        def boards(at: float, sick: tuple[str, ...]) -> list[ClusterObservation]:
-            return [looping(name, at) if name in sick else cluster_obs(name, at) for name in clusters]
+        def boards(at: float, failing: tuple[str, ...]) -> list[ClusterObservation]:
+            return [looping(name, at) if name in failing else cluster_obs(name, at) for name in clusters]
 
         one = polls(Daemon(fleet(clusters=clusters)), lambda at: boards(at, ("east",)), 120.0)
         two = polls(Daemon(fleet(clusters=clusters)), lambda at: boards(at, ("east", "north")), 120.0)

@@ -65,14 +65,14 @@ def walk(
         groups = {
             group_name(name): counts(name, online=5, busy=(busy or {}).get(name, ())) for name in ("east", "west")
         }
-        told: dict[str, Any] = {"runners": groups, "queue": waiting(at, 5, at - START + 1.0), **(github or {})}
+        at_github: dict[str, Any] = {"runners": groups, "queue": waiting(at, 5, at - START + 1.0), **(github or {})}
         clusters = [
             cluster_obs(name, at, **(idle(name, **runners) if name in idle_in else {})) for name in ("east", "west")
         ]
         if jobs and "linux" in daemon.memory.unclear.get("east", ()):
             clusters[0] = replace(clusters[0], runner_jobs=(jobs(at),))
         page = replace(status, at=at, signal=replace(status.signal, at=at)) if status else None
-        seen = daemon.walk(snapshot(at, *clusters, github=github_obs(at, open_in, **told), status=page))
+        seen = daemon.walk(snapshot(at, *clusters, github=github_obs(at, open_in, **at_github), status=page))
         at += POLL
     assert seen is not None
     return seen
@@ -82,7 +82,7 @@ def codes(seen: Assessment) -> set[str]:
     return {one.code for one in seen.findings}
 
 
-def test_runners_that_never_get_a_job_are_left_though_nothing_names_the_cause() -> None:
+def test_runners_without_jobs_trigger_failover_even_with_unknown_cause() -> None:
     finding = found(walk(), "Unexplained")
     assert (finding.subject.name, finding.health, finding.reaction) == (
         "linux@east",
@@ -102,7 +102,7 @@ def test_the_job_that_waits_longest_is_named_with_the_command_that_explains_it()
     assert any(f"({address})" in one.text for one in finding.evidence)
 
 
-def test_it_is_not_said_before_users_have_waited_longer_than_they_should() -> None:
+def test_not_reported_before_jobs_are_overdue() -> None:
     assert "Unexplained" not in codes(walk(105.0))
 
 
@@ -130,21 +130,21 @@ def test_jobs_that_waited_during_an_outage_do_not_mean_that_others_start_slowly(
     while at <= START + 720.0:
         begun += at > START + 600.0
         groups = {group_name("east"): counts("east", online=1, busy=(begun + 1,)), group_name("west"): counts("west")}
-        told = github_obs(at, ("east",), runners=groups, queue=waiting(at, 5, at - START))
-        seen = daemon.walk(snapshot(at, cluster_obs("east", at), cluster_obs("west", at), github=told))
+        at_github = github_obs(at, ("east",), runners=groups, queue=waiting(at, 5, at - START))
+        seen = daemon.walk(snapshot(at, cluster_obs("east", at), cluster_obs("west", at), github=at_github))
         at += POLL
     finding = found(seen, "Unexplained")
     assert (finding.health, finding.severity) == (Health.HEALTHY, Severity.TICKET)
 
 
-def test_jobs_that_wait_too_long_while_others_start_are_told() -> None:
+def test_long_queue_time_is_reported_while_other_jobs_start() -> None:
     def groups(at: float) -> dict[str, Any]:
         return {group_name("east"): counts("east", online=3, busy=(round(at),)), group_name("west"): counts("west")}
 
     daemon, at = Daemon(fleet(), states("east")), START
     while at <= START + LONG:
-        told = github_obs(at, ("east",), runners=groups(at), queue=waiting(at, 5, at - START))
-        seen = daemon.walk(snapshot(at, cluster_obs("east", at), cluster_obs("west", at), github=told))
+        at_github = github_obs(at, ("east",), runners=groups(at), queue=waiting(at, 5, at - START))
+        seen = daemon.walk(snapshot(at, cluster_obs("east", at), cluster_obs("west", at), github=at_github))
         at += POLL
     finding = found(seen, "Unexplained")
     assert (finding.health, finding.reaction, finding.severity) == (Health.HEALTHY, Reaction.ALERT, Severity.TICKET)
@@ -178,12 +178,12 @@ def test_runners_that_name_their_jobs_work_though_github_has_none_of_them_busy(
     assert finding.reaction is Reaction.ALERT
 
 
-def test_a_runner_that_was_lost_names_its_job_for_ever() -> None:
+def test_lost_runner_with_a_job_name_is_not_busy() -> None:
     finding = found(walk(jobs=lambda _: saying(1, START - 3600.0)), "Unexplained")
     assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.SWITCH_MEMBER)
 
 
-def test_the_same_in_another_cluster_moves_nothing() -> None:
+def test_same_problem_in_another_cluster_prevents_failover() -> None:
     seen = walk(idle_in=("east", "west"), open_in=("east", "west"))
     several = [one for one in seen.findings if one.code == "Unexplained"]
     assert {one.subject.name for one in several} == {"linux@east", "linux@west"}
@@ -197,9 +197,9 @@ def test_the_same_in_another_cluster_moves_nothing() -> None:
         {"github": {"queue": None}},
         {"open_in": ("west",)},
     ],
-    ids=["nobody waits", "queue not read", "gate shut"],
+    ids=["nothing queued", "queue not read", "gate closed"],
 )
-def test_what_speaks_against_it(changes: dict[str, Any]) -> None:
+def test_contrary_evidence_suppresses_the_finding(changes: dict[str, Any]) -> None:
     assert not [
         one for one in walk(**changes).findings if (one.code, one.subject.name) == ("Unexplained", "linux@east")
     ]
@@ -214,13 +214,13 @@ def status_page(state: ServiceStatus, answer: Answer = Answer.OK) -> StatusObser
     return StatusObservation(START, Signal(Path.STATUS, answer, START, ""), {"Actions": state}, ())
 
 
-def test_an_incident_keeps_it_quiet_and_a_status_page_that_is_not_read_says_nothing() -> None:
+def test_github_incident_suppresses_the_finding_but_an_unread_status_page_does_not() -> None:
     assert "Unexplained" in codes(walk(status=status_page(ServiceStatus.OPERATIONAL)))
     assert "Unexplained" not in codes(walk(status=status_page(ServiceStatus.MAJOR_OUTAGE)))
     assert "Unexplained" in codes(walk(status=status_page(ServiceStatus.OPERATIONAL, Answer.UNKNOWN)))
 
 
-def test_github_that_gives_no_answer_keeps_it_quiet() -> None:
+def test_unreachable_github_suppresses_the_finding() -> None:
     daemon, at = Daemon(fleet(), states("east")), START
     for _ in range(40):
         seen = daemon.walk(snapshot(at, cluster_obs("east", at, **idle("east")), github=failing_github(at)))
@@ -228,7 +228,7 @@ def test_github_that_gives_no_answer_keeps_it_quiet() -> None:
     assert "Unexplained" not in codes(seen)
 
 
-def test_a_fault_with_a_name_goes_first() -> None:
+def test_known_cause_takes_precedence() -> None:
     seen = walk(runners=0)
     assert "RunnersPending" in codes(seen)
     assert "Unexplained" not in codes(seen)
@@ -246,7 +246,7 @@ def test_idle_runners_at_a_standby_prove_nothing() -> None:
     assert check.passed
 
 
-def test_a_scale_set_that_hangs_in_its_deletion_is_not_called_missing() -> None:
+def test_terminating_scale_set_is_not_reported_as_missing() -> None:
     own = listener(EAST)
     going = {"scale_sets": (replace(EAST, deleting=True),), "listeners": (), "listener_pods": ()}
     daemon = Daemon()

@@ -47,13 +47,13 @@ def walk(minutes: float, *, jobs=5, since=0.0, every=0, online=5, wanted=0, runn
             "west-runners": west,
         }
         queue = waiting(at, jobs, at - START - since) if at - START > since else waiting(at, 0, None)
-        told = github_obs(at, ("east", "west") if elsewhere else ("east",), runners=runners, queue=queue)
+        at_github = github_obs(at, ("east", "west") if elsewhere else ("east",), runners=runners, queue=queue)
         clusters = cluster_obs("east", at, runner_sets=(own,)), cluster_obs("west", at)
-        seen = daemon.walk(snapshot(at, *clusters, github=told, status=page(at)))
+        seen = daemon.walk(snapshot(at, *clusters, github=at_github, status=page(at)))
     return next((one for one in seen.findings if one.subject.name == "linux@east" and one.impact), None)
 
 
-def told(finding):
+def outcome(finding):
     return (finding.code, finding.health, finding.reaction, finding.severity) if finding else None
 
 
@@ -73,7 +73,7 @@ LEAVES = Health.FAILED, Reaction.SWITCH_MEMBER, Severity.PAGE
     ids=["not long", "no runner is wanted", "one job", "no runner is wanted for long", "runners get no job"],
 )
 def test_jobs_that_do_not_start_without_a_cause(case, right) -> None:
-    assert told(walk(**case)) == right
+    assert outcome(walk(**case)) == right
 
 
 @pytest.mark.parametrize(
@@ -88,11 +88,11 @@ def test_jobs_that_do_not_start_without_a_cause(case, right) -> None:
     ids=["one is lost", "all are overtaken", "the cluster is full", "and can't overflow", "runners enough"],
 )
 def test_jobs_that_start_too_slowly(case, right) -> None:
-    assert told(walk(12, **case)) == right
+    assert outcome(walk(12, **case)) == right
 
 
 RUNNERS = {
-    "well": (1, 1, True),
+    "healthy": (1, 1, True),
     "full": (20, 3, True),
     "idle": (3, 3, False),
     "idle2": (3, 3, False),
@@ -104,14 +104,14 @@ RUNNERS = {
 @pytest.mark.parametrize(
     ("pools", "left"),
     [
-        ({"linux": "idle full well"}, ["linux-idle"]),
+        ({"linux": "idle full healthy"}, ["linux-idle"]),
         ({"linux": "idle idle2"}, []),
-        ({"linux": "unused full well"}, []),
-        ({"linux": "full", "gpu": "idle", "arm": "well"}, ["gpu-idle"]),
+        ({"linux": "unused full healthy"}, []),
+        ({"linux": "full", "gpu": "idle", "arm": "healthy"}, ["gpu-idle"]),
         ({"linux": "idle", "gpu": "idle"}, []),
-        ({"linux": "idle", "gpu": "idle", "windows": "idle", "arm": "well"}, []),
+        ({"linux": "idle", "gpu": "idle", "windows": "idle", "arm": "healthy"}, []),
     ],
-    ids=["one pool", "none is well", "the jobs are another's", "unrelated pools", "all wait", "most wait"],
+    ids=["one pool", "none is healthy", "the jobs are another's", "unrelated pools", "all wait", "most wait"],
 )
 def test_users_wait_in_several_clusters(pools, left) -> None:
     places = {f"{name}-{kind}": (name, *RUNNERS[kind]) for name, kinds in pools.items() for kind in kinds.split()}
@@ -124,7 +124,7 @@ def test_users_wait_in_several_clusters(pools, left) -> None:
             own = runner_set(scale_set(cluster, name), desired=wanted, running=running, pending=wanted - running)
             clusters.append(cluster_obs(cluster, at, name, runner_sets=(own,)))
             runners[group_name(cluster)] = counts(cluster, online=running, busy=(next(ids),) if starts else ())
-            queue |= waiting(at, 0 if pools[name] == "well" else 3, at - START, name)
+            queue |= waiting(at, 0 if pools[name] == "healthy" else 3, at - START, name)
         github = github_obs(at, tuple(places), tuple(places), runners=runners, queue=queue)
         seen = daemon.walk(snapshot(at, *clusters, github=github, status=page(at)))
     assert sorted(one.subject.name.partition("@")[2] for one in seen.findings if one.reaction.switches) == left
@@ -143,7 +143,7 @@ def test_a_range_knows_its_lowest_value_after_one_period_and_forgets_after_two()
 
 
 @pytest.mark.parametrize(
-    ("regions", "sick", "common"),
+    ("regions", "failing", "common"),
     [
         ({"a": "eu", "b": "eu", "c": "us"}, "ab", False),
         ({"a": "eu", "b": "eu", "c": "us"}, "ac", True),
@@ -153,12 +153,12 @@ def test_a_range_knows_its_lowest_value_after_one_period_and_forgets_after_two()
         ({"a": "eu", "b": "us", "c": "asia"}, "a", False),
     ],
 )
-def test_a_fault_of_a_whole_region_is_no_common_fault(regions, sick, common) -> None:
+def test_regional_outage_is_not_a_common_problem(regions, failing, common) -> None:
     chosen = {name: Cluster(name, region, context=name) for name, region in regions.items()}
     daemon = Daemon(replace(fleet(clusters=tuple(regions)), clusters=chosen), states("a"))
     for poll in range(20):
         at = START + poll * POLL
-        stuck = {name: {"runner_sets": (runner_set(scale_set(name), desired=6, pending=6),)} for name in sick}
+        stuck = {name: {"runner_sets": (runner_set(scale_set(name), desired=6, pending=6),)} for name in failing}
         clusters = [cluster_obs(name, at, **stuck.get(name, {})) for name in regions]
         seen = daemon.walk(snapshot(at, *clusters, github=github_obs(at, ("a",), tuple(regions))))
     assert ("SameFaultEverywhere" in {one.code for one in seen.findings}) is common

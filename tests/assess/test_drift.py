@@ -40,7 +40,7 @@ def failed(found: Mapping[str, Check]) -> dict[str, str]:
     return {name: check.text for name, check in found.items() if check.passed is False}
 
 
-def test_what_stands_as_it_was_installed_passes_everything() -> None:
+def test_unchanged_installation_passes_all_checks() -> None:
     found = checks()
     assert {name for name, check in found.items() if check.passed} == set(found)
     assert len(found) == 11
@@ -112,13 +112,13 @@ def test_the_other_members_release_is_compared() -> None:
 
 
 @pytest.mark.parametrize("part", ["scale_sets", "listeners", "runner_sets", "controllers", "listener_pods"])
-def test_what_was_not_read_is_not_known_and_never_drift(part: str) -> None:
+def test_unread_data_is_unknown_not_drift(part: str) -> None:
     found = checks(**{part: None})
     assert failed(found) == {}
     assert any(check.passed is None for check in found.values())
 
 
-def test_a_cluster_without_an_answer_has_no_drift_that_is_known() -> None:
+def test_unreachable_cluster_has_unknown_drift() -> None:
     board = snapshot(START, failing_obs("east", START))
     found = Daemon().walk(board).drift["east"]
     assert {check.name for check in found if check.passed} <= {"runner group", "repositories"}

@@ -131,7 +131,7 @@ def test_stalled_member_keeps_up_again_only_after_a_start(running, kept_up):
     assert (play(180, board).flows[EAST].kept_up_since is not None) is kept_up
 
 
-def test_standby_smaller_than_the_peak_is_ready_and_says_so():
+def test_standby_smaller_than_the_peak_is_ready_with_a_note():
     def board(at):
         small = cluster_obs("west", at)
         small = replace(small, scale_sets=(scale_set("west", max_runners=5),))

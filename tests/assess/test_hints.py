@@ -1,4 +1,4 @@
-"""What findings advise: every command can be pasted, and says before what goes with what it deletes."""
+"""Hints of findings: every command can be pasted, and destructive ones come with a warning."""
 
 import json
 import re
@@ -27,11 +27,11 @@ def of(rule: Rule, name: str = "") -> tuple[str, ...]:
 
 
 @pytest.mark.parametrize("name", ["", AWKWARD])
-def test_every_command_is_one_that_a_shell_takes(name: str) -> None:
+def test_every_command_is_valid_shell(name: str) -> None:
     commands = [hint for rule in RULES for hint in of(rule, name) if is_command(hint)]
     assert len(commands) > 80
-    told = subprocess.run(["bash", "-n"], input="\n".join(commands), text=True, capture_output=True, check=False)
-    assert told.stderr == ""
+    result = subprocess.run(["bash", "-n"], input="\n".join(commands), text=True, capture_output=True, check=False)
+    assert result.stderr == ""
     assert [command for command in commands if not shlex.split(command)] == []
     assert [command for command in commands if re.search(r"<(?!none>)", command)] == []
     assert [json.loads(word) for command in commands for word in shlex.split(command) if word.startswith("{")]
@@ -54,7 +54,9 @@ def test_sentences_hold_no_commands(rule: Rule) -> None:
 
 
 @pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.code)
-def test_what_deletes_says_before_what_goes_with_it(rule: Rule) -> None:
+def test_destructive_commands_have_an_introduction(rule: Rule) -> None:
     hints = of(rule)
-    told = zip(("", *hints), hints, strict=False)
-    assert [hint for before, hint in told if is_command(hint) and _TAKES_AWAY.search(hint) and before[-1:] != ":"] == []
+    pairs = zip(("", *hints), hints, strict=False)
+    assert [
+        hint for before, hint in pairs if is_command(hint) and _TAKES_AWAY.search(hint) and before[-1:] != ":"
+    ] == []

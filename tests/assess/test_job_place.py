@@ -214,15 +214,15 @@ CASES = {
         {"sets": [scale_set(fault=Fault("ControllerDown", "The controller is down.", ("kubectl x",)))]},
         ("blocked", True, "but can't: The controller is down", "kubectl x"),
     ),
-    "a well cluster, at first": (
+    "a healthy cluster, at first": (
         {"sets": [scale_set(listens=False), scale_set("west")]},
         ("queued", False, "waits for a runner of linux in cluster west", ""),
     ),
-    "a new node beside a well one": (
+    "a new node beside a healthy one": (
         {"job": old(400), "sets": [scale_set(wanted=1, troubles=trouble("ScalingUp")), scale_set("west")]},
         ("blocked", False, "linux in cluster east: a new node", ""),
     ),
-    "a sick cluster beside a well one": (
+    "an unhealthy cluster beside a healthy one": (
         {"job": old(400, running=2), "sets": [scale_set(listens=False), scale_set("west")]},
         ("stranded", True, "most likely assigned it to linux in cluster east", "gh run cancel 7 -R acme/web; "),
     ),
@@ -414,7 +414,7 @@ CASES = {
 
 
 @pytest.mark.parametrize(("given", "answer"), CASES.values(), ids=CASES)
-def test_a_job_waits_for(given, answer):
+def test_reason_for_a_queued_job(given, answer):
     found = place(**given)
     stage, stuck, said, step = answer
     assert (found.stage, found.stuck) == (stage, stuck), found
@@ -433,7 +433,7 @@ def test_a_refusal_beside_a_scale_set_that_fits_is_listed_after_it():
     assert [(one.cluster, bool(one.refusal)) for one in found.options] == [("east", False), ("west", True)]
 
 
-def test_usual_waits_and_what_is_unknown_are_told():
+def test_usual_queue_time_and_unknowns_are_reported():
     found = place(similar=(similar(100), similar(200)), unknown=("this",), clusters={"unread": {"west": "403"}})
     assert found.facts == ("it has waited for 60s; 2 similar jobs waited for 20s (median)",)
     assert found.unknown == ("this", "cluster west: 403")

@@ -1,4 +1,4 @@
-"""The registry against the failure catalogue: what each scenario asks for, and what people must be told to do."""
+"""The registry against the failure catalogue: each scenario's reaction and hints."""
 
 import re
 
@@ -12,7 +12,7 @@ from monitor.model.verdict import Health, Reaction
 ALERT, HOLD, PROPOSE = Reaction.ALERT, Reaction.HOLD, Reaction.PROPOSE
 MEMBER, CLUSTER, NONE = Reaction.SWITCH_MEMBER, Reaction.SWITCH_CLUSTER, Reaction.NONE
 
-ASKED: dict[str, Reaction] = {
+REACTIONS: dict[str, Reaction] = {
     "A1": ALERT, "A2": ALERT, "A3": HOLD, "A4": MEMBER, "A5": HOLD, "A6": ALERT, "A7": HOLD, "A8": ALERT, "A9": ALERT,
     "A11": ALERT, "B1": MEMBER, "B2": MEMBER, "B3": MEMBER, "B4": ALERT, "B6": HOLD, "B8": MEMBER, "B10": MEMBER,
     "C1": ALERT, "C2": MEMBER, "C4": HOLD, "C5": HOLD, "C6": MEMBER, "C7": MEMBER, "C8": HOLD, "C9": ALERT,
@@ -39,7 +39,7 @@ WITHOUT = {
 """Scenarios that need no rule, and what answers them."""
 
 REPAIRABLE = ("A4", "A6", "A8", "B1", "B2", "B3", "C2", "C11", "D5", "D7", "E2")
-"""Those that are mended in place first: the alert has the exact commands, and the switch comes after its time."""
+"""Scenarios that can be repaired in place: the alert has the exact commands, and the failover comes later."""
 
 _CHANGES = re.compile(r"kubectl .*\b(delete|patch|annotate|rollout restart)\b")
 
@@ -48,25 +48,25 @@ def rules_of(scenario: str) -> list[Rule]:
     return [rule for rule in RULES if scenario in rule.catalogue]
 
 
-@pytest.mark.parametrize("scenario", ASKED)
-def test_a_scenario_has_a_rule_that_can_ask_for_what_it_needs(scenario: str) -> None:
-    assert ASKED[scenario] in {rule.reaction for rule in rules_of(scenario)}
+@pytest.mark.parametrize("scenario", REACTIONS)
+def test_each_scenario_has_a_rule_with_the_required_reaction(scenario: str) -> None:
+    assert REACTIONS[scenario] in {rule.reaction for rule in rules_of(scenario)}
 
 
 def test_every_scenario_has_rules_or_a_reason_for_none() -> None:
     covered = {one for rule in RULES for one in rule.catalogue}
-    assert covered == set(ASKED)
+    assert covered == set(REACTIONS)
     assert covered.isdisjoint(WITHOUT)
 
 
 @pytest.mark.parametrize("scenario", REPAIRABLE)
-def test_what_is_mended_in_place_comes_with_the_command_that_mends_it(scenario: str) -> None:
+def test_repairable_scenarios_include_the_fix_command(scenario: str) -> None:
     hints = [hint for rule in rules_of(scenario) for hint in rule.hints]
     assert any(_CHANGES.search(hint) for hint in hints), hints
 
 
 @pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.code)
-def test_a_rule_says_what_it_needs_what_speaks_against_it_what_to_do_and_whence_it_is_known(rule: Rule) -> None:
+def test_each_rule_has_evidence_clearing_condition_hints_and_sources(rule: Rule) -> None:
     assert rule.looks_for
     assert rule.evidence_against
     assert rule.hints
@@ -75,24 +75,24 @@ def test_a_rule_says_what_it_needs_what_speaks_against_it_what_to_do_and_whence_
 
 
 def test_rules_that_alert_before_a_switch_match_the_catalogue() -> None:
-    told_first = {rule.code for rule in RULES if rule.repairable}
-    assert told_first == {
+    repairable = {rule.code for rule in RULES if rule.repairable}
+    assert repairable == {
         "SessionStuck", "ListenerPodMissing", "ListenerSilent", "ScaleSetGone", "ScaleSetOutdated", "Unexplained",
     }  # fmt: skip
     assert all(set(rule.catalogue) & set(REPAIRABLE) and rule.reaction.switches for rule in RULES if rule.repairable)
 
 
-def test_a_rule_that_may_move_jobs_has_commands_that_look_or_mend() -> None:
+def test_rules_that_can_fail_over_have_commands() -> None:
     assert [rule.code for rule in RULES if rule.reaction.switches and not any(map(is_command, rule.hints))] == []
 
 
-def test_codes_and_runbooks_are_of_one_rule_each() -> None:
+def test_codes_and_runbooks_are_unique() -> None:
     assert len({rule.code for rule in RULES}) == len({rule.runbook for rule in RULES}) == len(RULES)
     for rule in RULES:
         assert rule.runbook == re.sub(r"(?<=[a-z])(?=[A-Z])", "-", rule.code.replace("GitHub", "Github")).lower()
 
 
-def test_names_are_one_word_each_in_a_command_and_stay_as_they_are_in_a_sentence() -> None:
+def test_names_are_quoted_in_commands_but_not_in_sentences() -> None:
     names = {"context": "prod (eu); touch x", "pool": "linux"}
     hints = (
         "kubectl --context {context} get pods",

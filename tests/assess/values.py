@@ -1,4 +1,4 @@
-"""A small world of values: a fleet, healthy observations of it, and ways to make them sick.
+"""A small world of values: a fleet, healthy observations of it, and ways to make them unhealthy.
 
 The usual world has one pool ``linux`` with members in ``east`` (open) and ``west``, each in a runner group of its own.
 """
@@ -245,7 +245,7 @@ def github_obs(
     clusters: tuple[str, ...] = ("east", "west"),
     **changes: Any,
 ) -> GitHubObservation:
-    """GitHub is well, nothing waits, nothing runs."""
+    """A healthy GitHub with no queued or running jobs."""
     made = GitHubObservation(
         connection=CONNECTION,
         at=at,
@@ -274,7 +274,7 @@ def snapshot(
     status: StatusObservation | None = None,
     watching: ObserverObservation | None = None,
 ) -> Snapshot:
-    """The board: ``clusters`` as given, east and west healthy where they are not; GitHub well where it is not given."""
+    """A snapshot with the given ``clusters``; east, west and GitHub are healthy unless given."""
     observed = {name: cluster_obs(name, at) for name in ("east", "west")} | {one.cluster: one for one in clusters}
     return Snapshot(at, watching or observer(), observed, {CONNECTION: github or github_obs(at)}, status)
 

@@ -44,7 +44,7 @@ def main() -> int:
         say("starting a cluster with a node; this takes about a minute")
         with cluster(Path(name)) as made:
             made.install_product(["linux"])
-            told = WATCH.format(
+            text = WATCH.format(
                 status=made.arc_monitor("status").stdout,
                 kubeconfig=made.kubeconfig,
                 namespace=NAMESPACE,
@@ -53,7 +53,7 @@ def main() -> int:
                 github=f"{made.node.address}:{PORT}",
                 folder=name,
             )
-            say(told)
+            say(text)
             signal.pause()
     return 0
 

@@ -1,6 +1,6 @@
 """Program of a pod that does what ARC's controller does: it makes listeners and runners out of scale sets.
 
-The objects are those of the simulated ARC, in the release that the image's name tells. GitHub is reached as by ARC: an
+The objects are those of the simulated ARC, in the release given in the image's name. GitHub is reached as by ARC: an
 organisation's registration token opens the Actions service. It looks at everything twice a second, where ARC watches.
 """
 
@@ -393,10 +393,10 @@ class Controller:
 
     def _follow(self, one: Json, pod: Json) -> None:
         """Take over what the kubelet says of a runner's pod."""
-        ended, told = _ended(pod, RUNNER), pod["status"]
-        if ended is None and told["phase"] != "Failed":
-            ready = any(each["type"] == "Ready" and each["status"] == "True" for each in told["conditions"])
-            self._status("ephemeralrunners", one, phase=told["phase"], ready=ready, **_why(pod))
+        ended, status = _ended(pod, RUNNER), pod["status"]
+        if ended is None and status["phase"] != "Failed":
+            ready = any(each["type"] == "Ready" and each["status"] == "True" for each in status["conditions"])
+            self._status("ephemeralrunners", one, phase=status["phase"], ready=ready, **_why(pod))
             self._running[one["metadata"]["uid"]] = pod
         elif ended and ended["exitCode"] == 0:
             say("Ephemeral runner has finished successfully, deleting ephemeral runner", name=one["metadata"]["name"])

@@ -148,11 +148,11 @@ def write_images(folder: Path, controller: str, url: str) -> Path:
         arc.copy(scaleset_programs() / "listener", "/ghalistener")
     with layer(folder / "runner.tar") as runner:
         runner.write("/home/runner/run.sh", _RUNNER, 0o755)
-    program, told = [busybox.path, python.path, product.path], _configuration()
+    program, settings = [busybox.path, python.path, product.path], _configuration()
     images = (
         Image(BUSYBOX, [busybox.path], {"Env": ["PATH=/bin"], "Entrypoint": ["/bin/sleep", "2147483647"]}),
-        Image(PRODUCT, program, told),
-        Image(controller, [*program, arc.path], told),
+        Image(PRODUCT, program, settings),
+        Image(controller, [*program, arc.path], settings),
         Image(RUNNER, [busybox.path, runner.path], {"Env": ["PATH=/bin", f"GITHUB={url}"]}),
     )
     return archive_of(images, folder / "images.tar")
@@ -189,8 +189,8 @@ def _python(made: Layer) -> None:
 
 def _libraries(made: Layer, programs: Sequence[Path]) -> None:
     """Add the C libraries that programs and extension modules load; a static program needs none."""
-    told = subprocess.run(["ldd", *map(str, programs)], capture_output=True, text=True, check=False).stdout
-    for each in sorted(set(_LIBRARY.findall(told))):
+    output = subprocess.run(["ldd", *map(str, programs)], capture_output=True, text=True, check=False).stdout
+    for each in sorted(set(_LIBRARY.findall(output))):
         if not each.startswith(sys.prefix):
             made.copy(Path(each), each)
 

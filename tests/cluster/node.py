@@ -115,8 +115,8 @@ def _refused() -> str | None:
 
 def free_network() -> int:
     """Return a number for which this machine has no network 10.77.NUMBER.0/24."""
-    told = subprocess.run(["ip", "-json", "-4", "route"], capture_output=True, text=True, check=True).stdout
-    used = {str(each["dst"]) for each in json.loads(told)}
+    output = subprocess.run(["ip", "-json", "-4", "route"], capture_output=True, text=True, check=True).stdout
+    used = {str(each["dst"]) for each in json.loads(output)}
     return next(number for number in range(1, 255) if not any(one.startswith(f"10.77.{number}.") for one in used))
 
 
@@ -181,7 +181,7 @@ class Node:
             raise StartFailed((self.folder / "ctr.log").read_text("utf-8"))
 
     def kill(self, container: str) -> None:
-        """Kill the processes of a container, by its `containerID` as the API tells it."""
+        """Kill the processes of a container, by its `containerID` as the API reports it."""
         self._ctr("tasks", "kill", "--signal", "SIGKILL", container.removeprefix("containerd://"))
 
     def freeze_kubelet(self) -> None:

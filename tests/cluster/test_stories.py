@@ -54,7 +54,7 @@ def with_jobs(here: Installed) -> Installed:
 def wait_for(here: Installed, code: str, subject: str, words: str = "") -> None:
     """Wait for a finding that has these words in its sentence or evidence."""
 
-    def told() -> bool:
+    def reported() -> bool:
         return any(
             (one.code, one.subject) == (code, subject)
             and any(words in text for text in (one.sentence, *(item.text for item in one.evidence)))
@@ -62,7 +62,7 @@ def wait_for(here: Installed, code: str, subject: str, words: str = "") -> None:
         )
 
     try:
-        until(told, f"{code} of {subject}: {words}", WAITS)
+        until(reported, f"{code} of {subject}: {words}", WAITS)
     except TimeoutError as late:
         raise AssertionError("\n".join([str(late), *summary(here.status())])) from None
 
@@ -77,7 +77,7 @@ def wait_for_job(here: Installed, after: float, name: str = "linux") -> None:
     until(started, "a job has started", WAITS)
 
 
-def test_the_charts_pod_runs_and_is_asked_by_exec(here: Installed) -> None:
+def test_chart_pod_runs_and_responds_to_exec(here: Installed) -> None:
     [pod] = here.pods(NAMESPACE, "app.kubernetes.io/name=arc-monitor")
     [container] = pod["status"]["containerStatuses"]
     assert (container["ready"], container["restartCount"]) == (True, 0)

@@ -26,7 +26,7 @@ DAY = 86400.0
         ("", "", False),
     ],
 )
-def test_an_image_tells_its_version_by_its_tag(image: str, version: str, *, fixed: bool) -> None:
+def test_version_comes_from_the_image_tag(image: str, version: str, *, fixed: bool) -> None:
     assert (version_of(image), is_fixed(image)) == (version, fixed)
 
 

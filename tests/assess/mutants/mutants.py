@@ -1,7 +1,7 @@
 """Judgements that were broken on purpose, one rule each, and the scenario file or case that must notice.
 
 The scenario is played through the whole daemon, so that what is noticed is what a user would meet: a switch that must
-not be, a page for nothing, or a fault that nobody is told of.
+not be, a page for nothing, or a problem that goes unreported.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -141,13 +141,13 @@ def _unknown_is_bad(patch: pytest.MonkeyPatch) -> None:
     silent = property(lambda self: self.signal.answer is not Answer.OK)
     patch.setattr("monitor.assess.view.ClusterView.silent", silent)
     patch.setattr(memory_update, "_SILENT", (Answer.UNREACHABLE, Answer.BAD, Answer.UNKNOWN))
-    patch.setattr("monitor.assess.outages.signs_of_life", lambda *_: ())
-    patch.setattr("monitor.assess.rules.clusters.darkness", _anything)
+    patch.setattr("monitor.assess.outages.recent_job_starts", lambda *_: ())
+    patch.setattr("monitor.assess.rules.clusters.outage_evidence", _anything)
 
 
 def _anything(view: View, cluster: Any) -> Any:
     members = view.by_cluster.get(cluster.name, ())
-    return (members[0].github_fact("nobody says otherwise"),) if cluster.silent and members else ()
+    return (members[0].github_fact("no evidence to the contrary"),) if cluster.silent and members else ()
 
 
 def _missing_is_none(patch: pytest.MonkeyPatch) -> None:
@@ -166,7 +166,7 @@ def _stale_is_fresh(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(view_builder, "_fresh", lambda _path, signal, *_: signal)
 
 
-def a_reading_too_old_says_nothing() -> None:
+def stale_observation_is_ignored() -> None:
     daemon, stale = Daemon(), cluster_obs("east", START)
     assessment = daemon.walk(snapshot(START + 600.0, stale, cluster_obs("west", START + 600.0)), START + 600.0)
     assert {one.name: one.passed for one in assessment.readiness["linux@east"].checks}["api"] is None
@@ -245,7 +245,7 @@ def one_path_is_not_enough() -> None:
     assert _decided(Scene().fail(paths=(Way.KUBERNETES,))) is not DecisionKind.SWITCH
 
 
-def nobody_waits_so_nothing_moves() -> None:
+def no_failover_without_queued_jobs() -> None:
     assert _decided(Scene().fail(impact=False)) is not DecisionKind.SWITCH
 
 
@@ -265,8 +265,8 @@ def a_fenced_member_is_no_target() -> None:
     assert _decided(scene) is not DecisionKind.SWITCH
 
 
-def for_a_double_that_may_serve_a_person_is_asked() -> None:
-    TestDuplicates().test_for_a_listener_whose_double_may_serve_a_person_is_asked(
+def duplicate_needs_approval() -> None:
+    TestDuplicates().test_failover_needs_approval_if_a_duplicate_may_be_running_jobs(
         losing=False, reaction=Reaction.PROPOSE, hangs=True
     )
 
@@ -307,20 +307,20 @@ def _unknown_is_ready(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(Readiness, "ready", property(lambda self: all(one.passed is not False for one in self.checks)))
 
 
-def a_dark_region_is_not_confirmed_too_early() -> None:
-    TestRegionDark().test_it_is_confirmed_neither_too_early_nor_too_late()
+def outage_is_not_confirmed_too_early() -> None:
+    TestRegionDark().test_outage_is_confirmed_on_time()
 
 
-def one_lost_answer_is_no_dark_region() -> None:
-    TestRegionDark().test_one_lost_answer_is_no_dark_region_and_breaks_no_run()
+def one_failed_request_is_not_an_outage() -> None:
+    TestRegionDark().test_one_failed_request_neither_confirms_nor_resets_an_outage()
 
 
-def a_region_whose_runners_ended_is_not_dark() -> None:
-    TestControlPlaneOverloaded().test_it_is_left_once_its_last_runner_has_ended()
+def finished_runners_are_not_an_outage() -> None:
+    TestControlPlaneOverloaded().test_failover_follows_once_the_last_runner_has_ended()
 
 
-def a_dark_standby_is_an_alert() -> None:
-    TestRegionDark().test_a_dark_standby_is_an_alert()
+def standby_outage_only_alerts() -> None:
+    TestRegionDark().test_standby_outage_only_alerts()
 
 
 def a_stale_session_asks_for_no_switch() -> None:
@@ -328,59 +328,61 @@ def a_stale_session_asks_for_no_switch() -> None:
 
 
 MUTANTS = (
-    Mutant("a scale set that scales to zero is well", "no runner counts as stuck", _zero_is_bad, "F11"),
-    Mutant("401 and 403 are our fault; UNKNOWN is never bad", "whoever refuses us is dark", _unknown_is_bad, "F3"),
-    Mutant("what was not read is not known", "a list that was refused counts as empty", _missing_is_none, "F3a"),
+    Mutant("a scale set that scales to zero is healthy", "zero runners count as stuck", _zero_is_bad, "F11"),
+    Mutant("401, 403 and UNKNOWN are no outage", "denied access counts as an outage", _unknown_is_bad, "F3"),
+    Mutant("unread data is unknown", "a list that was refused counts as empty", _missing_is_none, "F3a"),
     Mutant(
-        "an old reading says nothing",
-        "freshness is not looked at",
+        "a stale observation is ignored",
+        "its age is not checked",
         _stale_is_fresh,
-        case=a_reading_too_old_says_nothing,
+        case=stale_observation_is_ignored,
     ),
     Mutant(
-        "a job that starts acquits a silent cluster",
-        "silence is enough",
+        "a job start shows that an unreachable cluster is up",
+        "being unreachable is enough",
         _all(
-            _set("monitor.assess.outages.signs_of_life", lambda *_: ()),
-            _set("monitor.assess.rules.clusters.darkness", _anything),
+            _set("monitor.assess.outages.recent_job_starts", lambda *_: ()),
+            _set("monitor.assess.rules.clusters.outage_evidence", _anything),
             _impact_anyhow(REGION_DARK),
         ),
         "F2",
     ),
     Mutant(
-        "a runner that never came up is none that went offline",
-        "whoever is offline was online",
+        "a runner that never started has not gone offline",
+        "every offline runner counts as lost",
         _offline_is_gone,
         "P41",
     ),
-    Mutant("the status page is heard", "nobody reads it", _page_ignored, "E1a"),
-    Mutant("GitHub unwell: hold", "the gate is taken away", _without(blocks.github_unwell), "P01"),
+    Mutant("the status page counts", "the status page is ignored", _page_ignored, "E1a"),
     Mutant(
-        "the same fault in the others is nobody's",
-        "nobody compares",
+        "no failover while GitHub is degraded", "the GitHub block is removed", _without(blocks.github_unwell), "P01"
+    ),
+    Mutant(
+        "a problem in all clusters blames none",
+        "clusters are not compared",
         _without_rules(SAME_FAULT_EVERYWHERE, CONFLICT_EVERYWHERE),
         "D4",
     ),
     Mutant(
         "a fault must last",
-        "it counts with the first reading",
+        "the first poll confirms it",
         _at_once,
-        case=a_dark_region_is_not_confirmed_too_early,
+        case=outage_is_not_confirmed_too_early,
     ),
     Mutant(
-        "what comes and goes has not lasted",
-        "the spells are added up",
+        "short outages are not confirmed",
+        "short outages are added up",
         _all(_pauses_count, _without(blocks.one_path_only, blocks.no_user_impact)),
         "F7",
     ),
     Mutant(
         "a fault is gone only after a while",
-        "one good reading clears it",
+        "one good poll clears it",
         _recovered_at_once,
         case=one_good_reading_does_not_clear_a_fault,
     ),
     Mutant(
-        "a jump of the clock makes blind",
+        "a clock jump suspends assessment",
         "the jump is not noticed",
         _clock_ignored,
         case=a_clock_that_jumped_makes_blind,
@@ -392,7 +394,7 @@ MUTANTS = (
         case=a_blind_observer_switches_nothing,
     ),
     Mutant(
-        "who loses a conflict is not left for it",
+        "losing a session conflict causes no failover",
         "the loser asks for a switch",
         _impact_anyhow(DUPLICATE_SCALE_SET),
         "A1",
@@ -405,19 +407,17 @@ MUTANTS = (
     ),
     Mutant("a target is proven ready", "any member will do", _any_target, "F6"),
     Mutant(
-        "what is not known of a target is not ready",
+        "a target with unknown checks is not ready",
         "UNKNOWN passes",
         _unknown_is_ready,
         case=a_target_that_is_not_known_is_no_target,
     ),
+    Mutant("a fenced member is no target", "fences are ignored", _fences_ignored, case=a_fenced_member_is_no_target),
     Mutant(
-        "a fenced member is no target", "nobody asks about fences", _fences_ignored, case=a_fenced_member_is_no_target
-    ),
-    Mutant(
-        "a member that lets no jobs in is not left",
-        "a sick standby asks for a switch",
+        "a closed member is not failed over",
+        "an unhealthy standby triggers a failover",
         lambda patch: patch.setattr(grading, "_graded", lambda *arguments: arguments[3]),
-        case=a_dark_standby_is_an_alert,
+        case=standby_outage_only_alerts,
     ),
     Mutant(
         "two automatic switches keep their distance",
@@ -425,47 +425,47 @@ MUTANTS = (
         _without(blocks.cool_down, blocks.budget_spent),
         "P16",
     ),
-    Mutant("a pause holds", "it is not looked at", _without(blocks.paused), "P18"),
+    Mutant("a pause holds", "the pause is ignored", _without(blocks.paused), "P18"),
     Mutant("mode observe never switches", "all modes are alike", _modes_alike, case=mode_observe_switches_nothing),
     Mutant(
         "two independent paths agree", "one path is enough", _without(blocks.one_path_only), case=one_path_is_not_enough
     ),
     Mutant(
         "one of them is user impact",
-        "nobody need wait",
+        "no queued jobs are required",
         _without(blocks.no_user_impact),
-        case=nobody_waits_so_nothing_moves,
+        case=no_failover_without_queued_jobs,
     ),
-    Mutant("somebody asks first where waiting may help", "nobody is asked", _without(blocks.ask_first), "D12"),
+    Mutant("doubtful failovers need approval", "approval is skipped", _without(blocks.ask_first), "D12"),
     Mutant(
-        "what moves a member has lasted itself",
-        "the member has been failed for long, by whatever",
+        "the cause of a failover is itself confirmed",
+        "any earlier failure confirms it",
         _set("monitor.decide.blocks._lasted", lambda *_: True),
         "E5b",
     ),
     Mutant(
-        "one lost answer proves nothing",
-        "it is a dark region at once",
+        "one failed request proves nothing",
+        "it is an outage at once",
         _set("monitor.assess.view.ClusterView.missed", property(lambda _: False)),
-        case=one_lost_answer_is_no_dark_region,
+        case=one_failed_request_is_not_an_outage,
     ),
     Mutant(
         "runners that end with their jobs prove no dead region",
-        "none online is none alive",
-        _set("monitor.assess.outages.lived_on", outages.still_online),
-        case=a_region_whose_runners_ended_is_not_dark,
+        "no online runner means an outage",
+        _set("monitor.assess.outages.outlived_api", outages.still_online),
+        case=finished_runners_are_not_an_outage,
     ),
     Mutant(
-        "who stays open can take more jobs",
+        "the member that stays open is healthy",
         "the last verdict is enough",
         _set("monitor.decide.moves.doubt", lambda *_: ""),
         "P40",
     ),
     Mutant(
-        "a double that may serve is not left",
-        "nobody looks for one",
+        "a duplicate that may run jobs prevents failover",
+        "duplicates are ignored",
         _set("monitor.assess.grading.doubled", lambda *_: False),
-        case=for_a_double_that_may_serve_a_person_is_asked,
+        case=duplicate_needs_approval,
     ),
 )
 """Every rule that keeps a judgement from doing harm, broken once."""

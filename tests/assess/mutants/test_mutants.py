@@ -24,12 +24,12 @@ async def noticed(mutant: Mutant, folder: Path) -> list[str]:
 
 
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda one: one.broken)
-async def test_a_broken_judgement_is_caught(mutant: Mutant, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_mutant_is_caught(mutant: Mutant, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     mutant.patch(monkeypatch)
     assert await noticed(mutant, tmp_path) != []
 
 
 @pytest.mark.parametrize("mutant", [one for one in MUTANTS if one.case is not None], ids=lambda one: one.broken)
-async def test_the_whole_judgement_passes_the_case(mutant: Mutant, tmp_path: Path) -> None:
+async def test_unmodified_code_passes_the_case(mutant: Mutant, tmp_path: Path) -> None:
     # That it passes the scenarios is shown where every one of them is played.
     assert await noticed(mutant, tmp_path) == []

@@ -29,19 +29,19 @@ def with_runner(at: float, *runner_sets: str) -> GitHubObservation:
     return github_obs(at, runners=no_runners() | {group_name("east"): east})
 
 
-def test_a_cluster_shows_those_without_a_runner_too() -> None:
+def test_unmanaged_scale_set_without_runners_is_listed() -> None:
     found = Daemon().walk(snapshot(START, cluster_obs("east", START, "linux", "tools"))).unmanaged
     assert found == {EAST: (UnmanagedScaleSet("tools", "east", well=True),)}
 
 
-def test_one_in_another_cluster_counts_for_the_group_that_it_is_in() -> None:
+def test_unmanaged_scale_set_in_another_cluster_counts_for_its_group() -> None:
     guest = scale_set("west", "tools", runner_group=group_name("east"), registered_group=group_name("east"))
     board = cluster_obs("west", START)
     board = replace(board, scale_sets=(*(board.scale_sets or ()), guest))
     assert Daemon().walk(snapshot(START, board)).unmanaged == {EAST: (UnmanagedScaleSet("tools", "west", well=True),)}
 
 
-def test_one_whose_runners_do_not_start_or_whose_cluster_is_silent_is_not_well() -> None:
+def test_unmanaged_scale_set_is_unhealthy_if_stuck_or_unreachable() -> None:
     board = cluster_obs("east", START, "linux", "tools")
     stuck = runner_set(scale_set("east", "tools"), pending=3, desired=3)
     daemon = Daemon()
@@ -53,7 +53,7 @@ def test_one_whose_runners_do_not_start_or_whose_cluster_is_silent_is_not_well()
     assert found == {EAST: (UnmanagedScaleSet("tools", "east", well=True),)}
 
 
-def test_a_runner_at_github_shows_one_of_a_cluster_that_is_not_watched_for_an_hour() -> None:
+def test_runner_on_github_reveals_an_unmonitored_scale_set_for_an_hour() -> None:
     daemon = Daemon()
     daemon.walk(snapshot(START, github=with_runner(START, "linux-x7k2p", "docs-site-b4c5d")))
     later = daemon.walk(snapshot(START + 15))
