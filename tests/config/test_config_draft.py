@@ -75,7 +75,7 @@ def test_a_scale_set_that_is_installed_twice_is_a_member_once():
     text = draft((cluster("eu", scale_set(group="arc")), cluster("us", scale_set(group="arc"))))
     (pool,) = parse(text, "config.yaml").fleet.pools.values()
     assert [one.cluster for one in pool.members] == ["eu"]
-    assert "# ? linux is installed in eu and in us for runner group arc" in text
+    assert "# ? linux is installed in both eu and us with the same runner group (arc)" in text
 
 
 @pytest.mark.parametrize(
@@ -150,7 +150,7 @@ def test_group_for_all_is_preferred_to_an_empty_standby():
 def test_group_in_real_use_is_not_taken_for_a_standby(eu, us):
     text, pool = drafted(eu, us)
     assert not pool.canary_repositories
-    assert "# ? the runner groups serve different repositories" in text
+    assert "# ? These runner groups allow different repositories" in text
 
 
 def test_enterprise_standby_has_canary_organizations():
@@ -171,12 +171,12 @@ def test_a_pool_that_no_known_job_uses_is_a_question():
     found = (cluster("eu", scale_set(), scale_set("gpu")),)
     text = draft(found, "/token", GitHubAnswers(users={"acme": {"linux": {"acme/web": 1.0}}}))
     assert parse(text, "config.yaml").connections["acme"].sentinel_repositories == ("web",)
-    assert "# ? no recent job was found for gpu; add a repository that uses it" in text
+    assert "# ? No recent jobs found for gpu. Add a repository that runs jobs there." in text
 
 
 def test_contexts_without_a_cluster_are_accounted_for():
     text = draft((cluster("eu", scale_set()),), missing={"a": "no ARC", "b": "gone\nmode: auto", "c": "no ARC"})
-    assert "  # ? not watched: a, c: no ARC\n  # ? not watched: b: gone mode: auto\n" in text
+    assert "  # ? Skipped a, c: no ARC\n  # ? Skipped b: gone mode: auto\n" in text
     assert set(parse(text, "config.yaml").clusters) == {"eu"}
 
 
@@ -191,7 +191,7 @@ def test_a_url_that_the_configuration_refuses_is_drafted_without_its_fault(url):
     text = draft((cluster("eu", scale_set(url=url)),))
     settings = parse(text, "config.yaml")
     assert settings.connections["acme"].url.url == "https://ghes.example:8080/acme"
-    assert "# ? not the URL of the scale sets: expected " in text
+    assert "# ? This differs from the URL that the scale sets use, which is invalid here: " in text
     assert "secret" not in text
 
 

@@ -120,92 +120,98 @@ MOVE_OK = changed("runner_group: arc-us", "runner_group: arc-us, parking_group: 
     [
         (
             changed("com/acme", "com/acme/web"),
-            "2:15: github.acme.url: this is a repository's URL (acme/web); a runner group belongs to an organisation",
+            "2:15: github.acme.url: this is a repository URL (acme/web). Repositories don't have runner groups",
         ),
         (
             changed("com/acme", "com/enterprises/acme", VARIABLE),
-            "pools.linux.gate: an enterprise has no Actions variables",
+            "pools.linux.gate: enterprises don't have Actions variables",
         ),
         (
             changed(", actions_service: true", "", MOVE_OK),
-            "pools.linux.gate: gate: scale-set-group needs the Actions service; expected github.acme.",
+            "pools.linux.gate: scale-set-group requires the Actions service; set github.acme.",
         ),
         (
             changed("    parking_group: arc-parked\n", "", MOVE_OK),
-            "pools.linux.members[0]: gate: scale-set-group needs parking_group",
+            "pools.linux.members[0]: gate: scale-set-group requires a parking_group",
         ),
         (
             MOVE,
-            "pools.linux.members[1]: 'linux' of pools.linux.members[0] also has the parking group 'arc-parked', and",
+            "pools.linux.members[1]: pools.linux.members[0] also parks 'linux' in 'arc-parked', but",
         ),
         (
             changed("us-parked", "ARC-eu", MOVE_OK),
-            "pools.linux.members[1].parking_group: parking group 'ARC-eu' is the runner group of pools.",
+            "pools.linux.members[1].parking_group: parking group 'ARC-eu' is already the runner group of pools.",
         ),
         (
             changed(LINUX, "  linux:\n    parking_group: parked\n"),
-            "8:5: pools.linux.parking_group: is only for gate: scale-set-group, not for runner-group-access",
+            "8:5: pools.linux.parking_group: only valid with gate: scale-set-group, but this pool uses runner-group-access",
         ),
         (
             changed("runner_group: arc-eu", "runner_group: arc-eu, parking_group: p"),
-            "pools.linux.members[0].parking_group: is only for gate: scale-set-group",
+            "pools.linux.members[0].parking_group: only valid with gate: scale-set-group",
         ),
         (
             changed(LINUX, "  linux:\n    variable: X\n"),
-            "8:5: pools.linux.variable: is only for gate: runs-on-variable, not for runner-group-access",
+            "8:5: pools.linux.variable: only valid with gate: runs-on-variable, but this pool uses runner-group-access",
         ),
-        (changed("runner_group: arc-us", "scale_set: linux"), "pools.linux.members[1].runner_group: is missing"),
+        (changed("runner_group: arc-us", "scale_set: linux"), "pools.linux.members[1].runner_group: missing key"),
         (
             changed("    variable: LINUX_RUNNER\n", "", VARIABLE),
-            "7:3: pools.linux: gate: runs-on-variable needs variable",
+            "7:3: pools.linux: gate: runs-on-variable requires the 'variable' key",
         ),
         (
             changed("LINUX_RUNNER", "linux-runner", VARIABLE),
-            "pools.linux.variable: expected a variable's name (capitals, digits, '_', not starting with GITHUB_)",
+            "pools.linux.variable: expected a variable name (uppercase letters, digits and '_', not starting with GITHUB_)",
         ),
-        (changed("LINUX_RUNNER", "GITHUB_RUNNER", VARIABLE), "pools.linux.variable: expected a variable's name"),
+        (changed("LINUX_RUNNER", "GITHUB_RUNNER", VARIABLE), "pools.linux.variable: expected a variable name"),
         (
             changed("linux-us", "LINUX-eu", VARIABLE),
-            "pools.linux.members[1]: scale set 'LINUX-eu' is also pools.linux.members[0], so the variable could not",
+            "pools.linux.members[1]: scale set 'LINUX-eu' is already used by pools.linux.members[0], so the variable",
         ),
-        (changed("    variable", "    serve: all\n    variable", VARIABLE), "a variable has one scale set at a time"),
+        (
+            changed("    variable", "    serve: all\n    variable", VARIABLE),
+            "can only point to one scale set at a time",
+        ),
         (
             changed("    variable", "    order: fence-first\n    variable", VARIABLE),
-            "one write to the variable opens a member and shuts the other",
+            "a single variable update opens one member and closes the other",
         ),
         (
             changed("    variable", "    canary_repositories: [canary]\n    variable", VARIABLE),
-            "pools.linux.canary_repositories: this gate needs no canaries",
+            "pools.linux.canary_repositories: not needed with gate: runs-on-variable",
         ),
         (
             changed("cluster: eu,", "cluster: eu, runner_group: arc,", changed("com/acme", "com/acme/web", VARIABLE)),
-            "pools.linux.members[0].runner_group: a repository's scale sets have no runner groups",
+            "pools.linux.members[0].runner_group: repository scale sets don't have runner groups",
         ),
         (
             changed(LINUX, "  linux:\n    last_resort: ubuntu-latest\n"),
-            "8:5: pools.linux.last_resort: is only for gate: runs-on-variable, not for runner-group-access: there",
+            "8:5: pools.linux.last_resort: only valid with gate: runs-on-variable. With runner-group-access, runs-on",
         ),
         (
             changed("    gate:", "    last_resort: ubuntu-latest\n    gate:", MOVE_OK),
-            "pools.linux.last_resort: is only for gate: runs-on-variable, not for scale-set-group",
+            "pools.linux.last_resort: only valid with gate: runs-on-variable. With scale-set-group",
         ),
-        (changed("ubuntu-latest", "linux-EU", HOSTED), "pools.linux.last_resort: 'linux-EU' is a member's scale set"),
-        (changed("ubuntu-latest", "'[a, b]'", HOSTED), "pools.linux.last_resort: expected one label for runs-on"),
+        (
+            changed("ubuntu-latest", "linux-EU", HOSTED),
+            "pools.linux.last_resort: 'linux-EU' is one of the pool's scale sets",
+        ),
+        (changed("ubuntu-latest", "'[a, b]'", HOSTED), "pools.linux.last_resort: expected a single runs-on label"),
         (
             changed("github.com", "ghes.example", HOSTED),
             "pools.linux.last_resort: ghes.example is a GitHub Enterprise Server, which has no GitHub-hosted runners",
         ),
         (
             changed("last_resort: ubuntu-latest", "last_resort_cost: little", HOSTED),
-            "pools.linux.last_resort_cost: says what last_resort costs, which is missing",
+            "pools.linux.last_resort_cost: only valid together with last_resort",
         ),
         (
             changed("clusters:\n", "clusters:\n  github-hosted: {context: x}\n", HOSTED),
-            "clusters.github-hosted: 'github-hosted' stands for the last resort of pool 'linux'",
+            "clusters.github-hosted: 'github-hosted' is reserved for the last_resort of pool 'linux'",
         ),
         (
             VARIABLE + VARIABLE[VARIABLE.index(LINUX) :].replace("linux:", "other:").replace("linux-", "other-"),
-            "pools.other.variable: 'LINUX_RUNNER' is already the gate of pool 'linux'",
+            "pools.other.variable: 'LINUX_RUNNER' is already used by pool 'linux'",
         ),
         (
             changed(LINUX, "  linux:\n    canary_repositories: [web]\n    canary_workflow: canary/try.yaml@main\n"),
@@ -217,19 +223,19 @@ MOVE_OK = changed("runner_group: arc-us", "runner_group: arc-us, parking_group: 
         ),
         (
             changed(LINUX, "  linux:\n    canary_repositories: [canary]\n", ENTERPRISE),
-            "pools.linux.canary_repositories: an enterprise's runner groups serve organisations",
+            "pools.linux.canary_repositories: enterprise runner groups grant access to organisations",
         ),
         (
             changed(LINUX, "  linux:\n    canary_organizations: [canary]\n"),
-            "pools.linux.canary_organizations: is only for an enterprise's URL",
+            "pools.linux.canary_organizations: only valid with an enterprise URL",
         ),
         (
             changed("token_file: token", "token_file: token, sentinel_repositories: [web]", ENTERPRISE),
-            "github.acme.sentinel_repositories[0]: 'web' has no organisation; expected owner/name",
+            "github.acme.sentinel_repositories[0]: 'web' is missing the organisation; expected owner/name",
         ),
         (
             changed("token_file: token", "app: {id: a, installation: 1, private_key_file: k}", ENTERPRISE),
-            "github.acme.app: GitHub does not allow Apps to manage an enterprise's runners",
+            "github.acme.app: GitHub Apps can't manage enterprise runners",
         ),
     ],
 )

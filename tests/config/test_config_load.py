@@ -190,10 +190,7 @@ timing: {poll: 60s}
 logg: {}
 """
     assert problems(text) == [
-        (
-            "2:3: github.acme.url: is missing; expected the organisation: https://github.com/acme, "
-            "https://acme.ghe.com/acme, or https://ghes.example/acme"
-        ),
+        ("2:3: github.acme.url: missing key; expected the URL of an organisation, enterprise or repository"),
         "3:5: github.acme.ulr: unknown key; did you mean 'url'?",
         "6:8: clusters.eu.regoin: unknown key; did you mean 'region'?",
         "7:40: clusters.us.runner_namespaces: expected a list, such as [a, b], found 'one'",
@@ -203,7 +200,7 @@ logg: {}
             " seconds, found '3 minutes'; write 3m"
         ),
         "13:37: pools.linux.members[0].runner_group: expected text, found a list",
-        "14:9: pools.linux.members[1].cluster: is missing; expected one of the clusters above",
+        "14:9: pools.linux.members[1].cluster: missing key; expected the name of a cluster defined under 'clusters'",
         "18:1: logg: unknown key; did you mean 'log'?",
     ]
 
@@ -212,7 +209,7 @@ def test_an_unknown_key_is_refused_without_a_value_too() -> None:
     text = changed("runner_group: arc-eu}", "runner_group: arc-eu, eligible:false}")
     text += "defaults:\n  confrim_after:\n  confirm_after:\n"
     assert [problem.split(": ", 1)[1] for problem in problems(text)] == [
-        "pools.linux.members[0].eligible:false: a space is missing after the colon; write 'eligible: false'",
+        "pools.linux.members[0].eligible:false: missing space after the colon; write 'eligible: false'",
         "defaults.confrim_after: unknown key; did you mean 'confirm_after'?",
     ]
 
@@ -234,10 +231,14 @@ def test_rules_are_tried_on_what_is_right() -> None:
     ("old", "new", "expected"),
     [
         ("token_file: token", "token_file: [a]", "2:52: github.acme.token_file: expected text, found a list"),
-        ("token_file: token", "token_file: ''", "github.acme.token_file: expected some text, found none"),
-        ("token_file: token", "token_file: ~nobody-here/t", "no home directory for '~nobody-here'"),
-        ("eu: {context: eu}", "eu: nothing", "clusters.eu: expected a mapping, 'key: value', found 'nothing'"),
-        ("  us: {", "  u s: {context: x}\n  us: {", "5:3: clusters.u s: 'u s' is not a valid name; expected letters"),
+        ("token_file: token", "token_file: ''", "github.acme.token_file: must not be empty"),
+        ("token_file: token", "token_file: ~nobody-here/t", "can't find the home directory for '~nobody-here'"),
+        ("eu: {context: eu}", "eu: nothing", "clusters.eu: expected a mapping ('key: value'), found 'nothing'"),
+        (
+            "  us: {",
+            "  u s: {context: x}\n  us: {",
+            "5:3: clusters.u s: 'u s' is not a valid name; use up to 63 letters",
+        ),
         (
             "eu: {context: eu}",
             "eu: {in_cluster: perhaps}",
@@ -245,7 +246,7 @@ def test_rules_are_tried_on_what_is_right() -> None:
         ),
         ("linux:\n", "linux:\n    confirm_readings: many\n", "confirm_readings: expected a whole number, found 'many'"),
         ("linux:\n", "linux:\n    confirm_readings: 0\n", "confirm_readings: expected at least 1, found '0'"),
-        ("linux:\n", "linux:\n    verify_within: 0s\n", "verify_within: expected a duration above zero"),
+        ("linux:\n", "linux:\n    verify_within: 0s\n", "verify_within: expected a duration greater than zero"),
         (
             "linux:\n",
             "linux:\n    cooldown: {a: b}\n",
@@ -254,7 +255,7 @@ def test_rules_are_tried_on_what_is_right() -> None:
         (
             "linux:\n",
             "linux:\n    canary_repositories: [a/b/c]\n",
-            "canary_repositories[0]: expected a repository's name",
+            "canary_repositories[0]: expected a repository name",
         ),
         ("pools:\n", "web: {listen: 9630}\npools:\n", "web.listen: expected host:port such as 127.0.0.1:9630"),
         ("pools:\n", "web: {listen: 'a:70000'}\npools:\n", "web.listen: expected host:port such as 127.0.0.1:9630"),
@@ -264,7 +265,7 @@ def test_rules_are_tried_on_what_is_right() -> None:
             "log.level: expected one of debug, info, warning, error, found 'loud'",
         ),
         ("pools:\n", "alertmanager: {urls: ['am:9093']}\npools:\n", "alertmanager.urls[0]: expected a URL such as"),
-        ("pools:\n", "alertmanager: {labels: {a-b: c}}\npools:\n", "alertmanager.labels.a-b: expected a label's name"),
+        ("pools:\n", "alertmanager: {labels: {a-b: c}}\npools:\n", "alertmanager.labels.a-b: expected a label name"),
     ],
 )
 def test_a_wrong_value_says_what_was_expected(old: str, new: str, expected: str) -> None:
@@ -311,7 +312,7 @@ def test_a_token_in_the_wrong_place_is_refused_and_never_repeated() -> None:
 )
 def test_a_secret_in_place_of_its_file_is_refused_and_never_repeated(secret: str) -> None:
     (problem,) = problems(MINIMAL + f"notify: {{pagerduty: {{key_file: '{secret}'}}}}\n")
-    assert "notify.pagerduty.key_file: expected a file's path" in problem
+    assert "notify.pagerduty.key_file: expected a file path" in problem
     assert "0123456789" not in problem
 
 

@@ -50,7 +50,7 @@ def test_other_keys_apply_despite_restart_only_keys() -> None:
 
 def test_a_lease_that_stays_must_go_with_a_poll_that_changes() -> None:
     wanted = parse(f"{MINIMAL}timing: {{poll: 50s, lease: 5m}}\n", SOURCE)
-    with pytest.raises(Permanent, match=r"timing\.lease stays 1m until a restart"):
+    with pytest.raises(Permanent, match=r"current timing\.lease \(1m\), which only changes on restart"):
         applicable(RUNNING, wanted)
 
 
@@ -72,7 +72,7 @@ WAITS = {
 def test_a_switch_that_runs_goes_on_where_it_began(text: str, waits: bool) -> None:
     wanted = parse(text, SOURCE)
     switch = replace(intent("i-1"), pools=("linux",))
-    assert awaited(RUNNING, wanted, (switch,)) == ("switch i-1 of pool linux is running" if waits else "")
+    assert awaited(RUNNING, wanted, (switch,)) == ("switch i-1 is in progress for pool linux" if waits else "")
     assert awaited(RUNNING, wanted, ()) == ""
     assert awaited(RUNNING, wanted, (replace(switch, pools=("gone",)),)) == ""
 

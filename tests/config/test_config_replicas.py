@@ -10,8 +10,8 @@ OTHERS = {
     "timing: {poll: 15s}": (),  # the default
     "web: {listen: '127.0.0.1:1'}\nlog: {level: debug}\nstore: {sqlite: other.db}": (),
     "automation: {kill_switch_file: /elsewhere}": (),
-    "timing: {poll: 20s}": ("timing is not in the leader's",),
-    "defaults: {mode: auto}": ("defaults is not in the leader's",),
+    "timing: {poll: 20s}": ("timing is not configured on the leader",),
+    "defaults: {mode: auto}": ("defaults is not configured on the leader",),
 }
 
 
@@ -25,7 +25,7 @@ def test_sections_that_decide_are_compared(more: str, found: tuple[str, ...]) ->
 def test_differences_are_named_by_key() -> None:
     own, leaders = {"pools.a": "1", "pools.b": "1", "timing": "1"}, {"pools.b": "1", "pools.c": "1", "timing": "2"}
     assert differences(own, leaders) == (
-        "pools.c is only in the leader's",
-        "pools.a is not in the leader's",
+        "pools.c is only configured on the leader",
+        "pools.a is not configured on the leader",
         "timing is different",
     )

@@ -10,8 +10,8 @@ from monitor.model.fleet import Mode
 LINUX = "  linux:\n"
 AUTO = changed(LINUX, "  linux:\n    mode: auto\n")
 SECOND = "      - {cluster: us, runner_group: arc-us}\n"
-ALSO = "in runner group 'arc-eu' is also pools.linux.members[0]:"
-CONFLICT = f"{ALSO} GitHub identifies a scale set by runner group and name and allows one session for it"
+ALSO = "in runner group 'arc-eu' is already used by pools.linux.members[0]."
+CONFLICT = f"{ALSO} GitHub allows one session per runner group and name, so one listener will always be rejected"
 
 
 @pytest.mark.parametrize(
@@ -19,17 +19,17 @@ CONFLICT = f"{ALSO} GitHub identifies a scale set by runner group and name and a
     [
         (
             changed("https://github.com/acme", "https://github.com/acme/web"),
-            "2:15: github.acme.url: this is a repository's URL (acme/web); a runner group belongs to an organisation",
+            "2:15: github.acme.url: this is a repository URL (acme/web). Repositories don't have runner groups",
         ),
         (
             changed("https://github.com/acme", "'https://github.com/${ORG}'"),
-            "2:15: github.acme.url: variables are not expanded; write the value of $ORG",
+            "2:15: github.acme.url: variables are not expanded; replace $ORG with its value",
         ),
-        (changed("token_file: token", "token_file: $HOME/token"), "write the value of $HOME"),
-        (changed("token_file: token", "token_file: $(HOME)/token"), "write the value of $HOME"),
+        (changed("token_file: token", "token_file: $HOME/token"), "replace $HOME with its value"),
+        (changed("token_file: token", "token_file: $(HOME)/token"), "replace $HOME with its value"),
         (changed("https://github.com/acme", "github.com/acme"), "is not a URL such as https://github.com/my-org"),
         (changed("https://github.com/acme", "https://ghes.example:x/acme"), "expected a URL such as"),
-        (changed("https://github.com/acme", "http://ghes.example/acme"), "expected https: with http the token would"),
+        (changed("https://github.com/acme", "http://ghes.example/acme"), "expected an https URL; http would send"),
         (
             changed("https://github.com/acme", "https://ghes.example/api/v3"),
             "is the address of the REST API; the organisation's own is https://ghes.example/ORGANISATION",
@@ -42,38 +42,38 @@ CONFLICT = f"{ALSO} GitHub identifies a scale set by runner group and name and a
             changed("https://github.com/acme", "https://github.com/organizations/acme/settings/actions"),
             "is the address of a page; the organisation's own is https://github.com/acme",
         ),
-        (changed("https://github.com/acme", "https://u:p@github.com/acme"), "without user and password in it"),
+        (changed("https://github.com/acme", "https://u:p@github.com/acme"), "must not contain a username or password"),
         (
             changed(", token_file: token", ""),
-            "2:3: github.acme: no credentials; expected one of token_file, token_env",
+            "2:3: github.acme: no credentials; set token_file, token_env or app",
         ),
         (
             changed("token_file: token", "token_file: token, token_env: T"),
-            "2:59: github.acme.token_env: expected one kind of credentials, found token_file and token_env",
+            "2:59: github.acme.token_env: only one type of credentials is allowed, found token_file and token_env",
         ),
         (
             changed("clusters:\n", "  acme2: {url: https://GitHub.com/ACME, token_env: T}\nclusters:\n").replace(
                 LINUX, "  linux:\n    github: acme\n"
             ),
-            "3:16: github.acme2.url: 'acme' is the same organisation",
+            "3:16: github.acme2.url: connection 'acme' already points to this organisation",
         ),
         (
             changed("clusters:\n", "  other: {url: https://github.com/other, token_env: T}\nclusters:\n"),
-            "8:3: pools.linux.github: is missing; expected one of acme, other",
+            "8:3: pools.linux.github: missing key; expected one of acme, other",
         ),
         (
             changed("token_file: token", "token_file: token, sentinel_repositories: [a, other/web]"),
-            "github.acme.sentinel_repositories[1]: 'other/web' is not a repository of the organisation 'acme'",
+            "github.acme.sentinel_repositories[1]: 'other/web' doesn't belong to organisation 'acme'",
         ),
         (
             changed(LINUX, "  linux:\n    canary_repositories: [other/web]\n"),
-            "pools.linux.canary_repositories[0]: 'other/web' is not a repository of the organisation 'acme'",
+            "pools.linux.canary_repositories[0]: 'other/web' doesn't belong to organisation 'acme'",
         ),
         (
             changed("{context: us}", "{context: us, in_cluster: true}"),
             "5:8: clusters.us.context: can't be combined with in_cluster",
         ),
-        (changed("{context: us}", "{context: eu}"), "5:3: clusters.us: has the same kubeconfig and context as 'eu'"),
+        (changed("{context: us}", "{context: eu}"), "5:3: clusters.us: same kubeconfig and context as cluster 'eu'"),
         (
             changed(LINUX, "  linux:\n    github: acmee\n"),
             "8:13: pools.linux.github: unknown connection 'acmee'; did you mean 'acme'?",
@@ -89,7 +89,7 @@ CONFLICT = f"{ALSO} GitHub identifies a scale set by runner group and name and a
         ),
         (
             MINIMAL[: MINIMAL.index("    members")] + "    members: []\n",
-            "8:14: pools.linux.members: expected at least one, found none",
+            "8:14: pools.linux.members: expected at least one entry",
         ),
         (
             changed("arc-us}", "arc-eu}"),
@@ -101,38 +101,38 @@ CONFLICT = f"{ALSO} GitHub identifies a scale set by runner group and name and a
         ),
         (
             MINIMAL + "  other:\n    members: [{cluster: eu, runner_group: arc-eu, scale_set: linux}]\n",
-            f"12:15: pools.other.members[0]: scale set 'linux' {ALSO} expected each scale set in one pool",
+            f"12:15: pools.other.members[0]: scale set 'linux' {ALSO} A scale set can only belong to one pool",
         ),
         (
             MINIMAL + "  other:\n    members: [{cluster: us, runner_group: ARC-us}]\n",
-            "pools.other.members[0].runner_group: 'ARC-us' is written 'arc-us' in pools.linux.members[1]",
+            "pools.other.members[0].runner_group: 'ARC-us' is spelled 'arc-us' in pools.linux.members[1]",
         ),
-        (MINIMAL.replace("  linux:", "  eu:"), "pools.eu: a cluster has the same name, and commands accept both"),
+        (MINIMAL.replace("  linux:", "  eu:"), "pools.eu: a cluster has the same name, so commands would be ambiguous"),
         (changed("  us: {", "  us: {region: eu, "), "clusters.us.region: 'eu' is also a cluster"),
         (
             changed("{context: eu}", "{context: eu, region: west}").replace(
                 "{context: us}", "{context: us, region: West}"
             ),
-            "5:29: clusters.us.region: 'West' is written 'west' in clusters.eu; expected one spelling",
+            "5:29: clusters.us.region: 'West' is spelled 'west' in clusters.eu; use the same spelling",
         ),
-        (MINIMAL + "timing: {poll: 1ms}\n", "timing.poll: expected at least 100ms, found '1ms'; 1m is a minute"),
-        (changed(SECOND, "", AUTO), "8:11: pools.linux.mode: auto needs at least two members"),
-        (changed(SECOND, "") + "defaults: {mode: auto}\n", "7:3: pools.linux: auto needs at least two members"),
+        (MINIMAL + "timing: {poll: 1ms}\n", "timing.poll: expected at least 100ms, found '1ms'; for minutes, use m"),
+        (changed(SECOND, "", AUTO), "8:11: pools.linux.mode: auto mode requires at least two members"),
+        (changed(SECOND, "") + "defaults: {mode: auto}\n", "7:3: pools.linux: auto mode requires at least two members"),
         (
             AUTO.replace("-eu}", "-eu, eligible: false}").replace("-us}", "-us, eligible: false}"),
-            "pools.linux.mode: auto needs an eligible member",
+            "pools.linux.mode: auto mode requires an eligible member",
         ),
         (
             changed("arc-us}", "arc-eu, scale_set: linux-us}", AUTO),
-            "pools.linux.members[1].runner_group: 'arc-eu' also serves 'eu': members behind one runner group open and",
+            "pools.linux.members[1].runner_group: runner group 'arc-eu' is also used in 'eu'. Members of one group open",
         ),
         (
             MINIMAL + "timing: {poll: 45s}\n",
-            "11:16: timing.poll: poll + 2 x request_timeout is 45s + 2 x 10s = 1m5s, more than the lease of 1m",
+            "11:16: timing.poll: the lease (1m) is shorter than poll + 2 x request_timeout (45s + 2 x 10s = 1m5s)",
         ),
         (
             MINIMAL + "timing: {poll: 15s, lease: 34s}\n",
-            "11:28: timing.lease: poll + 2 x request_timeout is 15s + 2 x 10s = 35s",
+            "11:28: timing.lease: the lease (34s) is shorter than poll + 2 x request_timeout (15s + 2 x 10s = 35s)",
         ),
         (MINIMAL + "timing: {freshness: 15s}\n", "timing.freshness: freshness (15s) must be longer than poll (15s)"),
     ],
@@ -194,13 +194,16 @@ def test_good_settings_need_no_advice() -> None:
         (MINIMAL + "timing: {quiet_start: 20s}\n", "timing.quiet_start: 20s is shorter than lease + request_timeout"),
         (
             changed("https://github.com/acme", "https://corp.ghe.com/acme"),
-            "status_page.url: https://www.githubstatus.com covers github.com and not corp.ghe.com",
+            "status_page.url: https://www.githubstatus.com covers github.com, not corp.ghe.com",
         ),
         (AUTO, "pools.linux: connection 'acme' has no sentinel_repositories"),
-        (AUTO, "pools.linux: no canary_repositories"),
-        (AUTO.replace("{context", "{region: one, context"), "pools.linux: every member is in region 'one'"),
+        (AUTO, "pools.linux: canary_repositories is not set"),
+        (AUTO.replace("{context", "{region: one, context"), "pools.linux: all members are in region 'one'"),
         (AUTO + "defaults: {clear_after: 1m}\n", "clear_after (1m) is shorter than confirm_after (2m)"),
-        (AUTO + "defaults: {confirm_readings: 20}\n", "20 readings take 5m, longer than confirm_after (2m)"),
+        (
+            AUTO + "defaults: {confirm_readings: 20}\n",
+            "confirm_after (2m) has no effect, because confirm_readings (20) takes 5m",
+        ),
         (changed("arc-us}", "arc-us, eligible: false}", AUTO), "fewer than two members are eligible"),
     ],
 )

@@ -37,12 +37,12 @@ def test_the_store_is_where_the_file_says(section: str, expected: StoreSettings)
     [
         (
             "store: {sqlite: state.db, kubernetes: {namespace: ci}}\n",
-            "store.sqlite: can't be combined with store.kubernetes; expected one of the two",
+            "store.sqlite: can't be combined with store.kubernetes; remove one of them",
         ),
-        ("store: {kubernetes: {name: fleet}}\n", "store.kubernetes.namespace: is missing; expected namespace"),
+        ("store: {kubernetes: {name: fleet}}\n", "store.kubernetes.namespace: missing key; expected the namespace"),
         (
             "store: {kubernetes: {namespace: My_Team}}\n",
-            "'My_Team' is not a valid name in Kubernetes; expected lower-case",
+            "'My_Team' is not a valid Kubernetes name; use up to 63 lowercase",
         ),
         (
             "store: {kubernetes: {namespace: ci, in_cluster: true, context: ops}}\n",
@@ -50,7 +50,7 @@ def test_the_store_is_where_the_file_says(section: str, expected: StoreSettings)
         ),
         (
             f"timing: {{poll: 1s, request_timeout: 10s, lease: 22s}}\n{OURS}",
-            "timing.lease: with store.kubernetes the lease is renewed after a sixth of its duration",
+            "timing.lease: the lease is too short for store.kubernetes",
         ),
     ],
 )

@@ -45,11 +45,11 @@ def test_every_key() -> None:
 WRONG = {
     "{tls: {cert_file: a}}": r"web.tls.key_file: ",
     "{tls: {key_file: a}}": r"web.tls.cert_file: ",
-    "{metrics_listen: '127.0.0.1:9630'}": r"web.metrics_listen: is the same as listen; expected another address",
+    "{metrics_listen: '127.0.0.1:9630'}": r"web.metrics_listen: same address as web.listen; use a different address",
     "{open_paths: [/]}": r"web.open_paths\[0\]: ",
     "{actions: true}": r"web.actions: needs web.token_file",
     "{max_connections: 1}": r"web.max_connections: ",
-    "{request_timeout: 0}": r"web.request_timeout: expected a duration above zero",
+    "{request_timeout: 0}": r"web.request_timeout: expected a duration greater than zero",
 }
 
 
@@ -61,18 +61,18 @@ def test_invalid_web_settings_are_rejected(web: str, expected: str) -> None:
 
 def test_webhooks_do_not_come_in_where_metrics_are() -> None:
     text = f"{MINIMAL}web: {{metrics_listen: '127.0.0.1:9700'}}\nwebhook: {{secret_file: a, listen: '127.0.0.1:9700'}}"
-    with pytest.raises(ConfigError, match=r"webhook.listen: is also the address of 'web'"):
+    with pytest.raises(ConfigError, match=r"webhook.listen: address already used in the 'web' section"):
         parse(text, SOURCE)
 
 
 ADVISED = {
     "{}": "",
     "{listen: '[::1]:1', metrics_listen: 'localhost:2'}": "",
-    "{listen: '0.0.0.0:1'}": "web: no token_file",
-    "{metrics_listen: '0.0.0.0:1'}": "web: no token_file",
+    "{listen: '0.0.0.0:1'}": "web: token_file is not set",
+    "{metrics_listen: '0.0.0.0:1'}": "web: token_file is not set",
     "{listen: '0.0.0.0:1', open_to: local}": "",
-    "{listen: '0.0.0.0:1', open_to: local, token_file: a}": "web.token_file: without web.tls a token crosses",
-    "{listen: '0.0.0.0:1', token_file: a}": "web.token_file: without web.tls a token crosses",
+    "{listen: '0.0.0.0:1', open_to: local, token_file: a}": "web.token_file: web.tls is not set, so tokens are sent",
+    "{listen: '0.0.0.0:1', token_file: a}": "web.token_file: web.tls is not set, so tokens are sent",
     "{listen: '0.0.0.0:1', token_file: a, tls: {cert_file: a, key_file: b}}": "",
 }
 

@@ -24,7 +24,9 @@ def test_a_receiver_has_a_secret_and_an_address_and_is_for_every_connection() ->
 
 
 def test_webhooks_come_in_on_an_address_of_their_own() -> None:
-    with pytest.raises(ConfigError, match=r"webhook.listen: is also the address of 'web'; expected another one"):
+    with pytest.raises(
+        ConfigError, match=r"webhook.listen: address already used in the 'web' section; use a different one"
+    ):
         parse(f"{MINIMAL}web: {{listen: '127.0.0.1:9700'}}\n{HOOK}", SOURCE)
 
 

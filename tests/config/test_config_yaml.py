@@ -40,9 +40,9 @@ def test_every_value_has_its_place() -> None:
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
-        ("", "1:1: is empty; 'arc-monitor config example' prints one to start from"),
-        ("# only words\n", "1:1: is empty; 'arc-monitor config example' prints one to start from"),
-        ("- a\n", "1:1: expected a mapping with github, clusters and pools"),
+        ("", "1:1: the file is empty; run 'arc-monitor config example' for a starting point"),
+        ("# only words\n", "1:1: the file is empty; run 'arc-monitor config example' for a starting point"),
+        ("- a\n", "1:1: expected a mapping with the keys github, clusters and pools"),
         ("a: b: c\n", "1:5: not valid YAML: mapping values are not allowed in this context"),
         ("a: 1\nb: \x07\n", "2:4: not valid YAML: control characters are not allowed"),
         ("a: 'x\n", "not valid YAML: while scanning a quoted scalar, found unexpected end of stream"),
@@ -57,10 +57,10 @@ def test_what_is_no_configuration_at_all_is_one_problem(text: str, expected: str
 @pytest.mark.parametrize(
     ("extra", "expected"),
     [
-        ("web: {listen: a:1}\nweb: {listen: b:2}\n", "12:1: web: duplicate key; the first one is on line 11"),
-        ("log: {level: info, level: {deep: [1]}}\n", "11:20: log.level: duplicate key; the first one is on line 11"),
+        ("web: {listen: a:1}\nweb: {listen: b:2}\n", "12:1: web: duplicate key; first defined on line 11"),
+        ("log: {level: info, level: {deep: [1]}}\n", "11:20: log.level: duplicate key; first defined on line 11"),
         ("log: *x\n", "11:6: not valid YAML: found undefined alias"),
-        ("log: {<<: info}\n", "11:11: log: '<<' takes a mapping, or a list of them"),
+        ("log: {<<: info}\n", "11:11: log: '<<' requires a mapping or a list of mappings"),
         ("log: {level:\u00a0info}\n", "11:7: log.level:\u00a0info: found a no-break space (U+00A0); write a plain one"),
         ("log: {level: “info”}\n", "11:14: log.level: found a left double quotation mark (U+201C)"),
         ('log: {level: "C:\\temp"}\n', "11:14: log.level: found a control character; in double quotes a backslash"),
@@ -68,9 +68,9 @@ def test_what_is_no_configuration_at_all_is_one_problem(text: str, expected: str
         ('log: {level: "\u00a0info"}\n', "11:14: log.level: found a no-break space (U+00A0); write a plain one"),
         ("xlog: &log {level: info}\nlog: *log\n", "11:1: xlog: unknown key"),
         ("log: {x-level: info}\n", "11:7: log.x-level: unknown key"),
-        ("log: !env {level: info}\n", "11:6: log: tags are not supported"),
-        ("log: {level: !!python/name:os.system }\n", "11:14: log.level: tags are not supported"),
-        ("log: {? [level] : info}\n", "11:9: log: a key must be plain text"),
+        ("log: !env {level: info}\n", "11:6: log: YAML tags are not supported"),
+        ("log: {level: !!python/name:os.system }\n", "11:14: log.level: YAML tags are not supported"),
+        ("log: {? [level] : info}\n", "11:9: log: keys must be strings"),
         ("--- \nlog: {level: info}\n", "11:1: a second YAML document; expected one"),
     ],
 )

@@ -35,7 +35,7 @@ def test_a_file_is_read_however_an_editor_saves_it(encoding: str, end: str) -> N
         ("a: “b: c”", 1, 4, "not valid YAML: a left double quotation mark (U+201C); write a plain one"),
         ("a:\n  \u2013 b: c\n    d: e", 2, 3, "not valid YAML: an en dash (U+2013); write a plain hyphen, '-'"),
         ("a:\n  • b: c\n    d: e", 2, 3, "not valid YAML: a bullet (U+2022); write a plain hyphen, '-'"),
-        ("a:\n  -b: c\n    d: e", 2, 1, "not valid YAML: a space is missing after the '-' of a list item"),
+        ("a:\n  -b: c\n    d: e", 2, 1, "not valid YAML: missing space after the '-' of a list item"),
         ("a\uff1a\n  b: c", 1, 2, "not valid YAML: a fullwidth colon (U+FF1A); write a plain one"),
         ("a=1\nb: c", 1, 1, "not valid YAML: found '=' after a key; write 'key: value'"),
         ('a: "C:\\Users\\me"', 1, 7, f"not valid YAML: {ESCAPE}"),
