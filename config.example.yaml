@@ -1,59 +1,60 @@
-# arc-monitor's configuration: what to watch, and which changes are allowed.
+# arc-monitor configuration: what to monitor, and what arc-monitor is allowed to change.
 #
-# The file contains every key. A line such as '#poll: 15s' is an optional key with its default, or
-# with an example if it has none. Remove the # to set it.
+# This file lists every key. Optional keys are commented out, like '#poll: 15s', and show their
+# default or an example value. Uncomment a key to set it.
 # Durations: 250ms, 15s, 2m, 1h, 1h30m, or a number of seconds. Relative paths are relative to this
 # file; ~ is your home directory.
 #
-# 'arc-monitor config validate' lists the errors in this file with their lines;
-# 'arc-monitor run' starts the daemon, and 'arc-monitor explain arc-monitor' shows what it can't read.
-# 'arc-monitor config schema' prints a JSON schema for editors.
+# 'arc-monitor config validate' checks this file for errors.
+# 'arc-monitor run' starts the daemon.
+# 'arc-monitor explain arc-monitor' shows any data sources that the daemon can't read.
+# 'arc-monitor config schema' prints a JSON Schema for editors.
 
-# The organisations on GitHub where the scale sets are registered, each with a name of your choice.
+# The GitHub organisations that your scale sets are registered with, keyed by a name of your choice.
 github:
   acme:
-    # The organisation: https://github.com/acme, https://acme.ghe.com/acme, or
-    # https://ghes.example/acme; or an enterprise, https://github.com/enterprises/acme, or a
-    # repository, https://github.com/acme/web.
+    # The URL of an organisation, enterprise or repository. Examples: https://github.com/acme,
+    # https://acme.ghe.com/acme, https://ghes.example/acme, https://github.com/enterprises/acme,
+    # https://github.com/acme/web.
     url: https://github.com/acme
-    # Credentials: exactly one of token_file, token_env and app. A file with a token, read again
-    # after a change.
+    # File containing a GitHub token, reloaded when it changes. Set exactly one of token_file,
+    # token_env or app.
     token_file: /etc/arc-monitor/token
-    # Environment variable that holds a token.
+    # Environment variable containing a GitHub token.
     #token_env: GITHUB_TOKEN
-    # A GitHub App: id (its client id or app id), installation (its id in the organisation) and
-    # private_key_file (PEM). further_key_files are tried if GitHub refuses that one, during a key
-    # rotation.
+    # GitHub App credentials: id (client ID or App ID), installation (installation ID) and
+    # private_key_file (PEM). During key rotation, further_key_files are tried if GitHub rejects the
+    # first key.
     #app: {id: Iv23liExample, installation: 12345678, private_key_file: /etc/arc-monitor/app.pem, further_key_files: [/etc/arc-monitor/next.pem]}
-    # Repositories whose queued jobs are watched. They show the jobs that never reach a cluster, and
-    # confirm that an unreachable one is down.
+    # Repositories to monitor for queued jobs. They reveal jobs that never reach a cluster, and help
+    # confirm that an unreachable cluster is down.
     sentinel_repositories: [web, api]
-    # PEM bundle for a GitHub Enterprise Server with its own authority. Default: the system's.
+    # CA bundle (PEM) for a GitHub Enterprise Server with a private CA. Default: the system trust
+    # store.
     #ca_file: /etc/arc-monitor/ghes-ca.pem
-    # Read scale sets from the Actions service too: whether each still exists, its group, and how
-    # many jobs wait for it. Off by default, as it needs write permission for self-hosted runners.
+    # Also query the Actions service for each scale set's existence, runner group and number of
+    # queued jobs. Off by default because it requires write access to self-hosted runners.
     #actions_service: false
 
-# The Kubernetes clusters with ARC, each with a name of your choice. They are never written to.
+# The Kubernetes clusters that run ARC, keyed by a name of your choice. Access to them is read-only.
 clusters:
   eu-west:
-    # Clusters of a region fail together, and can be switched or drained together. Default: the
-    # cluster's name.
+    # Region name. Clusters in the same region are assumed to fail together, and can be switched or
+    # drained together. Default: the cluster name.
     region: eu
-    # Default: the file that KUBECONFIG names, or ~/.kube/config.
+    # Path to the kubeconfig file. Default: $KUBECONFIG or ~/.kube/config.
     kubeconfig: ~/.kube/config
-    # Context of the kubeconfig. Default: its current one.
+    # Kubeconfig context. Default: the current context.
     context: eu-west
-    # Use the pod's own service account instead of a kubeconfig: for the cluster that arc-monitor
-    # runs in.
+    # Use the pod's service account instead of a kubeconfig. Set this for the cluster that
+    # arc-monitor runs in.
     #in_cluster: false
     # Namespace of the ARC controller and its listeners. Default: all namespaces.
     controller_namespace: arc-systems
     # Namespaces of the AutoscalingRunnerSets. Default: all namespaces.
     runner_namespaces: [arc-runners]
-    # Read the listeners' metrics on assigned and running jobs through the API server. Needs
-    # permission to get pods/proxy, and metrics.listenerAddr in the values of ARC's controller
-    # chart.
+    # Scrape job metrics from the listeners through the API server. Requires get permission on
+    # pods/proxy, and metrics.listenerAddr in the ARC controller's Helm values.
     #listener_metrics: false
 
   us-east:
@@ -61,284 +62,292 @@ clusters:
     kubeconfig: ~/.kube/config
     context: us-east
 
-# What workflows use in runs-on, and the scale sets that serve it. Any key of 'defaults' may be set
-# here too, for this pool only.
+# The runner pools. Each pool maps a runs-on label to its scale sets, and can override any key in
+# 'defaults'.
 pools:
   linux:
     mode: observe
-    # Name of the connection above; optional if there is only one.
+    # Name of a connection defined under 'github'. Optional if there is only one.
     #github: acme
-    # The control at GitHub that opens and shuts members. runner-group-access: the access list of a
-    # member's runner group. scale-set-group: the scale set moves between its runner group and a
-    # parking group (needs actions_service). runs-on-variable: an Actions variable that workflows
-    # use in runs-on.
+    # The GitHub setting used to open and close members. runner-group-access: edit the access list
+    # of the member's runner group. scale-set-group: move the scale set between its runner group and
+    # a parking group (requires actions_service). runs-on-variable: set an Actions variable that
+    # workflows use in runs-on.
     #gate: runner-group-access
-    # For scale-set-group: a runner group that serves only canaries, for shut scale sets. Scale sets
-    # with the same name need different ones.
+    # For scale-set-group: the runner group that holds closed scale sets. Only canary repositories
+    # should have access to it. Scale sets with the same name need separate parking groups.
     #parking_group: arc-parked
-    # For runs-on-variable: the variable whose value is the open member's scale set.
+    # For runs-on-variable: the Actions variable that holds the name of the active scale set.
     #variable: LINUX_RUNNER
-    # For runs-on-variable: label of GitHub-hosted runners that get the pool's jobs while none of
-    # its members can run them. They can't reach private networks, and GitHub bills them. Default:
-    # none.
+    # For runs-on-variable: the GitHub-hosted runner label to fall back to when no member can run
+    # jobs. These runners can't reach private networks, and GitHub bills for them. Default: no
+    # fallback.
     #last_resort: ubuntu-latest
-    # What they cost you, as text that is shown wherever they are proposed or used.
+    # Cost of the last_resort runners, as free text. Shown whenever they are proposed or in use.
     #last_resort_cost: '$0.006 a minute'
-    # Members that serve the pool, in order of preference. The keys of a member:
-    #   cluster        one of the clusters above
-    #   runner_group   the runner group of its scale set: one for each cluster; optional only with runs-on-variable
-    #   scale_set      name of the scale set (runnerScaleSetName); default: the pool's name
-    #   namespace      namespace of its AutoscalingRunnerSet; default: any namespace
-    #   eligible       false for a member that must never be the target of a switch
-    #   parking_group  its own parking group; default: the pool's (scale-set-group)
+    # The pool's scale sets, one per cluster, in order of preference. Each member has these keys:
+    #   cluster        The name of a cluster defined under 'clusters'.
+    #   runner_group   Runner group, one per cluster. Required unless gate is runs-on-variable.
+    #   scale_set      Scale set name (runnerScaleSetName). Default: the pool name.
+    #   namespace      Namespace of the AutoscalingRunnerSet. Default: any namespace.
+    #   eligible       Set to false to never switch to this member.
+    #   parking_group  Overrides the pool's parking_group (scale-set-group only).
     members:
       - {cluster: eu-west, runner_group: arc-eu}
       - {cluster: us-east, runner_group: arc-us, namespace: arc-runners}
-    # Repositories that may use a member even while it is shut, so that a parked member can be
-    # tested.
+    # Repositories that keep access to a closed member, so that a standby can be tested.
     canary_repositories: [runner-canary]
-    # A workflow of one of the canary repositories, as REPOSITORY/FILE@REF. It is dispatched in a
-    # drill, and if no job start was seen for 30 s after a switch has opened a member, with the
-    # inputs 'runner_group' and 'runs_on'; needs the permission 'Actions: write'.
+    # Workflow in a canary repository, as REPOSITORY/FILE@REF. It is dispatched during drills, and
+    # when no job starts within 30s of a switch opening a member. It must accept the inputs
+    # 'runner_group' and 'runs_on'. Requires the 'Actions: write' permission.
     #canary_workflow: runner-canary/try-runner.yaml@main
-    # The same for an enterprise's runner groups, which serve organisations.
+    # Like canary_repositories, but for enterprise runner groups, which grant access to
+    # organisations.
     #canary_organizations: [acme-canary]
 
-# The default policy of all pools.
+# Default policy for all pools.
 defaults:
-  # observe: changes nothing. propose: a switch waits for 'arc-monitor approve'. auto: switches
+  # observe: monitor only. propose: wait for 'arc-monitor approve' before switching. auto: switch
   # automatically.
   #mode: observe
-  # one: one member is open, the others are standbys. all: every member is open, a failed one is
-  # shut.
+  # one: active/standby, with one member open at a time. all: active/active, with every member open
+  # until it fails.
   #serve: one
-  # make-before-break opens the target first, so that jobs can always run. fence-first shuts the
-  # source first, for jobs that must never run in two clusters.
+  # make-before-break: open the target first, so that jobs can always run. fence-first: close the
+  # source first, for jobs that must never run in two clusters at once.
   #order: make-before-break
-  # When mode auto opens a ready standby next to the active member. on-failure: when the active
-  # member looks stalled or down. on-load: also when it is full or slow. never: only a failover
-  # opens it.
+  # When to open a ready standby alongside the active member in auto mode. on-failure: when the
+  # active member appears stalled or down. on-load: also when it is full or slow. never: only during
+  # a failover.
   #overflow: on-failure
-  # Who re-runs jobs that are stranded on a closed member. manual: an operator, with 'arc-monitor
-  # stranded --rescue'. auto: the daemon, except in mode observe; needs the permission 'Actions:
-  # write'.
+  # How jobs stranded on a closed member are re-run. manual: with 'arc-monitor stranded --rescue'.
+  # auto: by the daemon, except in observe mode; requires the 'Actions: write' permission.
   #rescue: manual
-  # A fault must last this long ...
+  # How long a problem must last before it is confirmed.
   #confirm_after: 2m
-  # ... and be seen in so many readings before it counts.
+  # Number of polls that must show a problem before it is confirmed.
   #confirm_readings: 4
-  # A recovery must last this long ...
+  # How long a recovery must last before the problem is considered resolved.
   #clear_after: 5m
-  # ... and be seen in so many readings before it counts.
+  # Number of polls that must show a recovery before the problem is considered resolved.
   #clear_readings: 10
-  # Minimum time between two automatic switches of the pool.
+  # Minimum time between automatic switches of the pool.
   #cooldown: 1h
-  # Most automatic switches of the pool in 24 hours.
+  # Maximum number of automatic switches of the pool in 24 hours.
   #max_switches_per_day: 2
-  # A proposal without an answer expires after this time.
+  # How long a proposal waits for approval before it expires.
   #proposal_expires: 30m
-  # A job must start at the target within this time, or the switch ends as incomplete.
+  # How long to wait for a job to start on the target before the switch is marked incomplete.
   #verify_within: 15m
-  # manual: a pool returns only by 'arc-monitor switchover --back'. auto: in mode auto a pool
-  # returns automatically to the member that a failover left ...
+  # How a pool returns to its original member after a failover. manual: with 'arc-monitor switchover
+  # --back'. auto: automatically (in auto mode only), subject to failback_after and failback_window.
   #failback: manual
-  # ... once that member has been healthy for this long ...
+  # How long the original member must be healthy before an automatic failback.
   #failback_after: 24h
-  # ... within these hours, in UTC. Empty: at any time.
+  # Hours (UTC) in which an automatic failback can start. If empty, any time is allowed.
   #failback_window: ''
-  # In mode auto and if everything is healthy, open the standby in addition to the active member
-  # this often, wait for a job to start there, and shut it again. 0: no scheduled drills ...
+  # Interval between scheduled drills; 0 disables them. A drill opens the standby, waits for a job
+  # to start on it, and closes it again. Scheduled drills only run in auto mode, when everything is
+  # healthy.
   #drill_every: 0s
-  # ... within these hours, in UTC. Empty: at any time.
+  # Hours (UTC) in which a scheduled drill can start. If empty, any time is allowed.
   #drill_window: ''
-  # The pool's objective: jobs start within this time, rounded down to 10s, 20s, 30s, 40s, 1m, 90s,
-  # 2m, 3m, 5m, 10m, 20m or 1h. 0: thresholds.queue_age ...
+  # Queue time objective for the pool. Rounded down to 10s, 20s, 30s, 40s, 1m, 90s, 2m, 3m, 5m, 10m,
+  # 20m or 1h. If 0, thresholds.queue_age is used.
   #objective_within: 0s
-  # ... for this percentage of the jobs.
+  # Percentage of jobs that should start within objective_within.
   #objective_percent: 95
-  # Cost of one runner per hour, in your currency, for 'arc-monitor report --since'. 0: none.
+  # Cost of one runner hour in your currency, used by 'arc-monitor report --since'. If 0, costs are
+  # not reported.
   #runner_hour_price: 0
 
-# Intervals, timeouts, and the allowed age of observations.
+# Polling intervals, timeouts and data freshness.
 timing:
-  # Interval between two polls of one cluster or GitHub connection.
+  # How often to poll each cluster and GitHub connection.
   #poll: 15s
-  # Interval between two assessments of the observations. Default: poll / 3.
+  # How often to evaluate the polled data. Default: poll / 3.
   #cycle: 5s
-  # Timeout of a single request to GitHub or a cluster. Default: 10s, or two thirds of poll if that
-  # is less.
+  # Timeout for a single request to GitHub or a cluster. Default: 10s or two thirds of poll,
+  # whichever is shorter.
   #request_timeout: 10s
-  # Duration of leadership without renewal. At least poll + 2 x request_timeout, so that slow
-  # responses do not cost it.
+  # Leader lease duration. Must be at least poll + 2 x request_timeout, so that slow responses don't
+  # cause a loss of leadership.
   #lease: 1m
-  # No switch starts this soon after a start or a change of leader. Default: the longer of 3 x poll
-  # and lease + request_timeout.
+  # How long to hold off switches after startup or a leader change. Default: 3 x poll or lease +
+  # request_timeout, whichever is longer.
   #quiet_start: 70s
-  # Older observations count as unknown. Default: 3 x poll.
+  # Data older than this is treated as unknown. Default: 3 x poll.
   #freshness: 45s
-  # After a cycle this late, or a clock jump of this size, observations count as unreliable for
-  # blind_hold. Default: the longer of 2s and poll / 2.
+  # If a cycle is delayed or the clock jumps by this much, data is treated as unreliable for
+  # blind_hold. Default: 2s or poll / 2, whichever is longer.
   #late: 7500ms
-  # Time without switches after unreliable observations. Default: the longer of 30s and 2 x poll.
+  # How long to hold off switches after data was unreliable. Default: 30s or 2 x poll, whichever is
+  # longer.
   #blind_hold: 30s
 
-# Limits from which a reading is a symptom; docs/detection.md has the evidence for each value.
+# Thresholds for detecting problems. See docs/detection.md for the reasoning behind each default.
 thresholds:
-  # So many starts of a listener ...
+  # Number of listener starts within churn_window that counts as a crash loop.
   #churn_restarts: 3
-  # ... within this time are a crash loop.
+  # Time window for churn_restarts.
   #churn_window: 5m
-  # A listener without a pod for this long is missing.
+  # How long a listener can have no pod before it is reported as missing.
   #listener_absent: 2m
-  # A running listener without log lines for this long hangs; it polls GitHub every 50 s.
+  # How long a running listener can log nothing before it is reported as hung. A healthy listener
+  # polls GitHub every 50s.
   #listener_silent: 2m30s
-  # Time for a session to expire after its listener was killed.
+  # How long to allow for a session to expire after its listener is killed.
   #session_grace: 5m
-  # Runners that are pending for this long while jobs wait for them will not start.
+  # How long runners can stay pending, while jobs are queued, before they are considered stuck.
   #pending_after: 2m
-  # A job that waits longer than this for a runner is user impact.
+  # Queue time above which a job counts as delayed.
   #queue_age: 5m
-  # A job that started within this time proves that a member serves.
+  # A member is considered to be running jobs if one started within this window.
   #serving_window: 2m
-  # Faults in several members that begin within this time are one fault, which no switch can fix.
+  # Problems that start on several members within this window are treated as one shared outage,
+  # which failover can't fix.
   #correlation_window: 4m
-  # Fit pending_after to how long the runners of each scale set usually take to start. Default:
-  # unless pending_after, queue_age or serving_window is set.
+  # Adjust pending_after to each scale set's usual runner startup time. Default: true, unless
+  # pending_after, queue_age or serving_window is set.
   #learn_starts: true
 
-# Limits of automation across all pools, and permissions for stranded jobs.
+# Automation limits across all pools, including limits on re-running stranded jobs.
 automation:
-  # While this file exists, arc-monitor writes nothing to GitHub, not even for an operator; its
-  # first line is shown as the reason.
+  # While this file exists, all writes to GitHub are disabled, including those from operator
+  # commands. Its first line is shown as the reason.
   #kill_switch_file: /etc/arc-monitor/STOP
-  # Most automatic switches that change gates at the same time.
+  # Maximum number of automatic switches that can change gates at the same time.
   #max_at_once: 10
-  # For this long after an automatic switch left a region, a switch out of another region is only
-  # proposed.
+  # After an automatic switch away from one region, switches away from other regions require
+  # approval for this long.
   #region_gap: 10m
-  # Repositories whose runs may be cancelled and re-run if a job is stranded; * matches any text.
-  # Needs the permission 'Actions: write'. Default: all for pools with 'rescue: auto', none for the
-  # others.
+  # Repositories whose runs can be cancelled and re-run when a job is stranded; * is a wildcard.
+  # Requires the 'Actions: write' permission. Default: all repositories for pools with 'rescue:
+  # auto', otherwise none.
   #rescue_repositories: [acme/web, 'acme/service-*']
-  # Older runs are not re-run.
+  # Runs older than this are not re-run.
   #rescue_max_age: 6h
-  # Most runs to re-run. Default: 20 per 'arc-monitor stranded --rescue', and 150 per switch with
-  # 'rescue: auto'.
+  # Maximum number of runs to re-run. Default: 20 per 'arc-monitor stranded --rescue', and 150 per
+  # switch with 'rescue: auto'.
   #rescue_max_runs: 50
 
-# GitHub's status page, or 'off' (a GitHub Enterprise Server has none).
+# GitHub's status page. Set to 'off' to disable it; GitHub Enterprise Server doesn't have one.
 status_page:
-  # A Statuspage; ghe.com tenants have their own.
+  # URL of the status page. Tenants on ghe.com have their own.
   #url: https://www.githubstatus.com
-  # The relevant components, by id or name: Actions and API Requests.
+  # Components to monitor, by ID or name. Default: Actions and API Requests.
   #components: [br0l2tvcx85d, brv1bkgrwx7q]
-  # Interval between two polls of the page.
+  # How often to poll the status page.
   #poll: 1m
 
-# Alertmanagers that get alerts directly, without waiting for a scrape.
+# Push alerts directly to Alertmanager, without waiting for a Prometheus scrape.
 alertmanager:
-  # All peers of the cluster, not a load balancer. Empty: alerts are not pushed.
+  # URLs of all Alertmanager peers; don't use a load balancer. If empty, alerts are not pushed.
   #urls: [http://alertmanager-0.monitoring:9093]
-  # File with a bearer token, for a proxy in front of them.
+  # File containing a bearer token, for a proxy in front of Alertmanager.
   #token_file: /etc/arc-monitor/alertmanager-token
-  # Alertmanager's basic authentication: username and password_file.
+  # Basic authentication: username and password_file.
   #basic_auth: {username: arc-monitor, password_file: /etc/arc-monitor/alertmanager-password}
-  # PEM bundle. Default: the system's.
+  # CA bundle (PEM). Default: the system trust store.
   #ca_file: /etc/arc-monitor/alertmanager-ca.pem
-  # Client certificate, for an Alertmanager that requires one.
+  # Client certificate, if Alertmanager requires one.
   #tls: {cert_file: /etc/arc-monitor/client.crt, key_file: /etc/arc-monitor/client.key}
-  # Labels for every alert. Repeat Prometheus' external_labels here, so that a pushed alert and the
-  # same one from a rule are deduplicated.
+  # Labels added to every alert. Include your Prometheus external_labels, so that Alertmanager can
+  # deduplicate pushed alerts and those from alerting rules.
   #labels: {team: ci}
-  # Public address of the status page, for links in alerts.
+  # External URL of arc-monitor's status page, used for links in alerts.
   #page_url: https://arc-monitor.example
-  # Public address of the Grafana with arc-monitor's dashboards, for links in alerts and in the
-  # chart's rules.
+  # External URL of the Grafana instance that hosts the dashboards, used for links in alerts and in
+  # the Helm chart's rules.
   #grafana_url: https://grafana.example
-  # Push one alert for each incident, ArcMonitorIncident, instead of one for each fault.
+  # Push a single ArcMonitorIncident alert per incident instead of one alert per problem.
   #incidents: false
 
-# Further receivers, for installations without Alertmanager; labels and links are as above.
+# Additional receivers, for installations without Alertmanager. They use the labels and links from
+# 'alertmanager'.
 notify:
-  # Slack: url_file (a file with the incoming webhook's URL), severity (info, ticket or page: lower
-  # alerts are not sent). To update one message for each incident, add a bot: {token_file:
+  # Slack. url_file contains the incoming webhook URL, and severity is the minimum severity to send
+  # (info, ticket or page). For one continuously updated message per incident, add bot: {token_file:
   # /etc/arc-monitor/slack-bot, channel: C0123456789}.
   #slack: {url_file: /etc/arc-monitor/slack-url, severity: ticket}
-  # PagerDuty Events v2: key_file (a file with the integration key), url, severity.
+  # PagerDuty Events API v2. Keys: key_file (contains the integration key), url and severity.
   #pagerduty: {key_file: /etc/arc-monitor/pagerduty-key, severity: page}
-  # JSON in the format of Alertmanager's webhook: url, token_file, ca_file, severity.
+  # Generic webhook that receives JSON in Alertmanager's format. Keys: url, token_file, ca_file and
+  # severity.
   #webhook: {url: https://hooks.example/arc-monitor, severity: info}
 
-# Metrics, API and status page; see docs/operations.md.
+# Metrics, API and status page. See docs/operations.md.
 web:
-  # host:port. The pages show names of clusters and repositories, so restrict access accordingly.
+  # Address to listen on, as host:port. The pages show cluster and repository names, so restrict
+  # access accordingly.
   #listen: '127.0.0.1:9630'
-  # Separate address for /metrics, /healthz and /readyz; /metrics is then served only there. Token
-  # and certificate apply there too.
+  # Separate address for /metrics, /healthz and /readyz. If set, /metrics is only served there. The
+  # same tokens and certificate apply.
   #metrics_listen: '0.0.0.0:9632'
-  # File with the tokens that readers must send, one per line, read again after a change. Use two
-  # lines during a rotation. Default: anyone who can reach the address may read.
+  # File containing the accepted tokens, one per line, reloaded when it changes. List two tokens
+  # during rotation. Default: no authentication.
   #token_file: /etc/arc-monitor/web-token
-  # Paths that need no token: any of /metrics, /healthz, /readyz and /api/v1/explain. The last one
-  # explains jobs to developers; without a token_file it is off unless it is listed here.
+  # Paths that don't require a token: any of /metrics, /healthz, /readyz and /api/v1/explain.
+  # Developers use /api/v1/explain to look up their jobs. Without a token_file, it is disabled
+  # unless listed here.
   #open_paths: [/healthz, /readyz]
-  # Who may read the page and the API while there is no token_file: all clients that reach the
-  # address, or local ones, on the same machine or through kubectl port-forward. /metrics, /healthz
-  # and /readyz are open to all.
+  # Who can access the status page and API when token_file is not set. all: any client. local: only
+  # clients on the same machine or using kubectl port-forward. This doesn't restrict /metrics,
+  # /healthz or /readyz.
   #open_to: all
-  # Let operators approve proposals and start the switch that ends an outage from the page, and from
-  # links in notifications, which are valid once and for 15 minutes. Needs token_file; everyone with
-  # a token can act.
+  # Let operators approve proposals and start the recommended switch from the status page or a
+  # notification link. Links are single-use and expire after 15 minutes. Requires token_file; anyone
+  # with a token can take these actions.
   #actions: false
-  # PEM files with the certificate (followed by those of its authorities) and its key; read again
-  # after a renewal. Default: plain HTTP.
+  # Certificate chain and private key (PEM), reloaded after renewal. Default: plain HTTP.
   #tls: {cert_file: /etc/arc-monitor/tls/tls.crt, key_file: /etc/arc-monitor/tls/tls.key}
-  # Most concurrent connections per address. Each further one replaces an older one, idle ones
-  # first.
+  # Maximum concurrent connections per listen address. At the limit, a new connection replaces an
+  # older one, starting with idle ones.
   #max_connections: 256
-  # Time to receive a complete request before the connection is closed.
+  # How long a client has to send a complete request before its connection is closed.
   #request_timeout: 10s
-  # Time for the client to read a response before the connection is closed.
+  # How long a client has to read a response before its connection is closed.
   #answer_timeout: 30s
 
-# GitHub's workflow_job webhooks, which show for the whole organisation how long jobs wait and where
-# they start; docs/github.md has the setup at GitHub.
+# Receive workflow_job webhooks from GitHub, to see queue times and where jobs start across the
+# whole organisation. See docs/github.md for setup.
 webhook:
-  # File with the webhook's secret, one per line, read again after a change. Use two lines during a
-  # rotation. Default: webhooks are off.
+  # File containing the webhook secret, reloaded when it changes. List two secrets, one per line,
+  # during rotation. Default: webhooks are disabled.
   #secret_file: /etc/arc-monitor/webhook-secret
-  # host:port that serves POST /webhooks/CONNECTION over plain HTTP; use a proxy for TLS.
+  # Address for POST /webhooks/CONNECTION, as host:port. It serves plain HTTP; use a proxy for TLS.
   #listen: '127.0.0.1:9631'
 
-# Storage of state that survives a restart.
+# Where to store state across restarts.
 store:
-  # A file on a local disk, for one daemon on one machine. Commands that act need it too, so they
-  # must run on that machine. Default, unless kubernetes is set: /var/lib/arc-monitor/state.db.
+  # SQLite file on a local disk, for a single daemon. Commands that make changes use this file, so
+  # they must run on the same machine. Default: /var/lib/arc-monitor/state.db, unless kubernetes is
+  # set.
   #sqlite: /var/lib/arc-monitor/state.db
-  # Instead of a file, for several replicas and for commands from anywhere: a Lease and ConfigMaps
-  # in one namespace of the management cluster. Keys: namespace, name (of the Lease; arc-monitor),
-  # and in_cluster, or kubeconfig and context. See docs/replicas.md.
+  # Store state in a Lease and ConfigMaps in the management cluster. Use this to run several
+  # replicas, or to run commands from other machines. Keys: namespace, name (default: arc-monitor),
+  # and either in_cluster or kubeconfig and context. See docs/replicas.md.
   #kubernetes: {namespace: arc-monitor, in_cluster: true}
 
-# Observations and decisions for 'arc-monitor replay' and reports; 'off' turns it off.
+# Record observations and decisions for 'arc-monitor replay' and reports. Set to 'off' to disable.
 recording:
-  # A file on a local disk. Default: recording.db beside the store's SQLite file; none with a store
-  # in Kubernetes.
+  # File on a local disk. Default: recording.db next to the SQLite store, or no recording with a
+  # Kubernetes store.
   #path: /var/lib/arc-monitor/recording.db
-  # Older data are deleted.
+  # How long to keep recorded data.
   #max_age: 168h
-  # If the file is larger, the oldest data are deleted in parts of ten minutes.
+  # Maximum file size. Above it, the oldest data is deleted in 10-minute chunks.
   #max_size: 1GiB
 
-# OpenTelemetry traces; needs 'pip install .[otel]' in a checkout.
+# OpenTelemetry tracing. Requires the otel extra: run 'pip install .[otel]' in a checkout.
 tracing:
-  # An OTLP collector over HTTP, without /v1/traces. Default: no traces. Headers, certificates and
-  # sampling are set by OpenTelemetry's own environment variables.
+  # OTLP/HTTP collector URL, without /v1/traces. Use the standard OpenTelemetry environment
+  # variables for headers, certificates and sampling. Default: tracing is disabled.
   #endpoint: http://otel-collector.monitoring:4318
 
-# The log goes to standard error.
+# Logging. Logs are written to standard error.
 log:
-  # debug, info, warning or error.
+  # Log level: debug, info, warning or error.
   #level: info
-  # console or json.
+  # Log format: console or json.
   #format: console

@@ -1,4 +1,4 @@
-# Made from alerts/arc-monitor.rules.yaml by 'make generate'; edit that.
+# Generated from alerts/arc-monitor.rules.yaml by 'make generate'. Do not edit.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -30,8 +30,8 @@ spec:
       labels:
         severity: info
       annotations:
-        summary: arc-monitor alerting works
-        description: 'Always fires. Send it to a dead man''s switch: when it stops, Prometheus or Alertmanager is down, and no other alert would arrive.'
+        summary: The arc-monitor alerting pipeline is working
+        description: This alert is always firing. Route it to a dead man's switch. If it stops, Prometheus or Alertmanager is down and no other alerts will be delivered.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/watchdog.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorDown
@@ -40,8 +40,8 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: arc-monitor is not running
-        description: 'No replica of arc-monitor has finished a cycle for two minutes: the clusters are not monitored, and there is no failover.'
+        summary: arc-monitor is down
+        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/down.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorNoLeader
@@ -50,8 +50,8 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: no replica of arc-monitor leads
-        description: 'Replicas of arc-monitor run, but none holds the lease: faults are detected, but there is no failover.'
+        summary: arc-monitor has no leader
+        description: Failover is unavailable because no arc-monitor replica holds the leader lease. Monitoring and alerting still work.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/no-leader.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorLeaseStale
@@ -60,8 +60,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.instance }} has not reached the lease for {{ $value | humanizeDuration }}'
-        description: Another replica leads. {{ $labels.instance }} does not know which one, so it would not take over, and it sends the leader's alerts a second time.
+        summary: '{{ $labels.instance }} has been unable to read the leader lease for {{ $value | humanizeDuration }}'
+        description: '{{ $labels.instance }} can''t take over if the leader fails, and it may send duplicate alerts. Another replica is currently the leader.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/lease-stale.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorCycleLate
@@ -70,8 +70,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: arc-monitor is late
-        description: A cycle on {{ $labels.instance }} was {{ $value | humanizeDuration }} late. A late daemon makes no switch for a while; check its CPU.
+        summary: arc-monitor is falling behind
+        description: A cycle on {{ $labels.instance }} ran {{ $value | humanizeDuration }} late. Automatic failover is briefly put on hold after a late cycle. Check for CPU throttling.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/cycle-late.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorConfigReloadFailed
@@ -80,8 +80,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: arc-monitor does not use its newest configuration
-        description: The configuration file that {{ $labels.instance }} read last is invalid. The previous one is in force, but a restart would fail. The log and arc-monitor status name the line.
+        summary: arc-monitor failed to reload its configuration
+        description: The new configuration on {{ $labels.instance }} is invalid. The previous one is still in use, but a restart would fail. See the log or `arc-monitor status` for the error.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/config-reload-failed.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorConfigDiffers
@@ -90,8 +90,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: the replicas of arc-monitor have different configurations
-        description: '{{ $labels.instance }} has another configuration than the leader, or lacks the pool of a running switch. After a change of leader, pools may be handled differently or not at all. Its log and status page name the keys.'
+        summary: arc-monitor replicas have different configurations
+        description: The configuration on {{ $labels.instance }} differs from the leader's, or is missing a pool that has a switch in progress. If the leader changes, pools may be managed differently or not at all. The replica's log and status page list the differences.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/config-differs.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorCredentialExpiring
@@ -100,8 +100,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: the credential for {{ $labels.cluster }} ends soon
-        description: The token or certificate with which arc-monitor reads {{ $labels.cluster }} is good for {{ $value | humanizeDuration }} more. After that the state of the cluster is unknown, and no switch goes to or from it. Write a new one into its kubeconfig.
+        summary: The credential for {{ $labels.cluster }} is about to expire
+        description: arc-monitor's token or certificate for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. After that, arc-monitor can't monitor the cluster or fail over to or from it. Renew the credential in the cluster's kubeconfig.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/credential-expiring.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorNotifyFailing
@@ -110,8 +110,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.receiver }} does not receive alerts'
-        description: '{{ $labels.instance }} has {{ $value }} alerts that it could not deliver to {{ $labels.receiver }}. It retries each cycle.'
+        summary: Alert delivery to {{ $labels.receiver }} is failing
+        description: '{{ $labels.instance }} can''t deliver alerts to {{ $labels.receiver }} ({{ $value }} pending). It retries every cycle.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/notify-failing.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorRecordingStale
@@ -120,8 +120,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: the flight recording of {{ $labels.instance }} has stopped
-        description: Nothing was recorded for {{ $value | humanizeDuration }}. Monitoring and switching continue, but a switch in this time can't be replayed, and its report has no plots.
+        summary: The flight recording on {{ $labels.instance }} has stopped
+        description: Nothing has been recorded for {{ $value | humanizeDuration }}. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/recording-stale.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorClockSkew
@@ -130,8 +130,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: clock differs from GitHub by {{ $value | humanizeDuration }}
-        description: The clock of arc-monitor and that of GitHub ({{ $labels.connection }}) differ by {{ $value | humanizeDuration }}. Ages and tokens are unreliable; check NTP.
+        summary: arc-monitor's clock is off by {{ $value | humanizeDuration }}
+        description: arc-monitor's clock differs from GitHub's ({{ $labels.connection }}) by {{ $value | humanizeDuration }}. Reported ages may be wrong and GitHub may reject App tokens. Check NTP on the host.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/clock-skew.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorPollStale
@@ -140,8 +140,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.target }} has not been polled with success for {{ $value | humanizeDuration }}'
-        description: Polls of {{ $labels.target }} have failed for {{ $value | humanizeDuration }}. Its state is unknown, which blocks switches.
+        summary: No successful poll of {{ $labels.target }} for {{ $value | humanizeDuration }}
+        description: Polls of {{ $labels.target }} have been failing for {{ $value | humanizeDuration }}. Its state is unknown, so any failover that depends on it is blocked.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/poll-stale.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorSourceUnreadable
@@ -150,8 +150,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: arc-monitor can't read {{ $labels.part }} of {{ $labels.source }} any more
-        description: 'arc-monitor could read {{ $labels.part }} of {{ $labels.source }} an hour ago and can not now. This is about monitoring: runners may be well. What is not read counts as unknown, and a switch that needs it does not begin.'
+        summary: arc-monitor can no longer read {{ $labels.part }} from {{ $labels.source }}
+        description: Reading {{ $labels.part }} from {{ $labels.source }} worked an hour ago but is now failing. The runners themselves may be fine. Any failover that depends on this data is blocked.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/source-unreadable.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorObserverBlind
@@ -159,8 +159,8 @@ spec:
       for: 1m
       keep_firing_for: 5m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor can''t read enough to act{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can''t rely on its own readings: too few sources answer. It makes no switch until they do.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor has lost visibility{{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Automatic failover is on hold until arc-monitor has reliable data again.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorFollowerBlind
@@ -169,16 +169,16 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: a follower of arc-monitor can't read enough
-        description: Another replica leads and works. If this one had to take over, it would make no switch.
+        summary: An arc-monitor follower has lost visibility
+        description: The leader is working normally. If this replica became the leader, automatic failover would be on hold.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/follower-blind.md
         dashboard: /d/arc-monitor-daemon
     - alert: ArcMonitorStoreUnwritable
       expr: subject:arc_monitor_finding:max{code="StoreUnwritable"} > 0
       for: 1m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}the store is not writable{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}A switch is stored before it starts, so none can start. Check the disk of the store.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor can''t write to its store{{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Failover is unavailable because every switch must be saved before it starts. Check the store''s disk.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-daemon
   - name: arc-monitor-github
@@ -188,16 +188,16 @@ spec:
       for: 1m
       keep_firing_for: 5m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}GitHub ({{ $labels.subject }}) has a fault{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The fault is at GitHub, not in the clusters. Every switch is blocked; a failover would not help.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}GitHub is degraded ({{ $labels.subject }}){{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem is on GitHub''s side, not in your clusters. Failover won''t help and is on hold.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-github
     - alert: ArcMonitorBudgetLow
       expr: subject:arc_monitor_finding:max{code="GitHubBudget"} > 0
       for: 5m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}GitHub rate limit of {{ $labels.subject }} is nearly used up{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Monitoring slows down to keep a reserve for switches. Another program may use the same token.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}The GitHub rate limit for {{ $labels.subject }} is almost exhausted{{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor is polling less often to save requests for a failover. Check whether another application is using the same token.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-github
     - alert: ArcMonitorBudgetShrinking
@@ -206,8 +206,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $value | humanizePercentage }} of the GitHub rate limit is left'
-        description: Of the requests that GitHub allows {{ $labels.connection }} per hour, {{ $value | humanizePercentage }} are left. When none is left, GitHub answers 403 and arc-monitor can't read anything.
+        summary: Only {{ $value | humanizePercentage }} of the GitHub rate limit is left
+        description: Only {{ $value | humanizePercentage }} of the hourly GitHub rate limit for {{ $labels.connection }} is left. When it runs out, GitHub returns 403 and arc-monitor can no longer poll it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/budget-shrinking.md
         dashboard: /d/arc-monitor-github
   - name: arc-monitor-fleet
@@ -218,8 +218,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: jobs for {{ $labels.label }} have been waiting for {{ $value | humanizeDuration }}
-        description: The oldest job for {{ $labels.label }} has been waiting for a runner for {{ $value | humanizeDuration }}. Run arc-monitor explain with the address of a job to learn why it waits. Other alerts name the fault. If there is none, every runner is busy, or no monitored scale set takes these jobs.
+        summary: '{{ $labels.label }} jobs have been queued for up to {{ $value | humanizeDuration }}'
+        description: The oldest {{ $labels.label }} job has been queued for {{ $value | humanizeDuration }}. Run `arc-monitor explain` with a job's URL to find out why. If no other alert is firing, either all runners are busy or no monitored scale set matches these jobs.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/jobs-wait.md
         dashboard: /d/arc-monitor-github
     - alert: ArcMonitorSameFaultEverywhere
@@ -227,39 +227,39 @@ spec:
       for: 1m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The same fault is in most or all members of {{ $labels.subject }}, so a switch would not help and none is made.'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem affects {{ $labels.subject }} in most or all of its clusters, so failover won''t help.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorAccessDenied
       expr: subject:arc_monitor_finding:max{code=~"ClusterAccessDenied|GitHubAccessDenied"} > 0
       for: 2m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }} refuses the daemon''s credentials{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The daemon''s token or permissions are not sufficient for {{ $labels.kind }} {{ $labels.subject }}. Its state is unknown.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor is denied access to {{ $labels.subject }}{{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can''t monitor {{ $labels.subject }} ({{ $labels.kind }}). Check its credentials and permissions.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorRegionFailed
       expr: subject:arc_monitor_finding:max{code=~"ControlPlaneOverloaded|ControllerDown|RegionDark"} > 0
       for: 1m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}cluster {{ $labels.subject }} has failed ({{ $labels.code }}){{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Cluster {{ $labels.subject }} starts no jobs: {{ $labels.code }}. Its pools move if their policy allows it; see `arc-monitor explain {{ $labels.subject }}`.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs aren''t starting in {{ $labels.subject }} ({{ $labels.code }}). Its pools will fail over if their policy allows it. Run `arc-monitor explain {{ $labels.subject }}` for details.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorClusterUnreachable
       expr: subject:arc_monitor_finding:max{code="ClusterUnreachable"} > 0
       for: 5m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}cluster {{ $labels.subject }} can''t be reached{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The API of cluster {{ $labels.subject }} does not answer arc-monitor. GitHub does not show that the cluster has failed, so there is no failover for this alone.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is unreachable{{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can''t reach the Kubernetes API in {{ $labels.subject }}. GitHub shows no sign that the cluster is down, so this alone won''t trigger a failover.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorMemberFailed
       expr: subject:arc_monitor_finding:max{code=~"CredentialsRejected|ListenerNotStarting|ListenerPodMissing|ListenerSilent|MaxRunnersZero|RunnersOffline|RunnersPending|ScaleSetGone|ScaleSetMissing|ScaleSetOutdated"} > 0
       for: 2m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }} has failed ({{ $labels.code }}){{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}{{ $labels.subject }} can''t serve jobs: {{ $labels.code }}. See `arc-monitor explain {{ $labels.subject }}`.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}{{ $labels.subject }} can''t run jobs ({{ $labels.code }}). Run `arc-monitor explain {{ $labels.subject }}` for details.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorSessionConflict
@@ -267,23 +267,23 @@ spec:
       for: 2m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: session conflict ({{ $labels.code }}){{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Two listeners compete for the one session that GitHub allows a scale set, or a stopped one still holds it: {{ $labels.code }} at {{ $labels.subject }}. A failover does not resolve a conflict.'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}GitHub allows only one session per scale set, and the session for {{ $labels.subject }} is held by another listener ({{ $labels.code }}). That listener may already have stopped. Failover won''t resolve the conflict.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorListenerCrashLoop
       expr: subject:arc_monitor_finding:max{code="ListenerCrashLoop"} > 0
       for: 2m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}listener of {{ $labels.subject }} restarts again and again{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The listener pod of {{ $labels.subject }} is recreated again and again; its restartCount stays 0, because ARC deletes the pod and creates a new one.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}The listener for {{ $labels.subject }} is crash-looping{{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The listener pod for {{ $labels.subject }} keeps being recreated. Its restartCount stays at 0 because ARC replaces the pod instead of restarting it.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorStandbyNotReady
       expr: subject:arc_monitor_finding:max{code="StandbyNotReady"} > 0
       for: 30m
       annotations:
-        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }} could not take over{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Users are not affected, but there is no target if the active member fails.'
+        summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Standby not ready: {{ $labels.subject }}{{ end }}'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs are not affected, but failover to this standby isn''t possible until it is fixed.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
     - alert: ArcMonitorFinding
@@ -291,7 +291,7 @@ spec:
       for: 5m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor found {{ $labels.code }} at {{ $labels.kind }} {{ $labels.subject }}; it asks for {{ $labels.reaction }}.'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Run `arc-monitor explain {{ $labels.subject }}` for details on {{ $labels.code }}.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
   - name: arc-monitor-switches
@@ -302,8 +302,8 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: '{{ $labels.pool }} needs a switch that is blocked'
-        description: A switch of {{ $labels.pool }} is needed and blocked by{{ range printf "arc_monitor_block{pool=%q}" $labels.pool | query }} {{ .Labels.code }}{{ end }}. Users wait meanwhile.
+        summary: Failover blocked for {{ $labels.pool }}
+        description: Jobs are queuing and {{ $labels.pool }} needs to fail over. Blocked by:{{ range printf "arc_monitor_block{pool=%q}" $labels.pool | query }} {{ .Labels.code }}{{ end }}.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-blocked.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorSwitchWanted
@@ -312,8 +312,8 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: '{{ $labels.pool }} needs a switch; its mode is observe'
-        description: 'A switch of {{ $labels.pool }} is needed, and its mode is observe: an operator has to make it. See `arc-monitor explain {{ $labels.pool }}`.'
+        summary: '{{ $labels.pool }} needs a manual failover'
+        description: '{{ $labels.pool }} needs to fail over, but it is in observe mode, so arc-monitor won''t do it automatically. Run `arc-monitor explain {{ $labels.pool }}` for the next step.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-wanted.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorSwitchProposed
@@ -322,8 +322,8 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: a switch of {{ $labels.pool }} waits for approval
-        description: A switch of {{ $labels.pool }} is proposed; the proposal expires by itself. `arc-monitor explain {{ $labels.pool }}` shows why, `approve` or `deny` answers it.{{ with printf "arc_monitor_proposal_info{pool=%q}" $labels.pool | query }} Its id is {{ . | first | label "proposal" }}.{{ end }}
+        summary: A switch for {{ $labels.pool }} is awaiting approval
+        description: arc-monitor has proposed a switch for {{ $labels.pool }}. Review it with `arc-monitor explain {{ $labels.pool }}`, then run `arc-monitor approve` or `arc-monitor deny` before it expires.{{ with printf "arc_monitor_proposal_info{pool=%q}" $labels.pool | query }} The proposal ID is {{ . | first | label "proposal" }}.{{ end }}
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-proposed.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorSwitchRunning
@@ -332,8 +332,8 @@ spec:
       labels:
         severity: info
       annotations:
-        summary: '{{ $labels.kind }} of {{ $labels.pool }} is running'
-        description: A {{ $labels.kind }} of {{ $labels.pool }} has begun. The status page shows its steps.
+        summary: '{{ $labels.pool }}: {{ $labels.kind }} in progress'
+        description: The {{ $labels.kind }} of {{ $labels.pool }} has started. You can follow its progress on the status page.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-running.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorSwitchTooLong
@@ -342,8 +342,8 @@ spec:
       labels:
         severity: '{{ if match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind }}ticket{{ else }}page{{ end }}'
       annotations:
-        summary: '{{ $labels.kind }} of {{ $labels.pool }} has been running for {{ $value | humanizeDuration }}'
-        description: The {{ $labels.kind }} of {{ $labels.pool }} has not ended; it has been running for {{ $value | humanizeDuration }}.
+        summary: '{{ $labels.pool }}: {{ $labels.kind }} still in progress after {{ $value | humanizeDuration }}'
+        description: The {{ $labels.kind }} of {{ $labels.pool }} started {{ $value | humanizeDuration }} ago and hasn't finished. Check its current step on the status page.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-too-long.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorSwitchIncomplete
@@ -352,8 +352,8 @@ spec:
       labels:
         severity: '{{ if or (match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind) (and (ne $labels.kind "failover") (eq $labels.outcome "incomplete")) }}ticket{{ else }}page{{ end }}'
       annotations:
-        summary: '{{ $labels.kind }} of {{ $labels.pool }} ended {{ $labels.outcome }}'
-        description: The {{ $labels.kind }} of {{ $labels.pool }} ended {{ $labels.outcome }} {{ $value | humanizeDuration }} ago. Its report lists what is left to do.
+        summary: '{{ $labels.pool }}: {{ $labels.kind }} unsuccessful ({{ $labels.outcome }})'
+        description: The {{ $labels.kind }} of {{ $labels.pool }} ended {{ $value | humanizeDuration }} ago with the outcome "{{ $labels.outcome }}". See its report for the remaining steps.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorNeedsHuman
@@ -362,8 +362,8 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: '{{ $labels.pool }} needs an operator'
-        description: 'arc-monitor has stopped moving {{ $labels.pool }}: it could not finish a switch, or another user or program keeps undoing it.'
+        summary: '{{ $labels.pool }} needs manual intervention'
+        description: Automatic failover has stopped for {{ $labels.pool }}. Either a switch couldn't be completed, or another user or tool keeps reverting it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/needs-human.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorGateNotAsWanted
@@ -371,7 +371,7 @@ spec:
       for: 2m
       annotations:
         summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
-        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}A gate of {{ $labels.subject }} is not as desired ({{ $labels.code }}): another user or program changes runner group access.'
+        description: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}A gate for {{ $labels.subject }} doesn''t match its desired state ({{ $labels.code }}). Check whether another user or tool is changing runner group access.'
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorGateDiffers
@@ -380,8 +380,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: gate of {{ $labels.pool }} in {{ $labels.cluster }} is not as desired
-        description: The gate of {{ $labels.pool }} in {{ $labels.cluster }} has not been as desired for 10 min, and no switch is running.
+        summary: The gate for {{ $labels.pool }} in {{ $labels.cluster }} has drifted
+        description: The gate for {{ $labels.pool }} in {{ $labels.cluster }} has differed from its desired state for 10 minutes, and no switch is in progress.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/gate-differs.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorPausedLong
@@ -390,8 +390,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: automation of {{ $labels.pool }} has been paused for {{ $value | humanizeDuration }}
-        description: Automation of {{ $labels.pool }} (* is every pool) has been paused for {{ $value | humanizeDuration }}. There is no automatic failover meanwhile.
+        summary: Automation for {{ if eq $labels.pool "*" }}all pools{{ else }}{{ $labels.pool }}{{ end }} has been paused for {{ $value | humanizeDuration }}
+        description: Automatic failover for {{ if eq $labels.pool "*" }}all pools{{ else }}{{ $labels.pool }}{{ end }} has been paused for {{ $value | humanizeDuration }}. Run `arc-monitor unpause` if the pause is no longer needed.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/paused-long.md
         dashboard: /d/arc-monitor-switches{{ if ne $labels.pool "*" }}?var-pool={{ $labels.pool | urlquery }}{{ end }}
     - alert: ArcMonitorKillSwitch
@@ -400,8 +400,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: the kill switch of arc-monitor is on
-        description: There is no failover, drain or resume, automatic or by command, until the kill switch file is removed.
+        summary: The arc-monitor kill switch is on
+        description: Failover, drain and resume are disabled, both automatic and manual. Remove the kill switch file to re-enable them.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/kill-switch.md
         dashboard: /d/arc-monitor-switches
     - alert: ArcMonitorDrillOverdue
@@ -410,8 +410,8 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: the drill of {{ $labels.pool }} is overdue
-        description: The standby of {{ $labels.pool }} has not passed a drill for too long, so there is no recent proof that it runs jobs.
+        summary: The failover drill for {{ $labels.pool }} is overdue
+        description: The standby for {{ $labels.pool }} hasn't passed a drill recently, so it may not be able to run jobs.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/drill-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
     - alert: ArcMonitorFenceOverdue
@@ -420,7 +420,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.pool }} in {{ $labels.cluster }} should be open again'
-        description: The {{ $labels.kind }} of {{ $labels.pool }} in {{ $labels.cluster }} was to end {{ $value | humanizeDuration }} ago, but its gate is still shut. arc-monitor explain shows what prevents opening it.
+        summary: '{{ $labels.pool }} in {{ $labels.cluster }} is overdue to reopen'
+        description: The {{ $labels.kind }} of {{ $labels.pool }} in {{ $labels.cluster }} should have ended {{ $value | humanizeDuration }} ago, but the gate is still closed. Run `arc-monitor explain` to see what is blocking it.
         runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/fence-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}

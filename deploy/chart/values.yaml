@@ -1,36 +1,35 @@
-# Every value with its default. Made from tools/chart.values.yaml by 'make generate'; edit that.
+# Default values. Generated from tools/chart.values.yaml by 'make generate'. Do not edit.
 
-# Number of daemons. Each polls and judges; one leads and acts. More than one needs the state in Kubernetes, which is
-# the default.
+# Number of replicas. All of them monitor, but only the leader makes changes. More than one requires the Kubernetes
+# store, which is the default.
 replicas: 1
 
-# The image that you built and pushed to a registry of yours (docs/deploy.md). The project publishes none, so that the
-# repository has no default.
+# The project doesn't publish an image. Build one and push it to your own registry (see docs/deploy.md).
 image:
-  # Put before the repository, where you keep the two apart.
+  # Optional registry host, prepended to the repository.
   registry: ""
-  # Required, such as registry.example/arc-monitor.
+  # Required. For example, registry.example/arc-monitor.
   repository: ""
-  # Default: the chart's appVersion.
+  # Defaults to the chart's appVersion.
   tag: ""
-  # sha256:...; used instead of the tag. Runs exactly the image that you verified.
+  # Image digest (sha256:...). Overrides the tag, so that you run exactly the image that you verified.
   digest: ""
   pullPolicy: IfNotPresent
 
-# Secrets for the registry, such as [{name: registry}].
+# Image pull secrets. For example, [{name: registry}].
 imagePullSecrets: []
 
-# Replaces the chart's name in object names. The state's name follows from it, see moveStoreFrom.
+# Overrides the chart name in object names. This also renames the state objects; see moveStoreFrom.
 nameOverride: ""
 
-# Replaces the whole name of the objects; likewise.
+# Overrides the full object name. This also renames the state objects; see moveStoreFrom.
 fullnameOverride: ""
 
-# Labels for every object and pod.
+# Labels added to all objects and pods.
 commonLabels: {}
 
-# arc-monitor's configuration; config.example.yaml explains every key. Secrets are named by file, never written here.
-# Without 'store' the state is kept in the release's namespace, as a Lease and ConfigMaps.
+# The arc-monitor configuration; see config.example.yaml for all keys. Refer to secrets by file path instead of
+# including them. Unless 'store' is set, state is kept in a Lease and ConfigMaps in the release namespace.
 config:
   github: {}
   clusters: {}
@@ -38,31 +37,31 @@ config:
   log: {format: json}
   web: {listen: '0.0.0.0:9630'}
 
-# A ConfigMap of your own with the key config.yaml, instead of 'config'. The chart can't read it: write its sections
-# store, web, webhook and clusters into 'config' as well, because ports, probes and rights follow from them.
+# Name of an existing ConfigMap with a config.yaml key, used instead of 'config'. The chart can't read it, so repeat its
+# store, web, webhook and clusters sections under 'config'. They determine ports, probes and RBAC rules.
 existingConfigMap: ""
 
-# Restart the pods when the configuration changes. With false the mounted file changes and the daemon reloads it.
+# Restart the pods when the configuration changes. If false, the daemon reloads the mounted file instead.
 restartOnConfigChange: true
 
-# Names of Secrets with tokens, App keys, webhook secrets and URLs. Each key becomes a file
-# /etc/arc-monitor/secrets/SECRET/KEY, which is read again when it changes.
+# Secrets that contain tokens, App keys, webhook secrets or URLs. Each key is mounted at
+# /etc/arc-monitor/secrets/SECRET/KEY and reloaded when it changes.
 existingSecrets: []
 
-# Names of Secrets with kubeconfigs of watched clusters. Each key becomes a file
+# Secrets that contain kubeconfigs for the monitored clusters. Each key is mounted at
 # /etc/arc-monitor/kubeconfigs/SECRET/KEY.
 kubeconfigSecrets: []
 
-# Where the state is now, when its place changes: kubernetes:NAMESPACE/NAME, or a file such as
-# /var/lib/arc-monitor/state.db. It is copied before the daemon starts, once. 'nothing' begins anew without fences,
-# pauses and history.
+# Previous location of the state, if you are moving it: kubernetes:NAMESPACE/NAME or a file such as
+# /var/lib/arc-monitor/state.db. It is copied once, before the daemon starts. Use 'nothing' to start over without
+# fences, pauses or history.
 moveStoreFrom: ""
 
-# A disk for each replica, for config.store.sqlite and for the flight recording, which takes up to
+# A persistent volume per replica, for config.store.sqlite and the flight recording. The recording uses up to
 # config.recording.max_size (1 GiB by default).
 persistence:
   enabled: false
-  # A PersistentVolumeClaim of your own, for one replica.
+  # Name of an existing PersistentVolumeClaim. Supports only one replica.
   existingClaim: ""
   size: 2Gi
   storageClassName: ""
@@ -71,19 +70,19 @@ persistence:
 
 serviceAccount:
   create: true
-  # Default: the release's full name.
+  # Defaults to the release's full name.
   name: ""
-  # For workload identity: eks.amazonaws.com/role-arn, iam.gke.io/gcp-service-account,
+  # Service account annotations, such as eks.amazonaws.com/role-arn, iam.gke.io/gcp-service-account or
   # azure.workload.identity/client-id.
   annotations: {}
 
 rbac:
-  # The role for the state in the namespace, when it is kept there.
+  # Create the Role that the Kubernetes store needs.
   create: true
-  # A role for people who give commands with kubeconfigs of their own; bind it yourself.
+  # Create a Role for operators who run commands with their own kubeconfig. You must bind it yourself.
   operatorRole: false
-  # Read-only rights to ARC in this cluster too, for a cluster with 'in_cluster: true'. A daemon fails together with the
-  # region that it runs in.
+  # Grant read-only access to ARC in this cluster, for use with 'in_cluster: true'. If this cluster goes down, so does
+  # the daemon.
   watchThisCluster: false
 
 service:
@@ -94,50 +93,51 @@ ingress:
   enabled: false
   className: ""
   annotations: {}
-  # Such as [{host: arc-monitor.example, path: /}]; 'port: webhook' for GitHub's webhooks.
+  # For example, [{host: arc-monitor.example, path: /}]. Add 'port: webhook' to receive GitHub webhooks.
   hosts: []
   tls: []
 
-# Scraping by the Prometheus operator.
+# A ServiceMonitor for the Prometheus Operator.
 serviceMonitor:
   enabled: false
-  # What your Prometheus selects by, such as release: kube-prometheus-stack.
+  # Labels that match your Prometheus's selector. For example, release: kube-prometheus-stack.
   labels: {}
   interval: 15s
   scrapeTimeout: 10s
-  # More keys of the endpoint, such as authorization (config.web.token_file), tlsConfig (config.web.tls), relabelings.
+  # Extra endpoint settings, such as authorization (for config.web.token_file), tlsConfig (for config.web.tls) or
+  # relabelings.
   endpoint: {}
 
-# The alert rules, for the Prometheus operator. They link to the dashboards at config.alertmanager.grafana_url.
+# A PrometheusRule with the alert rules. Set config.alertmanager.grafana_url to link them to your dashboards.
 prometheusRule:
   enabled: false
   labels: {}
 
-# ConfigMaps that Grafana's sidecar finds by their label.
+# Dashboard ConfigMaps, labelled for discovery by the Grafana sidecar.
 dashboards:
   enabled: false
   labels: {grafana_dashboard: '1'}
   annotations: {}
 
 networkPolicy:
-  # It also shuts off the addresses from which EKS Pod Identity and GKE hand out credentials; docs/credentials.md has
-  # the rule for extraEgress.
+  # Create a NetworkPolicy. It also blocks the credential endpoints of EKS Pod Identity and GKE; see docs/credentials.md
+  # for the extraEgress rules.
   enabled: false
-  # Who may reach pages and metrics; empty for everybody.
+  # Peers allowed to reach the status page and metrics. Empty allows all.
   from: []
-  # Who may reach the port of webhooks; empty for everybody.
+  # Peers allowed to reach the webhook port. Empty allows all.
   webhookFrom: []
-  # Ports that the daemon may reach anywhere, beside name servers: GitHub and the clusters' API servers.
+  # Egress ports for GitHub and the clusters' API servers, allowed to any destination. DNS is always allowed.
   egressPorts: [443, 6443]
-  # Further egress rules, such as Alertmanager's.
+  # Additional egress rules, for example to reach Alertmanager.
   extraEgress: []
 
-# With two replicas or more.
+# Applies only with two or more replicas.
 podDisruptionBudget:
   enabled: true
   maxUnavailable: 1
 
-# Default: several replicas are spread over zones and nodes.
+# By default, replicas are spread across zones and nodes.
 topologySpreadConstraints: []
 
 affinity: {}
@@ -154,18 +154,18 @@ dnsPolicy: ""
 
 dnsConfig: {}
 
-# Enough for some tens of clusters; docs/development/benchmarks.md has figures for up to 1,000.
+# The defaults are enough for a few dozen clusters. See docs/development/benchmarks.md for up to 1,000.
 resources:
   requests: {cpu: 100m, memory: 192Mi}
   limits: {memory: 512Mi}
 
-# Old revisions of the workload that are kept.
+# Number of old workload revisions to keep.
 revisionHistoryLimit: 10
 
-# The daemon stops after the present step, within 25 s.
+# The daemon finishes its current step and exits within 25 seconds.
 terminationGracePeriodSeconds: 60
 
-# Over HTTPS where config.web.tls has a certificate.
+# Probes use HTTPS if config.web.tls is set.
 probes:
   startup: {periodSeconds: 2, failureThreshold: 30}
   liveness: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
@@ -185,15 +185,15 @@ securityContext:
   capabilities:
     drop: [ALL]
 
-# Annotations of the Deployment or StatefulSet itself.
+# Annotations for the Deployment or StatefulSet.
 workloadAnnotations: {}
 
 podAnnotations: {}
 
-# Also on the pod of 'helm test'.
+# Extra pod labels. They also apply to the 'helm test' pod.
 podLabels: {}
 
-# Such as HTTPS_PROXY and NO_PROXY.
+# Extra environment variables, such as HTTPS_PROXY and NO_PROXY.
 extraEnv: []
 
 extraEnvFrom: []
@@ -202,10 +202,10 @@ extraVolumes: []
 
 extraVolumeMounts: []
 
-# Such as one that brings the plugin that a kubeconfig's 'exec' names.
+# Extra init containers, for example to install a kubeconfig exec plugin.
 initContainers: []
 
 extraContainers: []
 
-# Any other manifests, as templates.
+# Extra manifests, rendered as templates.
 extraObjects: []

@@ -15,7 +15,7 @@ def daemon() -> dict[str, Any]:
         "arc-monitor-daemon",
         "Daemon health, leader election, polling and resource usage.",
         {"Health": _health(), "Polls": _polls(), "Resource usage": _resources()},
-        asks=(),
+        variables=(),
     )
 
 

@@ -13,7 +13,7 @@ def switches() -> dict[str, Any]:
         "arc-monitor-switches",
         "Current and past switches, blocks, pauses, cool-downs and drills.",
         {"Current": _current(), "History": _history(), "Blocks and pauses": _blocks(), "Drills": _drills()},
-        asks=("pool",),
+        variables=("pool",),
     )
 
 

@@ -1,4 +1,4 @@
-# Made from deploy/state-rbac.yaml by 'make generate'; edit that.
+# Generated from deploy/state-rbac.yaml by 'make generate'. Do not edit.
 - apiGroups: ['']
   resources: [configmaps]
   verbs: [get, list, create, update, delete]

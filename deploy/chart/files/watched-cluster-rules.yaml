@@ -1,4 +1,4 @@
-# Made from deploy/watched-cluster-rbac.yaml by 'make generate'; edit that.
+# Generated from deploy/watched-cluster-rbac.yaml by 'make generate'. Do not edit.
 - apiGroups: [actions.github.com]
   resources: [autoscalingrunnersets, autoscalinglisteners, ephemeralrunnersets, ephemeralrunners]
   verbs: [list]
