@@ -30,7 +30,7 @@ GITHUB_COM = "https://github.com/acme"
 
 
 class OthersLease:
-    """Leadership that somebody else holds."""
+    """Leadership that another replica holds."""
 
     async def acquire(self) -> bool:
         return False

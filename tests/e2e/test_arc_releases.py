@@ -17,14 +17,14 @@ pytestmark = pytest.mark.anyio
 
 @pytest.mark.real("arc-installed")
 @pytest.mark.parametrize("release", RELEASES)
-async def test_the_main_job(release: str, tmp_path: Path) -> None:
+async def test_check_detection_and_failover_on_each_release(release: str, tmp_path: Path) -> None:
     with charts(release):
         changes = {"timing": {"cycle": "15s"}, "web": {"listen": "127.0.0.1:0"}}
         await main_job(Rig(tmp_path, changes=changes, options={"arc_version": release}))
 
 
 async def main_job(rig: Rig) -> None:
-    """`check` passes, a second installation and a dead controller are named with their place, a dark region is left."""
+    """`check` passes, a second installation and a dead controller are named with their place, an outage fails over."""
     await rig.run(60.0)
     rows = preflight(await gather(rig.settings, rig.clock, rig.seams()))
     assert [row for row in rows if row.result is not Result.PASS] == []
@@ -58,8 +58,8 @@ STORIES = [
 
 
 @pytest.mark.parametrize(("release", "warm"), STORIES)
-async def test_a_pool_is_moved_when_it_has_to_be_and_only_then(release: str, warm: int, tmp_path: Path) -> None:
-    """Quiet for 20 minutes, left when it is dark; moved by an operator and back, left when its runners crash."""
+async def test_pool_fails_over_only_when_needed(release: str, warm: int, tmp_path: Path) -> None:
+    """No switch while healthy; failover on an outage; switchover and back; failover when runners crash."""
     options = {"arc_version": release, "min_runners": warm}
     rig = Rig(tmp_path, interval=300.0, duration=900.0, options=options)
     status = await rig.run(1200.0)
@@ -80,7 +80,7 @@ async def test_a_pool_is_moved_when_it_has_to_be_and_only_then(release: str, war
     assert "its pod has failed" in str(status) or "Pod has failed" in str(status)
 
 
-async def test_a_few_runners_that_crash_are_noticed_as_soon_as_many(tmp_path: Path) -> None:
+async def test_crashing_runners_are_detected_at_low_traffic(tmp_path: Path) -> None:
     """With one job a minute no poll may see a runner between two attempts; GitHub has none of them online."""
     rig = Rig(tmp_path, interval=60.0, duration=60.0)
     await rig.run(900.0)
@@ -88,7 +88,7 @@ async def test_a_few_runners_that_crash_are_noticed_as_soon_as_many(tmp_path: Pa
     await rig.run(330.0, until=lambda _: rig.serving() == {AWAY})
 
 
-async def test_long_jobs_are_no_fault_where_arc_counts_no_runners(tmp_path: Path) -> None:
+async def test_long_jobs_are_healthy_when_arc_reports_no_runner_counts(tmp_path: Path) -> None:
     """ARC 0.15.0 took the counts out of its statuses: nothing there says that the runners are at work."""
     rig = Rig(tmp_path, interval=400.0, duration=7200.0, options={"arc_version": "0.15.0"})
     await rig.run(800.0)

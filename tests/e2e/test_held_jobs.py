@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
 @pytest.mark.parametrize("by_webhooks", [True, False])
-async def test_a_held_job_confirms_no_dark_region(tmp_path: Path, *, by_webhooks: bool) -> None:
+async def test_held_job_does_not_confirm_an_outage(tmp_path: Path, *, by_webhooks: bool) -> None:
     """The cluster works. Only the daemon can't reach its API, in a night without jobs."""
     (tmp_path / "hook").write_text("planted0secret\n")
     changes = {"webhook": {"secret_file": "hook"}} if by_webhooks else {}

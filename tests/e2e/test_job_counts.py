@@ -30,7 +30,7 @@ def jobs(status: Status) -> PoolFlowDoc:
     return found
 
 
-async def test_a_later_process_continues_to_count(tmp_path: Path) -> None:
+async def test_job_counts_survive_a_restart(tmp_path: Path) -> None:
     rig = reading(tmp_path, metrics=True)
     status = await rig.run(1800.0)
     before = jobs(status)
@@ -46,7 +46,7 @@ async def test_a_later_process_continues_to_count(tmp_path: Path) -> None:
     assert jobs(await rig.run(1800.0)).succeeded in range(25, 35)
 
 
-async def test_without_further_sources_githubs_lists_tell_how_jobs_run(tmp_path: Path) -> None:
+async def test_job_summary_falls_back_to_github_lists(tmp_path: Path) -> None:
     rig = reading(tmp_path, metrics=False)
     found = jobs(await rig.run(600.0))
     assert (found.starts, found.succeeded, found.failed) == ("jobs", None, None)
@@ -57,7 +57,7 @@ async def test_without_further_sources_githubs_lists_tell_how_jobs_run(tmp_path:
     assert found.sentence.endswith("none has started for 20m."), found
 
 
-async def test_a_recording_has_the_counts_from_any_of_its_segments_on(tmp_path: Path) -> None:
+async def test_replay_from_a_later_segment_has_the_same_counts(tmp_path: Path) -> None:
     """Replayed from the middle, the jobs are the same as those that the daemon showed."""
     rig = reading(tmp_path, metrics=True)
     rig = Rig(tmp_path, changes=rig.changes, interval=30.0, recorded=True)

@@ -61,7 +61,7 @@ async def rig(tmp_path):
 
 
 @pytest.mark.parametrize("minutes", [9, 26])
-async def test_job_left_behind_by_a_failover_is_stranded_for_everyone_who_asks(rig, minutes):
+async def test_job_left_behind_by_a_failover_is_stranded_in_every_view(rig, minutes):
     rig.world.faults.start("runners_pending", cluster=HOME)
     job = queue(rig, "linux")
     await rig.run(minutes * 60)
@@ -108,7 +108,7 @@ async def test_developer_token_alone_gets_no_reassurance_and_is_pointed_to_the_d
     assert "labels" in answer["sentence"]
 
 
-async def test_answer_has_nothing_of_the_job_that_was_not_typed(rig):
+async def test_answer_leaks_no_job_details(rig):
     github = rig.world.github
     finished = queue(rig, "linux", name="planted", lasts=5.0)
     running = queue(rig, "linux", name="planted", lasts=600.0)

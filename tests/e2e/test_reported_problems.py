@@ -78,7 +78,7 @@ async def test_enterprise_scale_set_is_not_judged_by_the_organisations_default_g
     assert "Insufficient cpu" in site.text
 
 
-async def test_job_that_names_a_closed_group_is_told_to_drop_it(site, monkeypatch):
+async def test_job_pinned_to_a_closed_group_is_advised_to_unpin(site, monkeypatch):
     # The extract of GitHub's API description has no operations for files.
     monkeypatch.setattr(published, "MAY_LACK", re.compile(r"/repos/acme/web/contents/.+"))
     site.group("north", "api")
@@ -279,7 +279,7 @@ async def test_healthy_cluster_is_not_blamed_for_the_jobs_of_its_neighbour(site)
     assert not [key for key in early | await site.watch(8 * MINUTE) if "north" in key[1]]
 
 
-async def test_uneven_load_alerts_nobody(site):
+async def test_uneven_load_raises_no_alert(site):
     for name in ("north", "south"):
         site.group(name)
         site.install(site.world.add_cluster(name), "linux", name, max_runners=500)

@@ -20,7 +20,7 @@ def version_check(status: Status, cluster: str) -> Check | None:
 
 
 @pytest.mark.parametrize(("arc", "code"), [("0.13.1", "RunnersPending"), ("0.15.0", "ScaleSetOutdated")])
-async def test_the_end_of_a_version_is_announced_and_never_left_for_a_standby_with_it(
+async def test_expiring_version_warns_and_blocks_failover_to_the_same_version(
     arc: str, code: str, tmp_path: Path
 ) -> None:
     """The images are ``latest``: only GitHub's list of runners tells their version, and the standby has no runner."""
@@ -41,7 +41,7 @@ async def test_the_end_of_a_version_is_announced_and_never_left_for_a_standby_wi
     assert (rig.serving(), rig.world.github.landed) == ({HOME}, [])
 
 
-async def test_a_version_that_ends_unannounced_is_asked_for_again(tmp_path: Path) -> None:
+async def test_version_is_rechecked_when_it_expires_without_notice(tmp_path: Path) -> None:
     """GitHub had said that the version has no end, and says so no longer once ARC has marked the scale set."""
     rig = Rig(tmp_path, options={"url": GITHUB_COM})
     await rig.run(SETTLED)
@@ -53,7 +53,7 @@ async def test_a_version_that_ends_unannounced_is_asked_for_again(tmp_path: Path
     assert (rig.serving(), rig.world.github.landed) == ({HOME}, [])
 
 
-async def test_a_version_that_github_accepts_was_refused_by_mistake_and_the_pool_moves(tmp_path: Path) -> None:
+async def test_wrongly_rejected_version_triggers_failover(tmp_path: Path) -> None:
     image = f"ghcr.io/actions/actions-runner:{VERSION}"
     rig = Rig(tmp_path, options={"url": GITHUB_COM, "runner_image": image})
     await rig.run(SETTLED)

@@ -55,7 +55,7 @@ def demo(*arguments: str) -> tuple[int, str]:
     return ended.returncode, ended.stdout + ended.stderr
 
 
-def test_every_scenario_is_on_the_list() -> None:
+def test_list_shows_every_scenario() -> None:
     status, said = demo("--list")
     listed = {line.split(" ", maxsplit=1)[0] for line in said.splitlines()}
     assert status == 0
@@ -72,13 +72,13 @@ def test_a_file_is_played_and_judged(tmp_path: Path, code: str, lasts: str, stat
     assert ("not seen: RegionDark of eu-west" in said) == (status == 1)
 
 
-def test_a_configuration_that_is_refused_is_what_a_scenario_may_expect() -> None:
+def test_scenario_can_expect_a_rejected_configuration() -> None:
     status, said = demo("--scenario", "c12")
     assert status == 0, said
     assert named("C12").expect.refused in said
 
 
-def test_what_is_no_scenario_gets_one_line(tmp_path: Path) -> None:
+def test_invalid_scenario_prints_a_one_line_error(tmp_path: Path) -> None:
     path = tmp_path / "bad.yaml"
     path.write_text(SHORT.replace("LASTS", "1m").replace("title:", "titel:"))
     status, said = demo("--scenario", str(path))
@@ -87,7 +87,7 @@ def test_what_is_no_scenario_gets_one_line(tmp_path: Path) -> None:
     assert len(said.splitlines()) == 1
 
 
-def test_a_reader_who_has_read_enough_is_no_failure() -> None:
+def test_closed_pipe_is_not_an_error() -> None:
     command = [sys.executable, "-m", "monitor", "demo", "--scenario", "F11"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
         assert process.stdout is not None
@@ -133,9 +133,7 @@ def standing(tmp_path: Path, status: Status | None = None) -> Stage:
     ("sample", "age", "busy"),
     [(samples.suspect, 0.0, False), (samples.suspect, 60.0, True), (samples.blind, 0.0, True)],
 )
-async def test_the_stage_notices_a_daemon_that_does_not_keep_up(
-    tmp_path: Path, sample: Any, age: float, *, busy: bool
-) -> None:
+async def test_stage_detects_a_lagging_daemon(tmp_path: Path, sample: Any, age: float, *, busy: bool) -> None:
     stage = standing(tmp_path, sample(time.time() - age))
     await stage.status()
     assert stage.busy is busy

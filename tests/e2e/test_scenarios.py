@@ -34,7 +34,7 @@ class Watch:
             self.blocks |= {block.code for block in decision.blocks}
 
 
-async def test_a_switch_opens_its_target_before_it_shuts_its_source(tmp_path: Path) -> None:
+async def test_failover_opens_the_target_before_closing_the_source(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
@@ -63,7 +63,7 @@ async def test_start_is_quiet(tmp_path: Path) -> None:
     assert rig.world.github.landed == []
 
 
-async def test_restarted_daemon_does_not_take_a_fenced_failed_member_for_healthy(tmp_path: Path) -> None:
+async def test_fenced_failed_member_is_not_reported_healthy_after_a_restart(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)

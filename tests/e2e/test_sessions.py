@@ -17,7 +17,7 @@ pytestmark = pytest.mark.anyio
 CONFLICTS = ("StaleSession", "SessionStuck", "ListenerCrashLoop")
 
 
-async def test_a_conflict_that_is_over_does_not_return_with_the_next_restart(tmp_path: Path) -> None:
+async def test_resolved_conflict_does_not_return_after_a_listener_restart(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await rig.run(60.0)
     rig.world.faults.start("listener_oom", cluster=HOME, scale_set="linux")
@@ -48,7 +48,7 @@ class Alone(Rig):
 
 
 @pytest.mark.parametrize(("named", "code"), [(True, "DuplicateScaleSet"), (False, "SessionStuck")])
-async def test_one_cluster_alone_gets_no_advice_that_harms_another(
+async def test_single_cluster_advice_does_not_harm_another_cluster(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, named: bool, code: str
 ) -> None:
     if not named:  # an old GitHub Enterprise Server tells no version, by which runners are known

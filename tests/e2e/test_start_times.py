@@ -29,7 +29,7 @@ async def experienced(rig: Rig, *slowest: int) -> None:
     ("fault", "more", "within"),
     [("region_dark", {}, 100.0), ("runners_pending", {}, 100.0), ("listener_node_lost", {"scale_set": "linux"}, 130.0)],
 )
-async def test_a_region_whose_runners_start_within_30_seconds_is_left_soon(
+async def test_region_with_fast_runners_fails_over_quickly(
     fault: str, more: dict[str, str], within: float, tmp_path: Path
 ) -> None:
     rig = Rig(tmp_path)
@@ -41,7 +41,7 @@ async def test_a_region_whose_runners_start_within_30_seconds_is_left_soon(
 
 
 @pytest.mark.parametrize("fault", ["region_dark", "runners_pending", "controller_down"])
-async def test_a_fault_of_45_seconds_moves_no_pool_however_quick_its_runners_are(fault: str, tmp_path: Path) -> None:
+async def test_outage_of_45_seconds_does_not_trigger_failover(fault: str, tmp_path: Path) -> None:
     rig = Rig(tmp_path)
     await experienced(rig, *(30,) * 12)
     rig.world.faults.start(fault, cluster=HOME)
@@ -52,7 +52,7 @@ async def test_a_fault_of_45_seconds_moves_no_pool_however_quick_its_runners_are
 
 
 @pytest.mark.parametrize("known", [True, False])
-async def test_a_region_is_not_left_because_its_nodes_take_eight_minutes(tmp_path: Path, *, known: bool) -> None:
+async def test_learned_slow_nodes_do_not_trigger_failover(tmp_path: Path, *, known: bool) -> None:
     rig = Rig(tmp_path)
     await experienced(rig, *(480,) * (3 if known else 0))
     rig.world.faults.start("runners_slow", cluster=HOME, seconds=480.0, count=10_000)
@@ -62,7 +62,7 @@ async def test_a_region_is_not_left_because_its_nodes_take_eight_minutes(tmp_pat
     assert (480 <= status.assessment.starts[f"linux@{HOME}"].slowest[-1] <= 500) is known
 
 
-async def test_a_new_pool_whose_first_node_takes_seven_minutes_is_not_left_without_an_operator(tmp_path: Path) -> None:
+async def test_new_pool_with_a_slow_first_node_needs_approval_to_fail_over(tmp_path: Path) -> None:
     rig = Rig(tmp_path, interval=600.0)
     for cluster in (HOME, AWAY):
         rig.world.faults.start("runners_slow", cluster=cluster, seconds=420.0, count=10)
@@ -73,7 +73,7 @@ async def test_a_new_pool_whose_first_node_takes_seven_minutes_is_not_left_witho
 
 
 @pytest.mark.parametrize("node", [False, True])
-async def test_a_node_that_is_on_its_way_is_awaited(tmp_path: Path, *, node: bool) -> None:
+async def test_node_scale_up_delays_failover(tmp_path: Path, *, node: bool) -> None:
     rig = Rig(tmp_path, interval=60.0)
     await rig.run(SETTLED)
     rig.world.faults.start("runners_slow", cluster=HOME, seconds=420.0, count=100, node=node)
@@ -84,7 +84,7 @@ async def test_a_node_that_is_on_its_way_is_awaited(tmp_path: Path, *, node: boo
 
 
 @pytest.mark.parametrize("both", [True, False])
-async def test_runners_that_do_not_start_are_certain_once_github_agrees(tmp_path: Path, *, both: bool) -> None:
+async def test_pending_runners_are_confirmed_once_github_agrees(tmp_path: Path, *, both: bool) -> None:
     rig = Rig(tmp_path, changes={"defaults": {"mode": "observe"}})
     await experienced(rig, *(30,) * 12)
     if not both:

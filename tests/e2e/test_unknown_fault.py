@@ -1,4 +1,4 @@
-"""A fault that no rule knows, told by a scenario file that is not ours: what it does to users is enough to judge by."""
+"""A custom scenario with a fault that no rule covers: its impact on jobs is enough for a decision."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -15,8 +15,8 @@ pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 FILE = """\
 id: X9
-title: Something nobody has thought of
-why: Users wait in one place, GitHub is well, nobody else waits, and the standby is ready.
+title: An unforeseen fault
+why: Jobs are queued in only one cluster, GitHub is healthy, and the standby is ready.
 timeline:
   - {at: 0s, fault: runners_slow, cluster: eu-west}
 lasts: 20m
@@ -32,11 +32,9 @@ sources: [here]
 """
 
 
-async def test_a_new_file_with_a_fault_that_no_rule_knows_is_judged_rightly(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_unknown_fault_in_one_cluster_triggers_failover(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def gremlins(self: Any, *, cluster: str) -> Iterator[None]:
-        """GitHub gives every job of that cluster to runners which never take one; all that can be read looks well."""
+        """GitHub gives every job of that cluster to runners which never take one; everything else looks healthy."""
         github = self._world.github
         start = github._start
 
@@ -55,7 +53,9 @@ async def test_a_new_file_with_a_fault_that_no_rule_knows_is_judged_rightly(
     assert wrong == [], rig.describe()
 
 
-async def test_the_same_fault_everywhere_moves_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_unknown_fault_in_every_cluster_does_not_trigger_failover(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     def gremlins(self: Any, *, cluster: str) -> Iterator[None]:  # noqa: ARG001 - as the file writes it
         self._world.github._start = lambda *_: None
         yield

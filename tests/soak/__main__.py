@@ -1,9 +1,9 @@
 """``make soak``: random timelines of faults through the whole daemon, and a table of what an outside judge saw.
 
 ``SOAK_SEED`` chooses the row of timelines, ``SOAK_TIMELINES`` says how many, ``SOAK_PROCESSES`` on how many cores, and
-``SOAK_ONLY=SEED:NUMBER`` plays one of them and tells it. Interrupted, it tells of those that were played until then,
-and with which ``SOAK_FIRST`` the others are played another time.
-The exit status is 1 when a switch was wrong or missed, or users waited for long and nothing was said.
+``SOAK_ONLY=SEED:NUMBER`` plays and prints a single one. If interrupted, it reports the finished timelines
+and the ``SOAK_FIRST`` value for resuming.
+The exit status is 1 when a switch was wrong or missed, or a long queue time went unreported.
 """
 
 import os
@@ -42,16 +42,16 @@ def main() -> int:
     with bar:
         task = bar.add_task("soak", total=TIMELINES)
 
-        def tell(figures: Figures, new: Figures) -> None:
+        def on_progress(figures: Figures, new: Figures) -> None:
             failures(bar.console, new)
             counted = ", ".join(f"{len(figures.of(kind))} {kind}" for kind in FAILURES)
             bar.update(task, completed=figures.timelines, description=f"soak: {counted}")
 
-        figures = every(SEED, range(FIRST, FIRST + TIMELINES), tell)
+        figures = every(SEED, range(FIRST, FIRST + TIMELINES), on_progress)
     show(console, figures)
     if figures.timelines < TIMELINES:
         played = FIRST + figures.timelines
-        console.print(f"\nthe others: SOAK_FIRST={played} SOAK_TIMELINES={TIMELINES - figures.timelines}")
+        console.print(f"\nto resume: SOAK_FIRST={played} SOAK_TIMELINES={TIMELINES - figures.timelines}")
     return int(bool(figures.failures))
 
 
@@ -62,7 +62,7 @@ def failures(console: Console, figures: Figures) -> None:
 
 
 def one(console: Console, seed: int, number: int) -> int:
-    """Play one timeline and tell it: what happens, what is decided when, and what the judge says."""
+    """Play one timeline and print its events, the decisions and the result."""
     timeline = numbered(seed, number)
     console.print(f"timeline {seed}:{number}\n\n{timeline.written()}\n", markup=False)
     before: dict[str, tuple[object, ...]] = {}
@@ -76,14 +76,14 @@ def one(console: Console, seed: int, number: int) -> int:
             if before.get(pool) != now:
                 before[pool] = now
                 held = f" [{', '.join(blocks)}]" if blocks else ""
-                told = f"{status.at - began[0]:5.0f}s  {pool}: {decision.kind.word} {decision.code}{held}"
-                console.print(f"{told}\n         {decision.sentence}", markup=False, soft_wrap=True)
+                line = f"{status.at - began[0]:5.0f}s  {pool}: {decision.kind.word} {decision.code}{held}"
+                console.print(f"{line}\n         {decision.sentence}", markup=False, soft_wrap=True)
 
     quiet()
     with tempfile.TemporaryDirectory() as folder:
         judge = play(timeline, Path(folder), watch=watch).judge
     console.print()
-    for line in judge.told():
+    for line in judge.report():
         console.print(line, markup=False, soft_wrap=True)
     return int(any(mistake.kind in FAILURES for mistake in judge.mistakes))
 
@@ -97,30 +97,30 @@ def show(console: Console, figures: Figures) -> None:
     table.add_row("wrong switches", str(len(figures.of("wrong"))), "0")
     table.add_row("missed switches", str(len(figures.of("missed"))), "0")
     table.add_row("runs cancelled and not re-run", str(len(figures.of("lost"))), "0")
-    table.add_row("minutes without a word while users waited past the bound", f"{figures.silent / 60:.0f}", "0")
-    table.add_row("pages while no user waited", str(len(figures.of("needless"))), "0")
+    table.add_row("minutes of long queue times without a finding", f"{figures.silent / 60:.0f}", "0")
+    table.add_row("pages with no jobs affected", str(len(figures.of("needless"))), "0")
     table.add_row("pools cut off because they share a runner group", str(len(figures.of("cut off"))), "0")
-    table.add_row("timelines that broke off", str(len(figures.broken)), "0")
+    table.add_row("timelines that crashed", str(len(figures.broken)), "0")
     table.add_row("verdicts that blame the wrong place", str(len(figures.of("blame"))), "")
     table.add_row("verdicts that blame the right place for another fault", str(len(figures.of("hint"))), "")
-    table.add_row("switches to a standby whose fault nobody could see", str(len(figures.of("unseen"))), "")
+    table.add_row("switches to a standby with an undetectable fault", str(len(figures.of("unseen"))), "")
     for switch, count in figures.switches.most_common():
         table.add_row(switch, str(count), "")
     console.print(table)
     for kind, title in (
-        ("needless", "page that nobody needed"),
+        ("needless", "unnecessary page"),
         ("blame", "blamed wrongly"),
         ("hint", "named wrongly"),
         ("unseen", "target whose fault could not be seen"),
     ):
         _kinds(console, title, figures.of(kind))
-    told = Table("fault", "timelines with it", "of them with a failover", box=MARKDOWN)
+    faults = Table("fault", "timelines with it", "of them with a failover", box=MARKDOWN)
     for fault, count in figures.faults.most_common():
-        told.add_row(fault + (" (no switch is promised)" if fault in NO_SWITCH else ""),
+        faults.add_row(fault + (" (no switch is promised)" if fault in NO_SWITCH else ""),
                      str(count), str(figures.moved[fault]))  # fmt: skip
-    console.print(told)
+    console.print(faults)
     why = ", ".join(f"{code} {count}" for code, count in figures.codes.most_common())
-    console.print(f"\nwhat the switches were for: {why}", soft_wrap=True)
+    console.print(f"\nswitch reasons: {why}", soft_wrap=True)
     failures(console, figures)
 
 

@@ -10,7 +10,7 @@ _NO_SESSION = frozenset({"RunnersPending", "JobsBoundInVain"})
 
 _LOOPS = frozenset({"ListenerCrashLoop", "ListenerRestarts"})
 _DOUBLE = frozenset({"DuplicateScaleSet", "SharedScaleSetId", "OrphanListener"})
-_ALL_SICK = frozenset({"NoHealthyMember", "SameFaultEverywhere"})
+_POOL_WIDE = frozenset({"NoHealthyMember", "SameFaultEverywhere"})
 """Codes that name no cause: they say that every member of a pool has a fault."""
 
 _GITHUB = frozenset({"GitHubUnwell"})
@@ -79,4 +79,4 @@ def explains(code: str, faults: Collection[str]) -> bool:
     """Whether a finding of that code names one of the faults, or what any of them does."""
     if code == "RegionDark" and len(faults) > 1 and not _SILENT.isdisjoint(faults):
         return True  # an API that does not answer, and runners that do not come up: from outside it is the same
-    return code in _ALL_SICK or any(code in CAUSES[fault] for fault in faults)
+    return code in _POOL_WIDE or any(code in CAUSES[fault] for fault in faults)

@@ -102,12 +102,12 @@ class Fleet:
                 return {"gate": str(self.gate), "variable": self.variable(pool), "members": members}
 
     def _member(self, pool: str, cluster: str) -> dict[str, str]:
-        told = {"runner_group": f"arc-{cluster}"}
+        settings = {"runner_group": f"arc-{cluster}"}
         if self.gate is GateStrategy.SCALE_SET_GROUP:
-            told["parking_group"] = f"parked-{cluster}"
+            settings["parking_group"] = f"parked-{cluster}"
         if self.gate is GateStrategy.RUNS_ON_VARIABLE:
-            told["scale_set"] = self.scale_set(pool, cluster)
-        return told
+            settings["scale_set"] = self.scale_set(pool, cluster)
+        return settings
 
 
 _TWO = {"eu": ("eu-west",), "us": ("us-east",)}

@@ -45,24 +45,24 @@ RUNNERS_DO_NOT_COME_UP = frozenset(
         "controller_down", "region_dark", "nodes_cordoned", "node_shortage", "node_lost", "image_pull_slow",
     }
 )  # fmt: skip
-"""Faults that look alike: runners are wanted, and do not come up. In two members at once they are nobody's."""
+"""Faults that look alike: runners are wanted, and do not come up. In two members at once they are a shared cause."""
 
 LISTENERS_ARE_GONE = frozenset({"listener_evicted", "listener_missing", "listener_node_lost", "node_lost"})
 """Likewise: a scale set has no listener that runs."""
 
 OURS = frozenset({"GitHubAccessDenied", "GitHubBudget", "ClusterAccessDenied", "ObserverBlind", "StoreUnwritable"})
-"""Codes that blame nobody but say that we can't see."""
+"""Codes that blame no place but report missing data."""
 
 NO_SWITCH: Mapping[str, str] = {
-    "session_conflict": "the other listener runs the jobs; which of two installations is right, a person must say",
+    "session_conflict": "the other listener runs the jobs; an operator must choose between the two installations",
     "orphan_listener": "the same, within a cluster",
     "gitops_loop": "each new listener serves for a while, and a person must stop the tool",
-    "listener_flapping": "it serves between its deaths",
-    "jobs_failing": "jobs start there; whether their workflow or the cluster is at fault, a person must say",
+    "listener_flapping": "it serves between restarts",
+    "jobs_failing": "jobs start there; whether their workflow or the cluster is at fault, an operator must decide",
     "runners_evicted": "the same; its jobs start and are lost",
-    "scale_blocked": "without the listener's metrics a count that is too low can't be told from a full house",
+    "scale_blocked": "without the listener's metrics a count that is too low looks like a full pool",
 }
-"""Faults that are told to people and for which no switch is promised, and why."""
+"""Faults that are reported and for which no switch is promised, and why."""
 
 
 FAILURES = ("wrong", "missed", "lost", "silent", "needless", "cut off")
@@ -100,7 +100,7 @@ class Judge:
     _since: dict[tuple[str, ...], float] = field(default_factory=dict)
     _came_up: dict[tuple[str, ...], float] = field(default_factory=dict)
     _automatic: dict[str, Move] = field(default_factory=dict)
-    _told: set[tuple[str, str]] = field(default_factory=set)
+    _reported: set[tuple[str, str]] = field(default_factory=set)
     _done: set[str] = field(default_factory=set)
     _shows: dict[tuple[str, str], tuple[object, ...]] = field(default_factory=dict)
     _running: bool = False
@@ -176,8 +176,8 @@ class Judge:
             self._hold(now, holds=truth.backlog(pool, cluster, now) < bounds.BACKLOG, key=("keeps up", pool, cluster))
             self._keep_coming(pool, cluster, now)
             self._keep_alive(pool, cluster, now)
-        unwell = truth.github_unwell()
-        self._hold(now, holds=unwell, key=("unwell",))
+        degraded = truth.github_degraded()
+        self._hold(now, holds=degraded, key=("degraded",))
         unread = [one for one in fleet.clusters if not truth.readable(one)]
         hidden = not truth.way_to_github() and any(truth.lets_in(pool, one) for pool in fleet.pools for one in unread)
         self._hold(now, holds=hidden, key=("hidden",))
@@ -199,7 +199,7 @@ class Judge:
 
     def _keeps_waiting(self, pool: str, cluster: str, now: float) -> bool:
         """Whether a fault has kept a runner of the member from starting for longer than users expect."""
-        if not self._lately(now, cluster):
+        if not self._recent_faults(now, cluster):
             return False  # it waits for a new node or an image, as in any healthy cluster
         # One that came up since the last look may still have been coming when the switch began.
         runners = (*self._since.items(), *self._came_up.items())
@@ -225,7 +225,7 @@ class Judge:
         if move.kind == "failover":
             if all(self._for(now, "serves", *one) > GRACE and not self._keeps_waiting(*one, now) for one in left):
                 self._note("wrong", f"healthy source fenced ({move.code})", at, f"{move.text}: the source was healthy")
-            if self._for(now, "unwell") > GRACE:
+            if self._for(now, "degraded") > GRACE:
                 self._note("wrong", f"GitHub unhealthy ({move.code})", at, f"{move.text}: GitHub was unhealthy")
         if move.kind == "shed" and all(self._keeps_up(*member, now) > GRACE for member in left):
             self._note("wrong", "load shed without a backlog", at, f"{move.text}: the source kept up")
@@ -248,14 +248,14 @@ class Judge:
         for pool, cluster in move.opens or [(pool, cluster) for cluster in survivors for pool in move.pools]:
             grace = GRACE + (bounds.LONG_POLL if self.truth.hangs(pool, cluster) else 0.0)
             # A fault of GitHub stops every member alike, so another open gate makes nothing worse.
-            alike = move.kind != "failover" and self.truth.ails(pool, cluster) == {"GitHub"}
+            alike = move.kind != "failover" and self.truth.problems(pool, cluster) == {"GitHub"}
             if self._for(now, "fails", pool, cluster) <= grace or alike:
                 continue
             text = f"{move.text}: {pool}@{cluster} could not run jobs"
             if self._can_be_seen(cluster):
                 self._note("wrong", f"target could not serve ({move.code})", at, text)
             else:
-                faults = ", ".join(sorted({one.fault for one in self._lately(now, cluster)}))
+                faults = ", ".join(sorted({one.fault for one in self._recent_faults(now, cluster)}))
                 self._note("unseen", f"target idle, {faults}", at, f"{text}, which an idle standby does not show")
 
     def _judge_shedding(self, now: float) -> None:
@@ -290,8 +290,8 @@ class Judge:
 
     def _first(self, kind: str, subject: str) -> bool:
         """Whether this is the first time that it is noted."""
-        new = (kind, subject) not in self._told
-        self._told.add((kind, subject))
+        new = (kind, subject) not in self._reported
+        self._reported.add((kind, subject))
         return new
 
     def _judge_cut_off(self, now: float) -> None:
@@ -329,16 +329,19 @@ class Judge:
         fleet, truth = self.timeline.fleet, self.truth
         for cluster in fleet.clusters:
             opened = [one for one in fleet.clusters if one != cluster and truth.lets_in(pool, one)]
-            # What only one member has is told by the others, so that their troubles count too.
-            ailing = tuple(one for one in opened if not truth.serves(pool, one))
+            # What only one member has is judged against the others, so that their troubles count too.
+            unhealthy = tuple(one for one in opened if not truth.serves(pool, one))
             # Pools that share a gate are left together, once each has failed for long enough.
-            shows = tuple(truth.shows(one, cluster) for one in (fleet.pools if fleet.shares_gates else (pool,))), ailing
+            shows = (
+                tuple(truth.shows(one, cluster) for one in (fleet.pools if fleet.shares_gates else (pool,))),
+                unhealthy,
+            )
             changed = shows != self._shows.get((pool, cluster), shows)
             self._shows[pool, cluster] = shows
             helpers = self._helpers(pool, cluster, now, bound=bool(opened)) if pool not in self._done else []
             failed = bool(helpers) and self._failed_alone(pool, cluster, now)
             loaded = bool(helpers) and fleet.on_load and truth.backlog(pool, cluster, now) > bounds.USUAL_WAIT
-            alone = len(ailing) == len(opened)
+            alone = len(unhealthy) == len(opened)
             for step, due in (("open", alone and (failed or loaded)), ("close", failed)):
                 key = step, pool, cluster
                 self._hold(now, holds=due and not changed, key=key)
@@ -351,17 +354,17 @@ class Judge:
 
     def _limit(self, step: str, cluster: str, now: float) -> float:
         limit = bounds.OPEN_WITHIN if step == "open" else bounds.CLOSE_WITHIN
-        unclear = any(one.fault == "jobs_not_offered" for one in self._lately(now, cluster))
+        unclear = any(one.fault == "jobs_not_offered" for one in self._recent_faults(now, cluster))
         undeclared = (2 if self.truth.world.status_page.refusing else 1) * bounds.UNDECLARED
         return limit * (bounds.LATER if self.timeline.slow else 1.0) + (undeclared if unclear else 0.0)
 
     def _missed(self, step: str, pool: str, cluster: str, claims: Claims, now: float) -> None:
         self._done.add(pool)
-        faults = ", ".join(sorted({one.fault for one in self._lately(now, cluster)})) or "load"
-        said, what = claims.decisions.get(pool, "nothing"), "no standby open" if step == "open" else "not closed"
+        faults = ", ".join(sorted({one.fault for one in self._recent_faults(now, cluster)})) or "load"
+        decision, what = claims.decisions.get(pool, "nothing"), "no standby open" if step == "open" else "not closed"
         waited = self._for(now, step, pool, cluster)
-        text = f"users have waited for {pool}@{cluster} for {waited:.0f}s, {what}, and the daemon says {said}"
-        self._note("missed", f"{faults}, {what}: {said}", now - self.began, text)
+        text = f"users have waited for {pool}@{cluster} for {waited:.0f}s, {what}, and the decision is {decision}"
+        self._note("missed", f"{faults}, {what}: {decision}", now - self.began, text)
 
     def _watched(self, now: float, *key: str) -> float:
         """Seconds for which it has held and the daemon could time it: anew when its clock jumps or it is restarted."""
@@ -394,7 +397,7 @@ class Judge:
             and truth.serves(pool, other)
             and truth.readable(other)
             and (truth.lets_in(pool, other) or not fleet.serve_all)
-            and not self._lately(now, other)
+            and not self._recent_faults(now, other)
         ]
 
     def _failed_alone(self, pool: str, cluster: str, now: float) -> bool:
@@ -405,16 +408,16 @@ class Judge:
         truth, fleet = self.truth, self.timeline.fleet
         if any(truth.serves(other, cluster) for other in (fleet.pools if fleet.shares_gates else (pool,))):
             return False
-        own = {one.fault for one in self._lately(now, cluster)}
-        shared = {one.fault for other in fleet.clusters if other != cluster for one in self._lately(now, other)}
+        own = {one.fault for one in self._recent_faults(now, cluster)}
+        shared = {one.fault for other in fleet.clusters if other != cluster for one in self._recent_faults(now, other)}
         alike = any(own & kind and shared & kind for kind in (RUNNERS_DO_NOT_COME_UP, LISTENERS_ARE_GONE))
         return not (own & NO_SWITCH.keys() or own & shared or alike)
 
     def _kept_by_guests(self, cluster: str, now: float) -> bool:
         """Whether a pool in the cluster's runner group has no good place to go, so that an operator has to decide.
 
-        One that is well in the same cluster speaks against a fault of it. Where the cluster's API is silent, such a
-        pool's runners also keep GitHub from telling whether it is dark.
+        One that is healthy in the same cluster speaks against a fault of it. Where the cluster's API is silent, such a
+        pool's runners also keep GitHub from showing whether it is down.
         """
         truth = self.truth
         for pool, homes in self.timeline.fleet.guests.items():
@@ -422,7 +425,7 @@ class Judge:
                 return True
             elsewhere = [one for one, group in homes.items() if cluster not in {one, group}]
             ready = [one for one in elsewhere if truth.serves(pool, one) and truth.readable(one)]
-            if cluster in homes.values() and (truth.silent(cluster) or not ready or self._lately(now, ready[0])):
+            if cluster in homes.values() and (truth.silent(cluster) or not ready or self._recent_faults(now, ready[0])):
                 return True
         return False
 
@@ -442,13 +445,13 @@ class Judge:
         opened = (one for one in self.timeline.fleet.clusters if self.truth.lets_in(pool, one))
         failed = max((self._failed(pool, one, now) for one in opened), default=0)
         self._hold(now, holds=failed > bounds.MANY_FAILED, key=("failing", pool))
-        if (waited <= bound and self._for(now, "failing", pool) <= GRACE) or self._said(pool, claims):
+        if (waited <= bound and self._for(now, "failing", pool) <= GRACE) or self._is_reported(pool, claims):
             return
         self._silent += now - max(self._looked_at, self.began)
         what = "a job waits" if waited > bound else "jobs fail"
         if self._first(what, pool):
             faults = ", ".join(sorted({one.fault for one in self.timeline.troubles if one.at <= now - self.began}))
-            text = f"a job of {pool} has waited for {waited:.0f}s, {failed} have failed, and no finding says so"
+            text = f"a job of {pool} has waited for {waited:.0f}s, {failed} have failed, but no finding reports it"
             self._note("silent", f"{what}: {faults or 'nothing'}", now - self.began, text)
 
     def _failed(self, pool: str, cluster: str, now: float) -> int:
@@ -466,7 +469,7 @@ class Judge:
             return 0
         return self.truth.jobs_fail(pool, cluster, now, min(bounds.FAILED_WITHIN, self._undisturbed(now)))
 
-    def _said(self, pool: str, claims: Claims) -> bool:
+    def _is_reported(self, pool: str, claims: Claims) -> bool:
         """Whether a finding speaks of where the pool's jobs go, or a verdict on that has not cleared yet."""
         opened = {one for one in self.timeline.fleet.clusters if self.truth.lets_in(pool, one)}
         return claims.busy or any(self._concerns(subject, pool, opened) for subject in claims.reported)
@@ -495,7 +498,7 @@ class Judge:
 
     # Blame.
 
-    def _lately(self, now: float, place: str) -> list[Trouble]:
+    def _recent_faults(self, now: float, place: str) -> list[Trouble]:
         elapsed = now - self.began
         return [
             one
@@ -508,33 +511,33 @@ class Judge:
     def _judge_blame(self, claims: Claims, now: float) -> None:
         for finding in claims.blames:
             subject = finding.subject
-            if finding.code in OURS or (finding.code, str(subject)) in self._told:
+            if finding.code in OURS or (finding.code, str(subject)) in self._reported:
                 continue
             blamed = self._blamed(finding.subject)
             if self._rightly(blamed, now):
                 self._judge_hint(finding, blamed, now)
                 continue
-            self._told.add((finding.code, str(subject)))
+            self._reported.add((finding.code, str(subject)))
             faults = ", ".join(sorted({one.fault for one in self.timeline.troubles if one.at <= now - self.began}))
             what = "GitHub" if blamed == {GITHUB} else "all" if len(blamed) > 1 else "a cluster"
             text = f"{finding.code} blames {', '.join(sorted(blamed))} while there is {faults}: {finding.sentence}"
             self._note("blame", f"{finding.code} blames {what} for {faults or 'nothing'}", now - self.began, text)
 
     def _judge_hint(self, finding: Blame, blamed: set[str], now: float) -> None:
-        """Hold the named cause against the faults that are or were lately at the places that it blames."""
-        there = {one.fault for place in (*blamed, GITHUB) for one in self._lately(now, place)}
-        if explains(finding.code, there) or (finding.code, str(finding.subject)) in self._told:
+        """Hold the named cause against the faults that are or were recently at the places that it blames."""
+        there = {one.fault for place in (*blamed, GITHUB) for one in self._recent_faults(now, place)}
+        if explains(finding.code, there) or (finding.code, str(finding.subject)) in self._reported:
             return
-        self._told.add((finding.code, str(finding.subject)))
+        self._reported.add((finding.code, str(finding.subject)))
         faults = ", ".join(sorted(there))
         text = f"{finding.code} of {finding.subject} while there is {faults}: {finding.sentence}"
         self._note("hint", f"{finding.code} for {faults}", now - self.began, text)
 
     def _rightly(self, blamed: set[str], now: float) -> bool:
         """Whether every place that is blamed has a fault of its own, or GitHub one that is felt everywhere."""
-        if all(self._lately(now, place) for place in blamed):
+        if all(self._recent_faults(now, place) for place in blamed):
             return True
-        return len(blamed) > 1 and bool(self._lately(now, GITHUB))
+        return len(blamed) > 1 and bool(self._recent_faults(now, GITHUB))
 
     def _blamed(self, subject: Subject) -> set[str]:
         match subject.kind:
@@ -550,7 +553,7 @@ class Judge:
     def _note(self, kind: str, what: str, at: float, text: str) -> None:
         self.mistakes.append(Mistake(kind, what, at, text))
 
-    def told(self) -> Iterator[str]:
+    def report(self) -> Iterator[str]:
         """Every mistake, and every switch, for people."""
         for one in self.mistakes:
             yield f"{one.kind} at {one.at:.0f}s: {one.text}"

@@ -39,7 +39,7 @@ class Played:
 
 
 def quiet() -> None:
-    """Let nothing be logged: nobody reads it here, and it would cost a tenth."""
+    """Disable logging, which is unused here and would cost a tenth of the CPU time."""
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(50), cache_logger_on_first_use=False)
 
 

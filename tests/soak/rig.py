@@ -56,7 +56,7 @@ class SoakRig(Rig):
             self.world.add_workload(pool, REPOSITORIES, interval=self.interval, duration=self.duration)
 
     def _park(self) -> None:
-        """Every group serves; the scale sets of the standbys are in a group that serves nobody."""
+        """Every group serves; the scale sets of the standbys are in a group that allows no repository."""
         github, home = self.world.github, self.fleet.clusters[0]
         for name in self.fleet.clusters:
             github.allow(f"arc-{name}", *REPOSITORIES)

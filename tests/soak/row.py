@@ -17,7 +17,7 @@ from soak.play import play, quiet
 from soak.timelines import numbered
 
 AT_ONCE = 5
-"""Timelines that a process plays before it tells of them."""
+"""Timelines that a process plays before it reports them."""
 
 
 @dataclass
@@ -68,8 +68,8 @@ class Figures:
     def failures(self) -> list[tuple[int, str]]:
         """Everything that must not have happened, each with the number of its timeline."""
         bad = [(number, one) for kind in FAILURES for number, one in self.of(kind)]
-        told = [(number, f"{one.kind} at {one.at:.0f}s: {one.text}") for number, one in bad]
-        return told + [(number, f"broke off: {reason}") for number, reason in self.broken.items()]
+        lines = [(number, f"{one.kind} at {one.at:.0f}s: {one.text}") for number, one in bad]
+        return lines + [(number, f"crashed: {reason}") for number, reason in self.broken.items()]
 
 
 def some(seed: int, numbers: range) -> Figures:
@@ -88,7 +88,7 @@ def _one(seed: int, number: int, folder: Path, found: Figures) -> None:
     found.timelines += 1
     try:
         played = play(timeline, folder)
-    except Exception as error:  # noqa: BLE001 - whatever it is, it is told with its number and counts as a failure
+    except Exception as error:  # noqa: BLE001 - whatever it is, it is reported with its number and counts as a failure
         found.broken[number] = f"{type(error).__name__}: {error}"
         return
     found.seconds += played.seconds
@@ -103,10 +103,10 @@ def _one(seed: int, number: int, folder: Path, found: Figures) -> None:
         found.mistakes[number] = played.judge.mistakes
 
 
-def every(seed: int, numbers: range, tell: Callable[[Figures, Figures], None]) -> Figures:
-    """Play them all, or as many as there were when somebody interrupts.
+def every(seed: int, numbers: range, on_progress: Callable[[Figures, Figures], None]) -> Figures:
+    """Play them all, or as many as there were when interrupted.
 
-    Whenever more are done, ``tell`` is called with the figures of all until then and with those of the new ones alone.
+    ``on_progress`` is called after each batch, with the totals so far and the figures of the batch.
     """
     figures = Figures()
     chunks = [numbers[place : place + AT_ONCE] for place in range(0, len(numbers), AT_ONCE)]
@@ -115,7 +115,7 @@ def every(seed: int, numbers: range, tell: Callable[[Figures, Figures], None]) -
         try:
             for part in pool.map(some, [seed] * len(chunks), chunks):
                 figures.add(part)
-                tell(figures, part)
+                on_progress(figures, part)
         except KeyboardInterrupt:
             pool.shutdown(wait=False, cancel_futures=True)
     return figures

@@ -1,4 +1,4 @@
-"""A short row of random timelines, the same every day; ``make soak`` tells a long one."""
+"""A short row of random timelines, the same every day; ``make soak`` runs a long one."""
 
 from pathlib import Path
 
@@ -18,7 +18,7 @@ PART, PARTS = 8, 4
 @pytest.mark.parametrize("part", range(PARTS))
 def test_no_switch_is_wrong_and_none_is_missed(part: int) -> None:
     figures = some(SEED, range(part * PART, (part + 1) * PART))
-    assert not figures.failures, f"SOAK_ONLY={SEED}:NUMBER make soak tells it"
+    assert not figures.failures, f"SOAK_ONLY={SEED}:NUMBER make soak replays it"
 
 
 @pytest.mark.parametrize("fleet", FLEETS[:2], ids=lambda fleet: fleet.name)
@@ -33,12 +33,12 @@ def test_slow_surroundings_delay_the_standby_by_seconds(fleet: Fleet, tmp_path: 
     assert (len(slow.failovers), slow.mistakes) == (1, [])
 
 
-def test_a_number_is_a_timeline_for_ever() -> None:
+def test_numbered_timelines_are_deterministic() -> None:
     assert numbered(1, 17) == numbered(1, 17)
     assert len({numbered(1, number).written() for number in range(50)}) == 50
 
 
-def test_every_fault_that_is_drawn_is_one_of_the_world_with_its_arguments() -> None:
+def test_generated_faults_and_arguments_exist_in_the_simulator() -> None:
     drawn = [one for number in range(1500) for one in numbered(3, number).troubles]
     assert {one.fault for one in drawn} == set(KINDS) == {*CAUSES, *HARMLESS}
     for one in drawn:
@@ -47,16 +47,16 @@ def test_every_fault_that_is_drawn_is_one_of_the_world_with_its_arguments() -> N
         assert {key for key, must in takes.items() if must} <= set(one.arguments)
 
 
-def test_a_timeline_is_written_as_an_operator_reads_it() -> None:
-    told = next(text for number in range(50) if "clear:" in (text := numbered(1, number).written()))
-    assert told.startswith("fleet: ")
-    assert "- at: " in told
+def test_timeline_is_printed_as_yaml() -> None:
+    written = next(text for number in range(50) if "clear:" in (text := numbered(1, number).written()))
+    assert written.startswith("fleet: ")
+    assert "- at: " in written
 
 
-def test_a_timeline_that_breaks_off_counts(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_crashed_timeline_counts_as_a_failure(monkeypatch: pytest.MonkeyPatch) -> None:
     def breaks(*_: object) -> None:
         raise KeyError("a cluster")
 
     monkeypatch.setattr("soak.row.play", breaks)
     figures = some(SEED, range(2))
-    assert figures.failures == [(number, "broke off: KeyError: 'a cluster'") for number in range(2)]
+    assert figures.failures == [(number, "crashed: KeyError: 'a cluster'") for number in range(2)]

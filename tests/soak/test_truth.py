@@ -81,7 +81,7 @@ def test_runners_that_were_left_over_take_slot_after_slot(tmp_path: Path) -> Non
     let(rig, 90.0)
     assert (truth.serves("linux", HOME), truth.hampered("linux", HOME)) == (True, True)
     let(rig, 300.0)
-    assert truth.ails("linux", HOME) == {"no slots"}
+    assert truth.problems("linux", HOME) == {"no slots"}
     assert truth.longest_wait("linux", rig.clock.now()) > 120.0
     rig.world.faults.clear_all()
     let(rig, 60.0)
@@ -118,7 +118,7 @@ def let(rig: SoakRig, seconds: float) -> None:
 
 
 @pytest.mark.parametrize("fleet", FLEETS, ids=lambda one: one.name)
-def test_in_every_fleet_those_who_let_jobs_in_get_them(fleet: Any, tmp_path: Path) -> None:
+def test_only_open_members_get_jobs_in_every_fleet(fleet: Any, tmp_path: Path) -> None:
     rig = SoakRig(tmp_path, seed=5, fleet=fleet)
     truth = Truth(rig.world, fleet)
     let(rig, 600.0)

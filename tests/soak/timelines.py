@@ -11,7 +11,7 @@ from monitor.config.units import format_duration
 from soak.fleets import FLEETS, Fleet, with_guests
 
 SETTLE = 180.0
-"""Seconds in which all is well before a timeline begins."""
+"""Seconds without faults before a timeline begins."""
 
 AFTERWARDS = 720.0
 """Seconds for which a timeline is watched from the beginning of its last fault, restart or jump of the clock."""
@@ -62,8 +62,8 @@ class Trouble:
     @property
     def text(self) -> str:
         """The fault with its place, for people."""
-        told = ", ".join(f"{key} {value}" for key, value in self.arguments.items())
-        return f"{self.fault} ({told})" if told else self.fault
+        arguments = ", ".join(f"{key} {value}" for key, value in self.arguments.items())
+        return f"{self.fault} ({arguments})" if arguments else self.fault
 
 
 @dataclass(frozen=True)
@@ -102,8 +102,8 @@ class Timeline:
                 entries.append({"at": one.until, "clear": one.fault, **one.arguments})
         entries += [{"at": at, "daemon": "restarted"} for at in self.restarts]
         entries += [{"at": at, "clock": "jumps by an hour"} for at in self.jumps]
-        told = [one | {"at": format_duration(one["at"])} for one in sorted(entries, key=lambda one: one["at"])]
-        about = {"fleet": self.fleet.name, "world_seed": self.seed, "quick": self.quick, "timeline": told}
+        events = [one | {"at": format_duration(one["at"])} for one in sorted(entries, key=lambda one: one["at"])]
+        about = {"fleet": self.fleet.name, "world_seed": self.seed, "quick": self.quick, "timeline": events}
         if self.slow:
             about["slow"] = sorted(self.slow)
         if self.fleet.guests:

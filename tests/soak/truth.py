@@ -38,9 +38,9 @@ class Truth:
 
     def serves(self, pool: str, cluster: str) -> bool:
         """Whether a job that is let in to the member would be run, apart from how full it is."""
-        return not self.ails(pool, cluster)
+        return not self.problems(pool, cluster)
 
-    def ails(self, pool: str, cluster: str) -> frozenset[str]:
+    def problems(self, pool: str, cluster: str) -> frozenset[str]:
         """Everything that keeps a job that is let in to the member from being run; empty when it would be.
 
         It would be where a listener that works holds the session, and its cluster starts runners. Which cluster that
@@ -49,11 +49,11 @@ class Truth:
         there = self._at_github(self._installed(pool, cluster))
         if there is None:
             return frozenset({"no scale set"})
-        if self.github_unwell():
+        if self.github_degraded():
             return frozenset({"GitHub"})
         session = there.session
         if session is None or not session.held or session.cluster not in self.world.arcs:
-            return frozenset({"no session"}) | self._ails_of(self.world.arcs[cluster])
+            return frozenset({"no session"}) | self._problems_of(self.world.arcs[cluster])
         arc = self.world.arcs[session.cluster]
         works = any(
             listener.session is session and not listener.hung and not one.frozen and one.max_runners > 0
@@ -62,7 +62,7 @@ class Truth:
         )
         lost = self._lost_slots(there) >= session.capacity
         own = {"listener": not works, "no slots": lost}
-        return self._ails_of(arc) | {name for name, there in own.items() if there}
+        return self._problems_of(arc) | {name for name, there in own.items() if there}
 
     def hampered(self, pool: str, cluster: str) -> bool:
         """Whether the member runs fewer jobs than it should, or some of them fail."""
@@ -137,12 +137,12 @@ class Truth:
         return bound and self.readable(job.cluster) and bool(self.coming(pool, job.cluster))
 
     def backlog(self, pool: str, cluster: str, now: float) -> float:
-        """Seconds for which the oldest job has waited that is assigned to the member, or that nobody has room for."""
+        """Queue time of the oldest job that is assigned to the member, or that no member has room for."""
         names, opened = self._labels(pool) | {pool}, self.lets_in(pool, cluster)
         own = (job for job in self._waiting() if job.cluster == cluster or (opened and job.state is JobState.QUEUED))
         return max((now - job.queued_at for job in own if job.label in names), default=0.0)
 
-    def _ails_of(self, arc: Arc) -> frozenset[str]:
+    def _problems_of(self, arc: Arc) -> frozenset[str]:
         found = {
             "not offered": arc.cluster.name in self.world.github.unserved,
             "idle": arc.idle,
@@ -156,12 +156,12 @@ class Truth:
         return frozenset(name for name, there in found.items() if there)
 
     def shows(self, pool: str, cluster: str) -> frozenset[str]:
-        """What can be seen of what ails a member; where that changes, whoever watches has to time it anew.
+        """What can be seen of a member's problems; where that changes, whoever watches has to time it anew.
 
         A silent API hides everything behind it.
         """
-        ails = self.ails(pool, cluster)
-        return ails | {"API silent"} if ails and self.silent(cluster) else ails
+        problems = self.problems(pool, cluster)
+        return problems | {"API silent"} if problems and self.silent(cluster) else problems
 
     def lets_in(self, pool: str, cluster: str) -> bool:
         """Whether jobs of users reach the member: GitHub's truth."""
@@ -176,7 +176,7 @@ class Truth:
         return any(map(github.group_of(there).serves, users))
 
     def cut_off(self, pool: str) -> bool:
-        """Whether no runner group of the pool lets users in any more, so that nobody runs its jobs."""
+        """Whether no runner group of the pool lets users in any more, so that its jobs can't run."""
         groups = self.fleet.guests.get(pool, {name: name for name in self.fleet.clusters}).values()
         github = self.world.github
         users = [one for one in github.repositories_of(github.home) if one.name != CANARY]
@@ -223,14 +223,14 @@ class Truth:
         )
         return max(waiting, default=0.0)
 
-    def github_unwell(self) -> bool:
+    def github_degraded(self) -> bool:
         """Whether GitHub itself is at fault, for everybody alike."""
         github, page = self.world.github, self.world.status_page
         traffic = github.traffic
         failing = traffic.error_status >= 500 and traffic.error_rate >= 0.9
         lost = github.conflict_everywhere or github.queue_url_empty
-        told = any(state not in {"operational", "under_maintenance"} for state in page.states.values())
-        return traffic.refusing or failing or lost or traffic.truncated or told
+        incident = any(state not in {"operational", "under_maintenance"} for state in page.states.values())
+        return traffic.refusing or failing or lost or traffic.truncated or incident
 
     def way_to_github(self) -> bool:
         """Whether the daemon can read and write at GitHub as it should."""
@@ -239,7 +239,7 @@ class Truth:
         spent = spent or traffic.limit_shown_until > self.world.now
         hindered = traffic.latency or traffic.lost or traffic.stalled or traffic.failing_pages or traffic.error_status
         lag = self.world.github.home.groups.lag or self.world.github.runner_lag or self.world.github.job_lag
-        return not (hindered or lag or spent or traffic.secondary or traffic.unauthorised or self.github_unwell())
+        return not (hindered or lag or spent or traffic.secondary or traffic.unauthorised or self.github_degraded())
 
     def allowed(self, cluster: str) -> bool:
         """Whether the cluster's API, where it answers, lets the daemon read all that it asks for."""
@@ -258,7 +258,7 @@ class Truth:
         return frozenset(runner.name for runner in runners if runner.phase == "Pending")
 
     def silent(self, cluster: str) -> bool:
-        """Whether the cluster's API answers nobody."""
+        """Whether the cluster's API is unreachable for all clients."""
         return bool(self.world.arcs[cluster].cluster.doors.shut_by)
 
     def alive(self, pool: str, cluster: str) -> bool:
