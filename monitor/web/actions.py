@@ -21,6 +21,7 @@ import structlog
 from starlette.requests import Request as HttpRequest
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
+from monitor.decide.wording import kind_name
 from monitor.model.errors import Conflict, MonitorError
 from monitor.model.ports import Clock, Store
 from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest
@@ -28,7 +29,7 @@ from monitor.model.switch import Intent, Outcome
 from monitor.model.text import date, listed, quoted, span
 from monitor.observe.log import plain, redact
 from monitor.report.actions import Action, Link, Links, Offer, OfferedCommand, action_of
-from monitor.report.document.outlook import current_step, route
+from monitor.report.document.outlook import progress
 from monitor.web.auth import user
 from monitor.web.publisher import Publisher, with_commands
 from monitor.web.webhook import received
@@ -365,8 +366,8 @@ class Actions:
         intents = [await self._store.intent(name) for name in request.intent.split()]
         switches = [intent for intent in intents if intent is not None]
         if request.state is RequestState.RUNNING:
-            progress = [_progress(intent) for intent in switches if intent.running]
-            return _page("Started", _lines("\n".join(progress) or request.answer) + who + again)
+            running = [_progress(intent) for intent in switches if intent.running]
+            return _page("Started", _lines("\n".join(running) or request.answer) + who + again)
         succeeded = request.state is RequestState.DONE and request.code == "ok"
         text = "".join(_paragraph(_moved(one)) for one in switches if one.outcome is Outcome.DONE and one.target)
         further = "".join(map(_follow_up, switches))
@@ -398,8 +399,7 @@ def _outdated(request: Request) -> Response:
 
 
 def _progress(intent: Intent) -> str:
-    move = route(intent.source, intent.target)
-    return f"{intent.kind.capitalize()} of {listed(intent.pools)} {move}; {current_step(intent)}"
+    return f"{kind_name(intent.kind)} of {listed(intent.pools)} in progress. {progress(intent)}"
 
 
 def _moved(intent: Intent) -> str:

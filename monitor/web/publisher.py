@@ -23,7 +23,7 @@ from monitor.report.records.schema import ApprovalDoc
 _MOST_POOLS = 50
 _ATTENTION = {
     "now": "Needs attention now",
-    "working hours": "Low urgency",
+    "working hours": "Not urgent",
     "none": "No action needed right now",
 }
 _MARKS = {"ok": "✓", "busy": "→", "warn": "!", "bad": "✕", "blind": "?"}
@@ -65,7 +65,7 @@ def _pool(status: Status, name: str) -> str:
     if decision is None or decision.kind is DecisionKind.NONE:
         takeover = status.takeovers.get(name)
         return f"{jobs}; {where}." + (f" {takeover.sentence}" if takeover else "")
-    return f"{jobs}; {where}; {decision.sentence}"
+    return f"{jobs}; {where}. {decision.sentence}"
 
 
 def as_html(found: Summary, silence: float | None, *, acts: bool = False) -> str:

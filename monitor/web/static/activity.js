@@ -4,18 +4,24 @@ import { h } from "./dom.js";
 import { badge, card, empty, fold, heading, quiet, withCode } from "./parts.js";
 import { switchEntry } from "./switches.js";
 import { stamp } from "./time.js";
-import { HEALTH, capital, listed } from "./words.js";
+import { HEALTH, OUTCOME, SWITCH, capital, listed, term } from "./words.js";
 
 const SHOWN = 20;
 const SAME_EVENT_WITHIN = 15;
 const IMPLIED = ["decided none", "decided hold", "decided switch"];
 const EVENTS = {
-  "decided propose": ["Switch proposed", "busy"], "decided alert": ["Alert", "warn"], "jobs wait": ["Jobs queued", "bad"],
-  "incident changed": ["Incident updated"], "incident over": ["Resolved", "ok"],
+  adopted: ["Monitoring started"], continued: ["Automation resumed"], withdrawn: ["Request cancelled"],
+  "gate given up": ["Gate enforcement stopped"], "fence given up": ["Gate enforcement stopped"],
+  "gate opened again": ["Gate reopened"], "fence re-imposed": ["Gate closed again"], "fence lifted": ["Re-enabled"],
+  "rescue begun": ["Re-run started"], "rescue ended": ["Re-run finished"],
+  "decided none": ["No action needed"], "decided hold": ["Switch on hold"], "decided switch": ["Switch triggered"],
+  "decided propose": ["Switch proposed", "busy"], "decided alert": ["Alert raised", "warn"],
+  "incident began": ["Incident opened"], "incident changed": ["Incident updated"], "incident over": ["Resolved", "ok"],
+  "jobs wait": ["Jobs queuing", "bad"], "jobs run again": ["Jobs running again"],
 };
 
-/** The start of a logged sentence that its label already covers. */
-const PREAMBLE = /^(?:proposed: move \S+ from \S+ to \S+: |was [a-z ]+: [A-Z]\w+: )/;
+/** The start of a logged sentence that its label already covers. The last two forms were stored by older versions. */
+const PREAMBLE = /^(?:Previously [a-z]+\. [A-Z]\w+: |proposed: move \S+ from \S+ to \S+: |was [a-z ]+: [A-Z]\w+: )/;
 
 export function activity(status) {
   const switches = allSwitches(status);
@@ -38,9 +44,15 @@ export function allSwitches(status) {
 /** Return label and tone for the kind of an event. */
 function label(what) {
   const [, subject, health] = /^(?:member .*@|cluster |pool |github )(.+) (healthy|degraded|failed|blind|not known)$/.exec(what) ?? [];
-  if (!subject) return EVENTS[what] ?? [capital(what)];
+  if (!subject) return EVENTS[what] ?? [switchEvent(what) ?? capital(what)];
   const [word, tone] = HEALTH[health] ?? HEALTH.blind;
   return [`${subject}: ${word.toLowerCase()}`, tone];
+}
+
+/** Return the label of an event such as `shed-end done`; null if it is not about a switch. */
+function switchEvent(what) {
+  const [, kind, outcome] = /^(\S+) ?(.*)$/.exec(what) ?? [];
+  return Object.hasOwn(SWITCH, kind) ? `${SWITCH[kind]} ${term(OUTCOME, outcome)[0].toLowerCase()}`.trim() : null;
 }
 
 function eventList(name, events, full = false) {
