@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from assess.test_assess_capacity import of_east, walk
-from assess.test_assess_service import STARVED, reported
+from assess.test_assess_service import STARVED, with_service
 from assess.test_assess_service import walk as service_walk
 from assess.values import (
     POLL,
@@ -180,5 +180,5 @@ def test_job_from_after_the_switch_is_credited_to_the_new_cluster():
 def test_unhealthy_member_has_not_recovered(readings, returned):
     """Jobs that are bound to it without a runner are found by the Actions service, and by no readiness check."""
     daemon = Daemon(fleet(), states("west", fenced=("east",)))
-    seen = service_walk(lambda at: reported(at, *readings, groups=groups(("west",))), 300.0, daemon=daemon)
+    seen = service_walk(lambda at: with_service(at, *readings, groups=groups(("west",))), 300.0, daemon=daemon)
     assert (of_east(seen, "ReturnedMember") is not None) is returned

@@ -197,14 +197,14 @@ _FIND_THE_OTHER = (
     KEEP_SCALE_SET,
     (
         "With both clusters in your kubeconfig, you can also generate a complete two-region plan, from this fix to a "
-        "tested failover. The command only writes local files:"
+        "tested failover. The command reads your clusters and GitHub settings, and only writes local files:"
     ),
     "arc-monitor setup --all-contexts",
 )
 _SETUP = (
     (
-        "Instead of following the steps above, you can generate a complete two-region plan that fixes the conflict and "
-        "ends with a tested failover. The command only writes local files:"
+        "Instead of following the steps above, you can generate a complete two-region plan, from this fix to a tested "
+        "failover. The command reads your clusters and GitHub settings, and only writes local files:"
     ),
     "arc-monitor setup --context {other_context} --context {context}",
 )
