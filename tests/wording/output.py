@@ -6,7 +6,7 @@ import msgspec
 
 from monitor.model.status import Status
 from monitor.report.document.build import document
-from monitor.report.explain import text as explain
+from monitor.report.explain.text import answer, text
 from monitor.report.incident.report import incident
 from monitor.report.notify.collect import alerts_of
 
@@ -38,7 +38,7 @@ def _texts(status: Status) -> Iterator[str]:
     shown = document(status)
     yield from _strings(msgspec.to_builtins(shown))
     for pool in shown.pools:
-        yield from (line.text for line in explain.text(explain.answer(shown, pool.name)) if not line.whole)
+        yield from (line.text for line in text(answer(shown, pool.name)) if not line.whole)
     for alert in alerts_of(status, {}, status.at):
         yield from alert.annotations.values()
     for switch in status.switches:
