@@ -144,7 +144,10 @@ MOVE_OK = changed("runner_group: arc-us", "runner_group: arc-us, parking_group: 
         ),
         (
             changed(LINUX, "  linux:\n    parking_group: parked\n"),
-            "8:5: pools.linux.parking_group: only valid with gate: scale-set-group, but this pool uses runner-group-access",
+            (
+                "8:5: pools.linux.parking_group: only valid with gate: scale-set-group, but this pool uses"
+                " runner-group-access"
+            ),
         ),
         (
             changed("runner_group: arc-eu", "runner_group: arc-eu, parking_group: p"),
@@ -161,7 +164,10 @@ MOVE_OK = changed("runner_group: arc-us", "runner_group: arc-us, parking_group: 
         ),
         (
             changed("LINUX_RUNNER", "linux-runner", VARIABLE),
-            "pools.linux.variable: expected a variable name (uppercase letters, digits and '_', not starting with GITHUB_)",
+            (
+                "pools.linux.variable: expected a variable name (uppercase letters, digits and '_', not starting with"
+                " GITHUB_)"
+            ),
         ),
         (changed("LINUX_RUNNER", "GITHUB_RUNNER", VARIABLE), "pools.linux.variable: expected a variable name"),
         (

@@ -124,7 +124,10 @@ CONFLICT = f"{ALSO} GitHub allows one session per runner group and name, so one 
         ),
         (
             changed("arc-us}", "arc-eu, scale_set: linux-us}", AUTO),
-            "pools.linux.members[1].runner_group: runner group 'arc-eu' is also used in 'eu'. Members of one group open",
+            (
+                "pools.linux.members[1].runner_group: runner group 'arc-eu' is also used in 'eu'. Members of one group"
+                " open"
+            ),
         ),
         (
             MINIMAL + "timing: {poll: 45s}\n",
