@@ -59,7 +59,7 @@ class Wanted:
         every: these are all contexts of the kubeconfig, so clusters without ARC are expected.
         kubeconfig: its path; empty for the default places.
         token_file: file with a GitHub token; empty for that of GitHub's command line tool, if there is one.
-        github: URL of an organisation, enterprise or repository; other scale sets are ignored. Empty for all.
+        github: URL of an organization, enterprise or repository; other scale sets are ignored. Empty for all.
     """
 
     contexts: tuple[str, ...]
@@ -236,7 +236,7 @@ def token_files(logins: Mapping[str, GhToken]) -> dict[str, str]:
 
 
 def _access_note(access: GitHubAccess, login: GhToken, why: str) -> str:
-    """Return what the token of ``gh`` lacks. Its login has no right to read an organisation's runners by default."""
+    """Return what the token of ``gh`` lacks. Its login has no right to read an organization's runners by default."""
     if isinstance(login, EnvironmentToken):
         return f"The token in your environment can't list the runners of {access.url.url}: {why}."
     scope = "manage_runners:enterprise" if access.url.scope is Scope.ENTERPRISE else "admin:org"

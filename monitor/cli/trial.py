@@ -89,7 +89,7 @@ def _subject(settings: "Settings", connection: str) -> tuple["GitHubAccess", "Ca
     access = settings.connections[name]
     if access.url.scope is not Scope.ORGANIZATION:
         raise Refused(
-            "no-trial", f"the trial only works with an organisation's runner groups, and {name} is not an organisation"
+            "no-trial", f"the trial only works with an organization's runner groups, and {name} is not an organization"
         )
     pools = (pool for pool in settings.fleet.pools.values() if pool.connection == name)
     workflow = next((pool.canary_workflow for pool in pools if pool.canary_workflow), None)

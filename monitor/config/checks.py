@@ -73,7 +73,7 @@ def _flaw(document: Document, loc: Loc, message: str) -> Flaw:
     return Flaw(document.place(loc, key=True), loc, message)
 
 
-_LEVEL = {Scope.ORGANIZATION: "organisation", Scope.REPOSITORY: "repository", Scope.ENTERPRISE: "enterprise"}
+_LEVEL = {Scope.ORGANIZATION: "organization", Scope.REPOSITORY: "repository", Scope.ENTERPRISE: "enterprise"}
 
 _VARIABLE = re.compile(r"\$[{(]([A-Za-z_]\w*)[^{}()]*[)}]|^\$([A-Za-z_]\w*)(?=/|$)")
 
@@ -133,7 +133,7 @@ class _Check:
         return value if isinstance(value, dict) else ()
 
     def connections(self) -> Iterator[Flaw]:
-        """Check URLs, credentials, and that each organisation, repository or enterprise has one connection."""
+        """Check URLs, credentials, and that each organization, repository or enterprise has one connection."""
         seen: dict[tuple[str, str], str] = {}
         for name, section in self.root.github.items():
             loc = ("github", name)
@@ -176,9 +176,9 @@ class _Check:
         owner, slash, _ = repository.rpartition("/")
         if url.scope is Scope.ENTERPRISE:
             if not slash:
-                yield self.flaw(loc, f"'{repository}' is missing the organisation; expected owner/name")
+                yield self.flaw(loc, f"'{repository}' is missing the organization; expected owner/name")
         elif slash and owner.casefold() != url.owner.casefold():
-            yield self.flaw(loc, f"'{repository}' doesn't belong to organisation '{url.owner}'")
+            yield self.flaw(loc, f"'{repository}' doesn't belong to organization '{url.owner}'")
 
     def names(self) -> Iterator[Flaw]:
         """Check that pools, clusters and regions have different names, as commands accept all of them."""

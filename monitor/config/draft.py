@@ -217,7 +217,7 @@ def draft(
 
 
 def _connections(clusters: Iterable[FoundCluster]) -> dict[str, GitHubUrl]:
-    """Return the organisations, enterprises and repositories of the scale sets, each with a name."""
+    """Return the organizations, enterprises and repositories of the scale sets, each with a name."""
     found: dict[tuple[str, str], GitHubUrl] = {}
     for cluster in clusters:
         for one in cluster.scale_sets:

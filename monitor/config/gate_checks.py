@@ -22,7 +22,7 @@ from monitor.model.urls import GitHubUrl, Scope
 _VARIABLE, _MOVE = GateStrategy.RUNS_ON_VARIABLE, GateStrategy.SCALE_SET_GROUP
 
 _WHY_ORGANISATION = (
-    "Repositories don't have runner groups. Register the scale sets with the organisation and use its URL"
+    "Repositories don't have runner groups. Register the scale sets with the organization and use its URL"
     " (https://{host}/{owner}), or set gate: runs-on-variable"
 )
 
@@ -56,7 +56,7 @@ class _Gates:
     def connections(self) -> Iterator[Flaw]:
         """Check the URLs.
 
-        Organisations and enterprises have runner groups, organisations and repositories variables.
+        Organizations and enterprises have runner groups, organizations and repositories variables.
         """
         reported: set[str] = set()
         for name, pool, connection, _, url in self.known():
@@ -70,7 +70,7 @@ class _Gates:
             if pool.gate is _VARIABLE and url.scope is Scope.ENTERPRISE:
                 yield self.flaw(
                     ("pools", name, "gate"),
-                    "enterprises don't have Actions variables; use an organisation or repository connection",
+                    "enterprises don't have Actions variables; use an organization or repository connection",
                 )
 
     def pools(self) -> Iterator[Flaw]:
@@ -197,7 +197,7 @@ class _Gates:
         elif enterprise and pool.canary_repositories:
             yield self.flaw(
                 (*loc, "canary_repositories"),
-                "enterprise runner groups grant access to organisations; use canary_organizations instead",
+                "enterprise runner groups grant access to organizations; use canary_organizations instead",
                 key=True,
             )
         elif pool.canary_organizations and not enterprise:

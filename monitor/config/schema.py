@@ -240,7 +240,7 @@ class AppSection(Section):
     """A GitHub App."""
 
     id: Text = Field(description="The App's client ID (Iv23...) or App ID.")
-    installation: int = Field(gt=0, description="The ID of the App's installation in the organisation.")
+    installation: int = Field(gt=0, description="The ID of the App's installation in the organization.")
     private_key_file: FilePath = Field(description="The path to the App's private key (PEM).")
     further_key_files: tuple[FilePath, ...] = Field(
         default=(), description="Fallback keys for key rotation, tried in order if GitHub rejects the first key."
@@ -248,10 +248,10 @@ class AppSection(Section):
 
 
 class GitHubSection(Section):
-    """One organisation, enterprise or repository on one GitHub."""
+    """One organization, enterprise or repository on one GitHub."""
 
     url: PublicText = Field(
-        description="The URL of an organisation, enterprise or repository. Examples: https://github.com/acme,"
+        description="The URL of an organization, enterprise or repository. Examples: https://github.com/acme,"
         " https://acme.ghe.com/acme, https://ghes.example/acme, https://github.com/enterprises/acme,"
         " https://github.com/acme/web."
     )
@@ -519,7 +519,7 @@ class PoolSection(PolicySection):
     )
     canary_organizations: tuple[Name, ...] = Field(
         default=(),
-        description="Like canary_repositories, but for enterprise runner groups, which grant access to organisations.",
+        description="Like canary_repositories, but for enterprise runner groups, which grant access to organizations.",
         examples=[["acme-canary"]],
     )
 
@@ -817,8 +817,8 @@ class StoreSection(Section):
     kubernetes: KubernetesStoreSection | None = Field(
         default=None,
         description="Store state in a Lease and ConfigMaps in the management cluster. Use this to run several"
-        " replicas, or to run commands from other machines. Keys: namespace, name (default: arc-monitor), and either"
-        " in_cluster or kubeconfig and context. See docs/replicas.md.",
+        " replicas, or to run commands from other machines. Set namespace, and either in_cluster or kubeconfig and"
+        " context. The Lease defaults to name: arc-monitor. See docs/replicas.md.",
         examples=[{"namespace": "arc-monitor", "in_cluster": True}],
     )
 
@@ -1002,7 +1002,7 @@ class Root(Section):
 
     github: dict[Name, GitHubSection] = Field(
         min_length=1,
-        description="The GitHub organisations that your scale sets are registered with, keyed by a name of your"
+        description="The GitHub organizations that your scale sets are registered with, keyed by a name of your"
         " choice.",
     )
     clusters: dict[Name, ClusterSection] = Field(
@@ -1044,7 +1044,7 @@ class Root(Section):
     webhook: WebhookSection = Field(
         default=WebhookSection(),
         description="Receive workflow_job webhooks from GitHub, to see queue times and where jobs start across the"
-        " whole organisation. See docs/github.md for setup.",
+        " whole organization. See docs/github.md for setup.",
     )
     store: StoreSection = Field(default=StoreSection(), description="Where to store state across restarts.")
     recording: Annotated[RecordingSection, BeforeValidator(_no_path)] = Field(

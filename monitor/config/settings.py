@@ -116,7 +116,7 @@ def connection_of(root: Root, pool: PoolSection) -> tuple[str, GitHubSection]:
 
 
 def github_url(url: str) -> GitHubUrl:
-    """Parse ``url`` if it is an organisation's, a repository's or an enterprise's, and safe to send a token to.
+    """Parse ``url`` if it is an organization's, a repository's or an enterprise's, and safe to send a token to.
 
     Raises:
         ValueError: it is not; the message is one sentence.

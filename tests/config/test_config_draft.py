@@ -208,4 +208,4 @@ def test_names_that_would_clash_differ():
 
 def test_missing_information_is_marked():
     questions = re.findall(r"# \? (.*)", draft((cluster("eu", scale_set()),)))
-    assert [one.split()[0] for one in questions] == ["a", "one"]
+    assert [one.split()[0] for one in questions] == ["Set", "List"]

@@ -1,5 +1,7 @@
 """Durations: what people write, and what is shown of it."""
 
+import re
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -27,7 +29,9 @@ def test_a_duration_is_seconds(text: str, seconds: float) -> None:
     assert parse_duration(text) == seconds
 
 
-@pytest.mark.parametrize("text", ["", "s", "15s", "15sec", "-1s", "1h30", "12:30", "1e3", "inf", "nan", "٣s", "15s\nx"])
+@pytest.mark.parametrize(
+    "text", ["", "s", "15 s", "15sec", "-1s", "1h30", "12:30", "1e3", "inf", "nan", "٣s", "15s\nx"]
+)
 def test_an_invalid_duration_is_answered_with_examples(text: str) -> None:
     with pytest.raises(ValueError, match="expected a duration such as 250ms, 15s, 2m"):
         parse_duration(text)
@@ -36,18 +40,18 @@ def test_an_invalid_duration_is_answered_with_examples(text: str) -> None:
 @pytest.mark.parametrize(
     ("text", "meant"),
     [
-        ("5m", "; write 5m"),
-        ("5 minutes 30 sec", "; write 5m30s"),
-        ("PT1H30M", "; write 1h30m"),
-        ("1,5h", "; write 1.5h"),
-        ("5M", "; write 5m"),
-        ("100 ms", "; write 100ms"),
+        ("5 min", "; did you mean 5m?"),
+        ("5 minutes 30 sec", "; did you mean 5m30s?"),
+        ("PT1H30M", "; did you mean 1h30m?"),
+        ("1,5h", "; did you mean 1.5h?"),
+        ("5M", "; did you mean 5m?"),
+        ("100 ms", "; did you mean 100ms?"),
         ("5 months", "'5 months'"),
         ("soon", "'soon'"),
     ],
 )
 def test_spelled_out_duration_gets_a_suggestion(text: str, meant: str) -> None:
-    with pytest.raises(ValueError, match=f"{meant}$"):
+    with pytest.raises(ValueError, match=f"{re.escape(meant)}$"):
         parse_duration(text)
 
 

@@ -98,7 +98,7 @@ def test_a_last_resort_is_a_place_for_switches_and_no_member() -> None:
     assert linux.last_resort is not None
     assert linux.last_resort.gate.rivals(linux.members[0].gate)
     assert linux.hosted == "GitHub-hosted runners (ubuntu-latest, $0.006 a minute)"
-    assert pool(HOSTED).hosted == "GitHub-hosted runners (ubuntu-latest, GitHub may bill each minute)"
+    assert pool(HOSTED).hosted == "GitHub-hosted runners (ubuntu-latest, per-minute charges may apply)"
     settings = parse(text, SOURCE)
     assert parse(show(settings), SOURCE) == settings
     assert pool(VARIABLE).places == pool(VARIABLE).members
@@ -229,7 +229,7 @@ MOVE_OK = changed("runner_group: arc-us", "runner_group: arc-us, parking_group: 
         ),
         (
             changed(LINUX, "  linux:\n    canary_repositories: [canary]\n", ENTERPRISE),
-            "pools.linux.canary_repositories: enterprise runner groups grant access to organisations",
+            "pools.linux.canary_repositories: enterprise runner groups grant access to organizations",
         ),
         (
             changed(LINUX, "  linux:\n    canary_organizations: [canary]\n"),
@@ -237,7 +237,7 @@ MOVE_OK = changed("runner_group: arc-us", "runner_group: arc-us, parking_group: 
         ),
         (
             changed("token_file: token", "token_file: token, sentinel_repositories: [web]", ENTERPRISE),
-            "github.acme.sentinel_repositories[0]: 'web' is missing the organisation; expected owner/name",
+            "github.acme.sentinel_repositories[0]: 'web' is missing the organization; expected owner/name",
         ),
         (
             changed("token_file: token", "app: {id: a, installation: 1, private_key_file: k}", ENTERPRISE),

@@ -190,14 +190,14 @@ timing: {poll: 60s}
 logg: {}
 """
     assert problems(text) == [
-        ("2:3: github.acme.url: missing key; expected the URL of an organisation, enterprise or repository"),
+        ("2:3: github.acme.url: missing key; expected the URL of an organization, enterprise or repository"),
         "3:5: github.acme.ulr: unknown key; did you mean 'url'?",
         "6:8: clusters.eu.regoin: unknown key; did you mean 'region'?",
         "7:40: clusters.us.runner_namespaces: expected a list, such as [a, b], found 'one'",
         "10:11: pools.linux.mode: expected one of observe, propose, auto, found 'autoo'; did you mean 'auto'?",
         (
             "11:20: pools.linux.confirm_after: expected a duration such as 250ms, 15s, 2m, 1h or 1h30m, or a number of"
-            " seconds, found '3 minutes'; write 3m"
+            " seconds, found '3 minutes'; did you mean 3m?"
         ),
         "13:37: pools.linux.members[0].runner_group: expected text, found a list",
         "14:9: pools.linux.members[1].cluster: missing key; expected the name of a cluster defined under 'clusters'",
@@ -332,11 +332,11 @@ def test_a_file_is_read_and_its_paths_are_relative_to_it(tmp_path: Path, monkeyp
 
 def test_files_that_can_t_be_read_are_problems_too(tmp_path: Path) -> None:
     missing = tmp_path / "missing.yaml"
-    with pytest.raises(ConfigError, match=r"missing\.yaml:1:1: can't be read: No such file"):
+    with pytest.raises(ConfigError, match=r"missing\.yaml:1:1: can't read the file: No such file"):
         load(missing)
     binary = tmp_path / "binary.yaml"
     binary.write_bytes(b"a: 1\nb: \xff\n")
-    with pytest.raises(ConfigError, match=r"binary\.yaml:2:1: not UTF-8 text; save the file as UTF-8"):
+    with pytest.raises(ConfigError, match=r"binary\.yaml:2:1: file is not valid UTF-8; save it as UTF-8"):
         load(binary)
 
 

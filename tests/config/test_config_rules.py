@@ -27,20 +27,23 @@ CONFLICT = f"{ALSO} GitHub allows one session per runner group and name, so one 
         ),
         (changed("token_file: token", "token_file: $HOME/token"), "replace $HOME with its value"),
         (changed("token_file: token", "token_file: $(HOME)/token"), "replace $HOME with its value"),
-        (changed("https://github.com/acme", "github.com/acme"), "is not a URL such as https://github.com/my-org"),
+        (
+            changed("https://github.com/acme", "github.com/acme"),
+            "is not a valid URL; expected one like https://github.com/my-org",
+        ),
         (changed("https://github.com/acme", "https://ghes.example:x/acme"), "expected a URL such as"),
         (changed("https://github.com/acme", "http://ghes.example/acme"), "expected an https URL; http would send"),
         (
             changed("https://github.com/acme", "https://ghes.example/api/v3"),
-            "is the address of the REST API; the organisation's own is https://ghes.example/ORGANISATION",
+            "points to the REST API; use the organization URL https://ghes.example/ORGANIZATION",
         ),
         (
             changed("https://github.com/acme", "https://api.github.com/orgs/acme"),
-            "is the address of the REST API; the organisation's own is https://github.com/acme",
+            "points to the REST API; use the organization URL https://github.com/acme",
         ),
         (
             changed("https://github.com/acme", "https://github.com/organizations/acme/settings/actions"),
-            "is the address of a page; the organisation's own is https://github.com/acme",
+            "points to a web page; use the organization URL https://github.com/acme",
         ),
         (changed("https://github.com/acme", "https://u:p@github.com/acme"), "must not contain a username or password"),
         (
@@ -55,7 +58,7 @@ CONFLICT = f"{ALSO} GitHub allows one session per runner group and name, so one 
             changed("clusters:\n", "  acme2: {url: https://GitHub.com/ACME, token_env: T}\nclusters:\n").replace(
                 LINUX, "  linux:\n    github: acme\n"
             ),
-            "3:16: github.acme2.url: connection 'acme' already points to this organisation",
+            "3:16: github.acme2.url: connection 'acme' already points to this organization",
         ),
         (
             changed("clusters:\n", "  other: {url: https://github.com/other, token_env: T}\nclusters:\n"),
@@ -63,11 +66,11 @@ CONFLICT = f"{ALSO} GitHub allows one session per runner group and name, so one 
         ),
         (
             changed("token_file: token", "token_file: token, sentinel_repositories: [a, other/web]"),
-            "github.acme.sentinel_repositories[1]: 'other/web' doesn't belong to organisation 'acme'",
+            "github.acme.sentinel_repositories[1]: 'other/web' doesn't belong to organization 'acme'",
         ),
         (
             changed(LINUX, "  linux:\n    canary_repositories: [other/web]\n"),
-            "pools.linux.canary_repositories[0]: 'other/web' doesn't belong to organisation 'acme'",
+            "pools.linux.canary_repositories[0]: 'other/web' doesn't belong to organization 'acme'",
         ),
         (
             changed("{context: us}", "{context: us, in_cluster: true}"),

@@ -47,7 +47,7 @@ WRONG = {
     "{tls: {key_file: a}}": r"web.tls.cert_file: ",
     "{metrics_listen: '127.0.0.1:9630'}": r"web.metrics_listen: same address as web.listen; use a different address",
     "{open_paths: [/]}": r"web.open_paths\[0\]: ",
-    "{actions: true}": r"web.actions: needs web.token_file",
+    "{actions: true}": r"web.actions: requires web.token_file",
     "{max_connections: 1}": r"web.max_connections: ",
     "{request_timeout: 0}": r"web.request_timeout: expected a duration greater than zero",
 }
