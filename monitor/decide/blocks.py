@@ -538,7 +538,8 @@ def _why_no_target(case: Case) -> str:
 
 def _why_not_target(case: Case, member: Member) -> str:
     if (at := _recovered_at(case, member)) is not None:
-        return f"{member.cluster} failed recently and must stay healthy for another {span(at - case.now)}."
+        longer = f"for another {span(at - case.now)}" if at - case.now >= 1 else "a little longer"
+        return f"{member.cluster} failed recently and must stay healthy {longer}."
     readiness = case.assessment.readiness.get(member.name)
     if readiness and readiness.failing:
         return wording.not_ready(f"Standby {member.cluster}", readiness.failing[0].text)

@@ -86,6 +86,7 @@ async def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(stage: Stage) 
     assert (answer.state, answer.code, stage.groups.landed) == (RequestState.DONE, "ok", [])
     assert "PUT /orgs/acme/actions/runner-groups/" in answer.answer
     assert "selected_repository_ids" in answer.answer
+    assert "Steps: open acme/arc-us, then close acme/arc-eu, then wait for a job on linux@us-east" in answer.answer
 
 
 async def test_failback_returns_to_where_the_switch_came_from(stage: Stage) -> None:
@@ -118,25 +119,25 @@ def unread(stage: Stage) -> None:
     stage.scene.gates[f"linux@{US}"] = GateState.UNKNOWN
 
 
-def well(stage: Stage) -> None:
+def unchanged(stage: Stage) -> None:
     """Nothing is wrong with the stage; the request is."""
 
 
 @pytest.mark.parametrize(
     ("spoil", "verb", "target", "arguments", "code"),
     [
-        (well, Verb.SWITCHOVER, "nope", {"to": US}, "unknown-target"),
-        (well, Verb.SWITCHOVER, "linux", {"to": "mars"}, "unknown-target"),
-        (well, Verb.SWITCHOVER, "linux", {"to": EU}, "nothing-to-do"),
-        (well, Verb.SWITCHOVER, US, {"to": EU}, "nothing-to-do"),
-        (well, Verb.SWITCHOVER, "linux", {"to": US, "from": US}, "not-open"),
+        (unchanged, Verb.SWITCHOVER, "nope", {"to": US}, "unknown-target"),
+        (unchanged, Verb.SWITCHOVER, "linux", {"to": "mars"}, "unknown-target"),
+        (unchanged, Verb.SWITCHOVER, "linux", {"to": EU}, "nothing-to-do"),
+        (unchanged, Verb.SWITCHOVER, US, {"to": EU}, "nothing-to-do"),
+        (unchanged, Verb.SWITCHOVER, "linux", {"to": US, "from": US}, "not-open"),
         (unready, Verb.SWITCHOVER, "linux", {"to": US}, "no-ready-target"),
         (unread, Verb.SWITCHOVER, "linux", {"to": US}, "gate-unknown"),
-        (well, Verb.FAILBACK, "s-none", {}, "unknown-switch"),
-        (well, Verb.APPROVE, "p-none", {}, "unknown-proposal"),
-        (well, Verb.DENY, "p-none", {}, "unknown-proposal"),
-        (well, Verb.PAUSE, "nope", {"until": str(NOW + 60), "reason": "x"}, "unknown-pool"),
-        (well, Verb.UNPAUSE, "", {}, "nothing-to-do"),
+        (unchanged, Verb.FAILBACK, "s-none", {}, "unknown-switch"),
+        (unchanged, Verb.APPROVE, "p-none", {}, "unknown-proposal"),
+        (unchanged, Verb.DENY, "p-none", {}, "unknown-proposal"),
+        (unchanged, Verb.PAUSE, "nope", {"until": str(NOW + 60), "reason": "x"}, "unknown-pool"),
+        (unchanged, Verb.UNPAUSE, "", {}, "nothing-to-do"),
     ],
 )
 async def test_impossible_request_is_refused_with_its_code(
@@ -234,7 +235,7 @@ async def test_an_approved_proposal_names_who_approved_it(tmp_path: Path) -> Non
     await process.store.close()
     for verb in (Verb.APPROVE, Verb.DENY):
         answer = await ask(stage, verb, proposal.id, name=f"r-{verb}")
-        assert (answer.code, f"bob has approved {proposal.id} already" in answer.answer) == ("unknown-proposal", True)
+        assert (answer.code, f"bob already approved {proposal.id}" in answer.answer) == ("unknown-proposal", True)
 
 
 async def test_a_confirmed_plan_is_carried_out_only_as_it_was_shown(stage: Stage) -> None:
@@ -255,7 +256,7 @@ async def test_pool_without_a_target_does_not_block_other_failovers(tmp_path: Pa
     await stage.adopt()
     answer = await ask(stage, Verb.FAILOVER, EU, {"to": US})
     assert (answer.code, stage.groups.state(TARGET)) == ("incomplete", GateState.OPEN)
-    assert "not begun for mac: pool mac has no member in 'us-east'" in answer.answer
+    assert "Not started for mac: mac has no scale set in 'us-east'" in answer.answer
 
 
 async def test_a_proposal_of_a_pool_that_has_left_is_refused(stage: Stage) -> None:
@@ -273,7 +274,7 @@ async def test_request_that_raises_is_refused_and_the_next_one_is_served(
         broken.setattr("monitor.act.command_plans.planned", lambda *_, **__: 1 / 0)
         answer = await ask(stage, Verb.SWITCHOVER, "linux", {"to": US})
     assert (answer.state, answer.code) == (RequestState.REFUSED, "error")
-    assert "see the daemon log" in answer.answer
+    assert "See the daemon's log" in answer.answer
 
 
 async def test_a_denied_proposal_stays_denied(tmp_path: Path) -> None:
@@ -316,10 +317,10 @@ INVALID: dict[str, tuple[Verb, dict[str, str], str]] = {
     "a pause without an end": (Verb.PAUSE, {"reason": "look"}, "until"),
     "a time that is none": (Verb.SWITCHOVER, {"to": US, "at": "tonight"}, "tonight"),
     "an end that is none": (Verb.PAUSE, {"until": "soon"}, "soon"),
-    "a time that no calendar has": (Verb.SWITCHOVER, {"to": US, "at": "253402343940.0"}, "year ahead"),
-    "a verb of a newer version": (Verb.UNKNOWN, {}, "newer than the daemon"),
-    "an endless pause": (Verb.PAUSE, {"until": "inf"}, "year ahead"),
-    "no number at all": (Verb.SWITCHOVER, {"to": US, "at": "nan"}, "year ahead"),
+    "a time that no calendar has": (Verb.SWITCHOVER, {"to": US, "at": "253402343940.0"}, "year in the future"),
+    "a verb of a newer version": (Verb.UNKNOWN, {}, "Upgrade it to match the client"),
+    "an endless pause": (Verb.PAUSE, {"until": "inf"}, "year in the future"),
+    "no number at all": (Verb.SWITCHOVER, {"to": US, "at": "nan"}, "year in the future"),
 }
 
 

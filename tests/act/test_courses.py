@@ -389,7 +389,7 @@ async def test_drill_rolls_back_when_either_side_fails(member: str, tmp_path: Pa
     stage.scene.put(verdict(SubjectKind.MEMBER, f"linux@{member}", Health.FAILED))
     ended = await carry(stage, intent, proven=False)
     assert (ended.outcome, images(stage), (await state(stage)).open) == (Outcome.ROLLED_BACK, before, (EU,))
-    assert ("target-lost" if member == US else "source-lost") in ended.note
+    assert ("target is no longer ready" if member == US else "active cluster failed") in ended.note
 
 
 async def test_a_drain_fences_with_owner_reason_and_end(tmp_path: Path) -> None:
@@ -447,4 +447,4 @@ def test_differences_are_described_in_words() -> None:
     one = image(SOURCE, WEB, CANARY)
     assert differences(replace(one, at=0.0), one) == ()
     found = differences(replace(one, repositories=(CANARY,), allows_public_repositories=True), one)
-    assert found == ("allows public repositories is True, was False", "gone: acme/web")
+    assert found == ("allows public repositories changed from False to True", "removed: acme/web")

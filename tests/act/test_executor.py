@@ -96,7 +96,7 @@ async def test_switch_ends_incomplete_if_no_job_starts_on_the_target(stage: Stag
     stage.clock.advance(stage.fleet.pools["linux"].policy.verify_within + 1)
     intent = await stage.carry_on(process, intent, stage.assessment())
     assert intent.outcome is Outcome.INCOMPLETE
-    assert "no job was seen to start" in intent.note
+    assert "No job start was detected" in intent.note
     await process.store.close()
 
 

@@ -80,7 +80,7 @@ async def test_an_operators_switch_lapses(tmp_path: Path) -> None:
     assert (intent.outcome, sent, serving(stage)) == (Outcome.ABANDONED, 0, {SOURCE, TARGET})
     assert (state.open, state.fences, state.intent) == ((EU,), (), "")
     assert "interrupted 24h ago" in intent.note
-    assert "start a new switch" in intent.note
+    assert "Start a new switch" in intent.note
 
 
 @pytest.mark.parametrize(

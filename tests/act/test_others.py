@@ -52,7 +52,7 @@ async def test_a_source_is_not_shut_once_its_target_was_shut_again(tmp_path: Pat
     shut(stage, TARGET)
     intent = await step(stage, intent)
     assert (intent.phase, serving(stage)) == (Phase.OPENING, {SOURCE})
-    assert "shut" in intent.note
+    assert "closed acme/arc-us again" in intent.note
     assert (await carry(stage, intent)).outcome is Outcome.DONE
     assert serving(stage) == {TARGET}
     assert all(WEB in one[SOURCE].repositories or WEB in one[TARGET].repositories for *_, one in stage.groups.landed)
@@ -102,7 +102,7 @@ async def test_switch_does_not_complete_while_its_target_is_closed(tmp_path: Pat
     intent = await stopped_in(CASES["failover"], stage, Phase.VERIFYING)
     shut(stage, TARGET)
     ended = await carry(stage, intent)
-    assert (ended.outcome, "shut" in ended.note) == (Outcome.INCOMPLETE, True)
+    assert (ended.outcome, "closed acme/arc-us again" in ended.note) == (Outcome.INCOMPLETE, True)
 
 
 async def drained(stage: Stage, *, force: bool) -> Intent:

@@ -38,7 +38,7 @@ async def stage(tmp_path):
 async def begin(stage, process, routine):
     member = stage.fleet.pools["linux"].member(EU if routine in {Routine.SHED, Routine.SHED_END} else US)
     situation = await read_situation(process.store, stage.fleet, stage.clock.now())
-    cause = Cause(routine.kind, "arc-monitor", "jobs are queued", routine, automatic=True)
+    cause = Cause(routine.kind, "arc-monitor", "Jobs are queued.", routine, automatic=True)
     return await process.starter.begin(routine_move(stage.fleet, situation, routine.kind, member), cause)
 
 
@@ -90,7 +90,7 @@ async def test_each_step_takes_one_write_and_the_gates_end_as_they_began(stage):
         gate: {*one.repositories} for gate, one in before.items()
     }
     entry = (await stage.process().store.history())[-1]
-    assert (entry.what, entry.sentence) == ("overflow done", "linux opened in us-east: jobs are queued")
+    assert (entry.what, entry.sentence) == ("overflow done", "linux opened in us-east: Jobs are queued.")
 
 
 @pytest.mark.parametrize("done", range(len(COURSE)), ids=COURSE)
@@ -156,7 +156,7 @@ async def test_end_of_overflow_keeps_edits_by_others(stage, home, standby, left)
 async def test_shedding_is_refused_if_a_repository_would_lose_its_only_gate(stage):
     await carry_out(stage, Routine.OVERFLOW)
     stage.groups.images[SOURCE] = image(SOURCE, CANARY, WEB, API, NEW)
-    with pytest.raises(Refused, match="no other gate is open for all repositories"):
+    with pytest.raises(Refused, match="No other gate is open to all repositories"):
         await carry_out(stage, Routine.SHED)
 
 
@@ -227,7 +227,7 @@ async def test_member_of_an_active_active_pool_that_was_drained_while_shed_reope
 
 async def test_operator_previews_opens_and_undoes_an_overflow(stage):
     plan = await ask(stage, Verb.OVERFLOW, dry_run=True)
-    assert plan.answer.startswith("overflow of linux to us-east\n")
+    assert plan.answer.startswith("Overflow for linux to us-east\n")
     assert "PUT" in plan.answer
     assert not stage.groups.landed
     opened = await ask(stage, Verb.OVERFLOW)

@@ -120,7 +120,7 @@ async def test_cancelled_run_is_re_run_once(name: str, tmp_path: Path) -> None:
         request = await ended(stage, github)
     except Killed:
         request = await ended(stage, github)
-    assert (request.state, request.code, request.answer) == (RequestState.DONE, "ok", "acme/web#7: re-run")
+    assert (request.state, request.code, request.answer) == (RequestState.DONE, "ok", "acme/web#7: Re-run started.")
     assert github.sent == ["cancel 7", "rerun 7"]
 
 
@@ -132,7 +132,7 @@ async def test_run_that_succeeded_before_its_cancellation_is_not_run_twice(tmp_p
     github.status[7] = "success"
     request = await ended(stage, github)
     assert (request.code, github.sent) == ("incomplete", ["cancel 7"])
-    assert "it ended by itself (success)" in request.answer
+    assert "it finished on its own (success)" in request.answer
 
 
 async def test_a_run_whose_job_started_since_it_was_found_is_left_alone(tmp_path: Path) -> None:
@@ -141,7 +141,7 @@ async def test_a_run_whose_job_started_since_it_was_found_is_left_alone(tmp_path
     await begun(stage, github)
     request = await ended(stage, github)
     assert (request.code, github.sent) == ("incomplete", ["cancel 8", "rerun 8"])
-    assert "acme/web#7: not cancelled: one of its jobs has started" in request.answer
+    assert "acme/web#7: Not cancelled because one of its jobs has started" in request.answer
 
 
 @pytest.mark.parametrize("lands", [True, False])
@@ -164,7 +164,7 @@ async def test_a_run_that_ended_by_itself_is_left_alone(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs({7: "success"})
     await begun(stage, github)
     request = await ended(stage, github)
-    assert (request.code, "it had ended already" in request.answer, github.sent) == ("incomplete", True, [])
+    assert (request.code, "it had already finished" in request.answer, github.sent) == ("incomplete", True, [])
 
 
 async def test_a_run_that_can_not_be_re_run_is_listed_with_its_command(tmp_path: Path) -> None:
@@ -215,7 +215,7 @@ async def test_objection_stops_cancellations_but_not_the_re_run_of_a_cancelled_r
     github.status |= dict.fromkeys(range(AT_ONCE), "cancelled")
     request = await rescue(stage, stage.process(), github).go_on(request, lambda _: "linux is paused")
     assert github.sent == [f"{verb} {number}" for verb in ("cancel", "rerun") for number in range(AT_ONCE)]
-    assert request.answer.endswith(f"acme/web#{AT_ONCE}: not cancelled: linux is paused")
+    assert request.answer.endswith(f"acme/web#{AT_ONCE}: Not cancelled because linux is paused.")
 
 
 @pytest.mark.parametrize(

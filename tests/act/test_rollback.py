@@ -8,6 +8,7 @@ from decide.scene import EU, US, fleet, gate
 
 from monitor.act import plan
 from monitor.decide.moves import Move
+from monitor.decide.wording import UNDONE
 from monitor.model.github import Visibility
 from monitor.model.switch import Access, Intent, PoolState, StepRecord
 
@@ -26,8 +27,8 @@ SENT = {
     "nothing was sent": ((), [LEFT]),
     "it was open already": ((StepRecord(f"open {FAR}", 1.0, ""),), [LEFT]),
     "one was opened, whose name begins as the other's": ((StepRecord(f"open {FAR}", 1.0, "", ("PUT",)),), [LEFT, FAR]),
-    "one was opened, and somebody undid it": (
-        (StepRecord(f"open {FAR}{plan.UNDONE}", 1.0, "", ("PUT",)),),
+    "one was opened, and reverted externally": (
+        (StepRecord(f"open {FAR}{UNDONE}", 1.0, "", ("PUT",)),),
         [LEFT, FAR],
     ),
 }

@@ -56,7 +56,7 @@ async def test_slow_search_does_not_block_the_cycle(ask: Any) -> None:
     await anyio.wait_all_tasks_blocked()
     answered = await cycle()
     assert (answered.state, answered.code, search.asked) == (RequestState.DONE, "ok", 1)
-    assert "asked: repository acme/web" in answered.answer
+    assert "Checked repository acme/web" in answered.answer
 
 
 async def test_a_failed_search_is_reported_and_repeated_on_request(ask: Any) -> None:

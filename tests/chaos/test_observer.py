@@ -68,19 +68,19 @@ async def test_both_shut_by_a_request_that_landed_late(tmp_path: Path) -> None:
     assert (figures.shut_late, figures.failed) == (1, False)
 
 
-@pytest.mark.parametrize("told", [True, False], ids=["by somebody who may", "by nobody knows whom"])
-async def test_an_edit_that_is_lost(tmp_path: Path, *, told: bool) -> None:
+@pytest.mark.parametrize("known", [True, False], ids=["known cause", "unknown cause"])
+async def test_an_edit_that_is_lost(tmp_path: Path, *, known: bool) -> None:
     async def scene(house: House, observer: Observer) -> None:
         theirs = house.world.github.add_repository("theirs").id
         house.edit(HOME, repository=theirs)
         observer.edited(theirs)
-        if told:
+        if known:
             observer.reverted(frozenset({theirs}))
         house.revert(HOME)
         observer.edits_stand()
 
     figures = await watched(tmp_path, scene)
-    assert (figures.edits, figures.edits_lost, figures.failed) == (1, 0 if told else 1, not told)
+    assert (figures.edits, figures.edits_lost, figures.failed) == (1, 0 if known else 1, not known)
 
 
 async def test_an_edit_that_stands_or_goes_with_a_late_request(tmp_path: Path) -> None:
@@ -154,8 +154,8 @@ async def test_fleet_that_does_not_settle(tmp_path: Path, monkeypatch: pytest.Mo
         monkeypatch.setattr(Executor, "advance", _stands_still)
 
 
-async def _asked(told: Any) -> None:
-    await told.house.ask(Verb.SWITCHOVER, to=AWAY, reason="chaos")
+async def _asked(played: Any) -> None:
+    await played.house.ask(Verb.SWITCHOVER, to=AWAY, reason="chaos")
 
 
 async def _begins_nothing(_self: SwitchStarter, *_wanted: object) -> Intent:

@@ -73,6 +73,6 @@ def test_jobs_beyond_the_limit_are_only_counted() -> None:
     behind = after_search(ended(), jobs, (), [], NOW)
     assert (behind.jobs, behind.more, behind.unlisted) == (tuple(jobs[:MOST_JOBS]), 7, 7)
     silent = after_search(ended(), [], (), [f"repository {number}" for number in range(MOST_LINES + 3)], NOW)
-    assert (len(silent.unknown), silent.unknown[-1]) == (MOST_LINES + 1, "3 more of this kind")
+    assert (len(silent.unknown), silent.unknown[-1]) == (MOST_LINES + 1, "3 more not shown.")
     later = after_search(ended(stranded=behind), jobs[MOST_JOBS:], (), [], NOW + AGE)
     assert (later.standing, later.more, later.unlisted) == (tuple(jobs[MOST_JOBS:]), 7, 0)

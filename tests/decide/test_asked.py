@@ -101,7 +101,7 @@ def test_drill_is_refused_if_anything_is_unhealthy(spoil: Callable[[Scene], None
 def test_drill_refusal_reports_a_recent_recovery() -> None:
     scene = Scene()
     scene.put(verdict(SubjectKind.POOL, LINUX, Health.DEGRADED, seen=Health.HEALTHY))
-    with pytest.raises(Refused, match="pool linux was degraded and has not been healthy for long enough"):
+    with pytest.raises(Refused, match="linux has only just recovered"):
         drill_of(scene)
 
 
@@ -257,11 +257,16 @@ def test_a_forced_failover_names_what_it_overrules() -> None:
     scene = Scene(pools=(pool(policy=Policy()), pool("gpu")))
     scene.ready[f"{LINUX}@{US}"] = False
     pools = scene.fleet.pools
-    with pytest.raises(Refused, match="no target is ready"):
+    with pytest.raises(Refused, match="No standby is ready"):
         forced(scene.fleet, pools[LINUX], "", scene.assessment, scene.with_states())
     wanted = forced(scene.fleet, pools[LINUX], "us", scene.assessment, scene.with_states())
     warnings = "; ".join(overruled(scene.fleet, wanted, scene.assessment, scene.with_states(), NOW))
-    for words in ("linux@eu-west is healthy", "known to be ready: no listener", "the mode is observe", "move too: gpu"):
+    for words in (
+        "linux@eu-west is healthy.",
+        "linux@us-east is not ready: no listener.",
+        "linux is in observe mode.",
+        "gpu is healthy but will move too",
+    ):
         assert words in warnings
 
 
@@ -276,7 +281,7 @@ def test_a_forced_failover_names_what_it_overrules() -> None:
 )
 def test_name_resolves_to_members(name: str, members: list[str]) -> None:
     assert [member.name for member in members_named(Scene().fleet, name)] == members
-    with pytest.raises(Refused, match="not a configured pool, member"):
+    with pytest.raises(Refused, match="not a configured pool, cluster, region or scale set"):
         members_named(Scene().fleet, "mars")
 
 

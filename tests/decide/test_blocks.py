@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 import pytest
-from decide.scene import US, Scene, decided
+from decide.scene import Scene, decided
 from decide.spoilers import (
     SPOILERS,
     another_region_left,
@@ -28,9 +28,7 @@ def test_each_missing_condition_blocks_alone(spoil: Callable[[Scene], Scene], co
 
 def test_block_names_the_member_that_cannot_take_more_jobs() -> None:
     (block,) = decided(survivor_in_doubt(Scene().fail())).blocks
-    assert block.sentence == (
-        f"no other member is open, healthy and fit for more jobs ({US}: no listener); this gate stays open"
-    )
+    assert block.sentence == "us-east can't take more jobs: no listener. eu-west stays open."
 
 
 def test_every_block_has_a_case() -> None:

@@ -117,7 +117,7 @@ def test_automatic_failover_does_not_wait_for_a_finding_that_needs_approval() ->
 
 
 def test_decision_without_a_target_is_worded_as_a_failover() -> None:
-    assert decided(target_not_ready(Scene().fail())).sentence.startswith("would move linux away from eu-west, but ")
+    assert decided(target_not_ready(Scene().fail())).sentence.startswith("Failover of linux from eu-west is on hold. ")
     assert decided(last_gate(Scene().fail())).sentence.startswith("would shut linux in eu-west, but ")
 
 
@@ -241,4 +241,4 @@ def test_recently_failed_standby_blocks_until_a_known_time(seen: Health, since: 
     (block,) = decided(scene).blocks
     assert block.code is BlockCode.NO_READY_TARGET
     assert block.clears_at == (None if clears_in is None else NOW + clears_in)
-    assert ("it failed lately" in block.sentence) is (clears_in is not None)
+    assert ("failed recently" in block.sentence) is (clears_in is not None)

@@ -132,7 +132,7 @@ def test_a_variable_takes_the_jobs_from_the_member_that_it_named() -> None:
 def test_refusal_names_the_member_that_is_cut_off() -> None:
     scene = scene_with()
     wanted = plan_move(scene.fleet, scene.states, scene.pools[0], EU, US)
-    assert "is healthy and would get no more jobs" in losses(scene.fleet, wanted, scene.assessment)[BUILDS]
+    assert "would cut off builds@ap-south, which is healthy" in losses(scene.fleet, wanted, scene.assessment)[BUILDS]
     scene.put(replace(scene.assessment.member(BUILDS), seen=Health.FAILED))
     assert "healthy" not in losses(scene.fleet, wanted, scene.assessment)[BUILDS]
     assert effect_of(scene.fleet, wanted, scene.assessment).well == ()
@@ -165,7 +165,7 @@ def test_active_active_keeps_a_gate_that_another_pool_needs() -> None:
     ("there", "named"),
     [
         ({"arc-eu": (UnmanagedScaleSet("tools", AP, well=True),)}, ("tools in ap-south",)),
-        ({"arc-eu": (UnmanagedScaleSet("tools", "", well=True),)}, ("tools in a cluster that is not watched",)),
+        ({"arc-eu": (UnmanagedScaleSet("tools", "", well=True),)}, ("tools in an unmonitored cluster",)),
         ({"arc-eu": (UnmanagedScaleSet("tools", EU, well=False),)}, ()),
         ({"arc-us": (UnmanagedScaleSet("tools", AP, well=True),)}, ()),
         (

@@ -27,20 +27,20 @@ CASES: dict[str, tuple[tuple[Pool, ...], dict[str, str]]] = {
     "all in one mode": ((pool(), pool("gpu")), {}),
     "no standby beside it": (
         (pool(), lone()),
-        {"linux": "tools@eu-west, and no other gate can serve them; give tools"},
+        {"linux": "tools@eu-west, which has no usable standby. Add a scale set for tools"},
     ),
-    "another cluster behind its gate": ((pool(), lone(cluster=AP)), {"linux": "healthy tools@ap-south"}),
+    "another cluster behind its gate": ((pool(), lone(cluster=AP)), {"linux": "tools@ap-south, which is healthy"}),
     "one pool first": (
         (mode("linux", Mode.OBSERVE), mode("gpu", Mode.PROPOSE)),
-        {"gpu": "if eu-west fails, gpu does not switch: pool linux would move too, and its mode is observe"},
+        {"gpu": "If eu-west fails, gpu won't fail over. linux would move too, but is in observe mode."},
     ),
     "auto beside propose": (
         (pool(), mode("gpu", Mode.PROPOSE)),
-        {"linux": "linux switches only after approval: gpu would move too, in mode propose; set mode: auto for gpu"},
+        {"linux": "after approval. gpu is in propose mode and would move too. Set mode: auto for gpu"},
     ),
     "no switch a day": (
         (mode("linux", Mode.AUTO, max_switches_per_day=0),),
-        {"linux": "only after approval: max_switches_per_day is 0"},
+        {"linux": "after approval. Every switch needs approval because max_switches_per_day is 0"},
     ),
     "active/active": ((mode("linux", Mode.AUTO, serve=Serve.ALL),), {}),
 }

@@ -15,7 +15,7 @@ from monitor.model.verdict import BlockCode, DecisionKind, GateState
 
 HOLD, RETRY, FAILED_HOLD, BUSY_STANDBY = 120, 60, 600, 900
 HOME, STANDBY, THIRD = (f"linux@{cluster}" for cluster in (EU, US, AP))
-OPEN_STANDBY, SHED_LOAD = Relief(overflow=True, reason="jobs are queued"), Relief(overflow=True, shed=True)
+OPEN_STANDBY, SHED_LOAD = Relief(overflow=True, reason="Jobs are queued"), Relief(overflow=True, shed=True)
 ON_LOAD = Policy(mode=Mode.AUTO, overflow=Overflow.ON_LOAD)
 THREE = pool(groups=("arc-eu", "arc-us", "arc-ap"), clusters=(EU, US, AP))
 
@@ -59,7 +59,7 @@ def step(scene, name="linux"):
 def test_stalled_member_gets_an_overflow_without_a_finding():
     decision = decided(stalled())
     assert decision.kind is DecisionKind.NONE
-    assert decision.relief.sentence == "open us-east as an overflow for linux: jobs are queued"
+    assert decision.relief.sentence == "Opening us-east as overflow for linux. Jobs are queued."
     assert step(stalled()) == (Routine.OVERFLOW, US)
 
 

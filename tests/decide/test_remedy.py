@@ -17,7 +17,7 @@ Change = Callable[[Scene], None]
 HOUR = 3600.0
 FAILOVER = f"{US} can run the jobs: `arc-monitor failover linux`"
 APPROVE = f"{US} can run the jobs: `arc-monitor approve p-2ea862f8`"
-REPAIR = f"Repair {EU} first: `kubectl get pods`"
+REPAIR = f"Fix {EU} first: `kubectl get pods`"
 
 
 def paused(seconds: float) -> Change:
@@ -54,7 +54,7 @@ CASES: dict[str, tuple[Change, str]] = {
     ),
     "drained": (
         left(SwitchKind.DRAIN, known=False),
-        f"{US} can run the jobs, though kim drained {US} (node upgrade): `arc-monitor switchover linux --to {US}`",
+        f"{US} was drained by kim (node upgrade). {US} can run the jobs: `arc-monitor switchover linux --to {US}`",
     ),
     "no target is ready": (ready(False), REPAIR),
     "it is not known whether a target is ready": (ready(None), REPAIR),

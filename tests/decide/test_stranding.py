@@ -140,8 +140,8 @@ OTHER = replace(OLD, id=2, name="other", labels=("ubuntu-latest",))
     [
         ({"status": "completed", "conclusion": "success", "started_at": NOW - 1990}, ""),
         ({"status": "waiting"}, ""),
-        ({"status": "in_progress", "started_at": NOW - 1990}, "cancelling its run would also stop 1 running job"),
-        ({}, "another job of its run may be about to start"),
+        ({"status": "in_progress", "started_at": NOW - 1990}, "cancelling the run would also stop 1 running job"),
+        ({}, "another job in the run may be about to start"),
     ],
 )
 def test_other_jobs_of_the_run_can_prevent_a_re_run(other, obstacle) -> None:
@@ -162,7 +162,7 @@ def test_job_whose_runner_is_lost_is_listed_and_left_to_an_operator() -> None:
     (job,) = listed(scene, replace(OLD, status="in_progress", started_at=NOW - 1990, running=2, group="ARC-EU"))
     run = "10 -R acme/web"
     assert (job.rescue, job.automatic) == (False, False)
-    assert job.why.endswith("; cancelling its run would also stop 2 running jobs")
+    assert job.why.endswith(". Cancelling the run would also stop 2 running jobs.")
     assert job.command == f"gh run cancel {run}; gh run watch {run} && gh run rerun {run} --failed"
 
 

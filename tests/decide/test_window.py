@@ -36,5 +36,5 @@ def test_empty_window_is_always_open() -> None:
     "text", ["9-16", "Mon", "Funday 09:00-10:00", "09:00-25:00", "09:61-10:00", "09:00-09:00", "x"]
 )
 def test_an_invalid_window_is_reported(text: str) -> None:
-    with pytest.raises(ValueError, match=r"expected|there is no|begins when"):
+    with pytest.raises(ValueError, match=r"expected|invalid time of day|same start and end time"):
         Window.parse(text)

@@ -128,7 +128,7 @@ async def test_a_gate_that_is_not_there_is_refused_with_its_name(bench: Bench) -
 
 
 async def test_a_connection_that_is_not_there_is_refused(bench: Bench) -> None:
-    with pytest.raises(Refused, match="no connection elsewhere"):
+    with pytest.raises(Refused, match="connection elsewhere is not configured"):
         await bench.gate.read(replace(bench.refs[EU], connection="elsewhere"))
 
 

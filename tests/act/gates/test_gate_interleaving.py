@@ -216,4 +216,4 @@ async def test_changes_by_others_are_in_the_record_of_the_switch(tmp_path: Path)
     # The first read of a step is of the groups and of the list; the edit comes with the reading back.
     run = await switch(tmp_path, [Edit(Admin.add, US, 2)], PLANNED)
     assert run.intent.outcome is Outcome.DONE
-    assert "kept a change by others: acme/new added" in run.intent.records[0].text
+    assert "Kept an external change: acme/new added" in run.intent.records[0].text

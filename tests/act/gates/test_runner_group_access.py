@@ -189,7 +189,7 @@ def test_an_open_group_needs_no_call(shown: GateImage, access: Access) -> None:
 def test_closing_removes_only_the_repositories_of_the_pool() -> None:
     (call,) = shut_calls(image(SELECTED, 1, 2, 3, 8), Access(SELECTED, some(1, 2)), canaries(8))
     assert call.body == {"selected_repository_ids": [3, 8]}
-    assert call.why == "shut arc-eu: remove 2 repositories, keep 2"
+    assert call.why == "close arc-eu: remove 2 repositories, keep 2"
 
 
 def test_shutting_a_group_for_all_repositories_keeps_the_canaries() -> None:
@@ -476,7 +476,7 @@ async def test_request_is_sent_exactly_as_planned(scene: Bench) -> None:
 
 @pytest.mark.anyio
 async def test_an_unknown_connection_is_refused(scene: Bench) -> None:
-    with pytest.raises(Refused, match="no connection other"):
+    with pytest.raises(Refused, match="connection other is not configured"):
         await gate_of(scene).read(replace(GATE, connection="other"))
 
 
