@@ -161,7 +161,7 @@ def failed_over(theatre: Theatre) -> None:
         theatre.seen[path] = len(theatre.box.came[path])
         theatre.box.mood(path, Mood.WELL)
     for path in RECEIVERS:
-        until(lambda path=path: "Runners do not start" in str(theatre.box.came[path]), f"{path} is told")  # type: ignore[misc]
+        until(lambda path=path: "Runners aren't starting" in str(theatre.box.came[path]), f"{path} is told")  # type: ignore[misc]
 
 
 def returned(theatre: Theatre) -> None:
@@ -227,7 +227,7 @@ async def blind(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
 def _ended(bodies: list[Any]) -> bool:
     """Whether the newest notification tells the end of an alert or incident."""
     last = bodies[-1] if bodies else {}
-    over = str(last.get("text", "")).startswith(":white_check_mark: Over: ")
+    over = str(last.get("text", "")).startswith(":white_check_mark: Resolved: ")
     return over or last.get("status") == "resolved"
 
 

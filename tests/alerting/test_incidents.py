@@ -153,27 +153,36 @@ SWITCHED = ("Onset", "Detection", "Decision", "Switch")
 OUTAGES = {
     "region dark": Outage(
         region_dark,
-        ("moved from eu-west to us-east; new jobs run there", "A cluster is down: eu-west", "Over: A cluster is down"),
-        (*SWITCHED, "Repair", "Return"),
+        (
+            "failed over from eu-west to us-east; jobs are running there",
+            "Cluster is down: eu-west",
+            "Resolved: Cluster is down",
+        ),
+        (*SWITCHED, "Repair", "Failback"),
     ),
     "half-dead": Outage(
         half_dead,
-        ("new jobs run there", "arc-monitor stranded eu-west", "(no node has room)", "Over: Runners do not start"),
+        (
+            "jobs are running there",
+            "arc-monitor stranded eu-west",
+            "(pods can't be scheduled)",
+            "Resolved: Runners aren't starting",
+        ),
         (*SWITCHED, "End", "Repair"),
     ),
     "duplicate": Outage(
         duplicate,
-        ("installed twice: linux in eu-west", "In a quiet hour", "`helm ", "Over: The same scale set"),
+        ("installed twice: linux in eu-west", "Outside peak hours", "`helm ", "Resolved: The same scale set"),
         ("Onset", "Detection", "End"),
     ),
-    "GitHub": Outage(github, ("GitHub has a fault", "Over: GitHub has a fault"), ("Onset", "Detection", "End")),
+    "GitHub": Outage(github, ("GitHub is degraded", "Resolved: GitHub is degraded"), ("Onset", "Detection", "End")),
     "standby dark, then the other fails": Outage(
         standby_dark,
         (
-            "can't reach a cluster: us-east",
+            "Cluster is unreachable: us-east",
             "Needs attention now",
-            "Repair eu-west first: `kubectl",
-            "new jobs run there",
+            "Fix eu-west first: `kubectl",
+            "jobs are running there",
         ),
         SWITCHED,
         pages=True,
@@ -190,7 +199,7 @@ async def test_an_outage_is_one_incident_that_ends_when_it_is_over(name: str, tm
     await outage.play(rig)
     told = "\n\n".join(text for _, text in rig.inbox.slack)
     assert in_order(outage.says, told), told
-    assert ("Needs attention now" in told) == outage.pages
+    assert ("needs attention now" in told.lower()) == outage.pages
     incidents = set(re.findall(rf"<{PAGE}/incidents/([^|>]+)\|Incident>", told))
     assert len(incidents) == 1, told
     [incident] = incidents
@@ -204,7 +213,7 @@ async def test_an_outage_is_one_incident_that_ends_when_it_is_over(name: str, tm
     assert {at for at, one in rig.inbox.alertmanager if one["labels"]["severity"] != "info"} == {at for at, _ in pushed}
     assert {one["labels"]["severity"] for _, one in pushed} == {"ticket", *(["page"] if outage.pages else [])}
     over = {one["labels"]["severity"]: datetime.fromisoformat(one["endsAt"]).timestamp() <= at for at, one in pushed}
-    assert over == {severity: severity == "page" or "Over: " in outage.says[-1] for severity in over}
+    assert over == {severity: severity == "page" or "Resolved: " in outage.says[-1] for severity in over}
 
     events = [event["event_action"] for _, event in rig.inbox.pagerduty]
     assert bool(events) == outage.pages

@@ -47,7 +47,7 @@ class Stage:
 
 
 async def failover(stage: Stage) -> None:
-    """A region starts no runners; its pools move, and it is repaired later."""
+    """A region stops starting runners. Its pools fail over, and it is repaired later."""
     stage.start("runners_pending", cluster=HOME)
     await stage.run(8.0)
     stage.clear()

@@ -69,7 +69,7 @@ async def test_a_chore_neither_joins_nor_prolongs_githubs_outage_and_is_not_reso
     await rig.run(8 * MINUTE)
     [chore] = [text for text in rig.slack if "never tested" in text]
     assert "/incidents/" not in chore
-    assert [text for text in rig.slack if "Over: GitHub" in text]
+    assert [text for text in rig.slack if "Resolved: GitHub" in text]
     history = await rig.store.history(limit=1000)
     github, standby = (one for one in reversed(history) if one.what == IncidentEvent.BEGAN)
     assert ("GitHub" in github.sentence, AWAY in standby.sentence) == (True, True)

@@ -183,7 +183,7 @@ def test_an_alert_for_a_proposal_has_its_effect_expiry_and_commands() -> None:
     alerts = alerts_of(samples.proposed(), {}, samples.NOW)
     told = next(alert for alert in alerts if alert.labels["alertname"] == "ArcMonitorSwitchProposed")
     lines = told.annotations["description"].splitlines()
-    assert "It opens west-1 and shuts north-1; it expires at 2026-09-21T14:42:20.000Z" in lines
+    assert "Approving opens west-1 and closes north-1. The proposal expires at 2026-09-21 14:42:20Z." in lines
     assert {"$ arc-monitor approve p-01", "$ arc-monitor deny p-01"} <= {*lines}
     assert any("arc-monitor undo ID" in line for line in lines)
 

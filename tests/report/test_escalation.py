@@ -88,7 +88,7 @@ async def test_loss_of_the_offered_standby_pages_again(tmp_path: Path, mode: str
         await rig.run(600)
     (first, second), still_open = rig.incidents()
     assert "can run the jobs" in first["summary"]
-    assert "Repair eu-west first" in second["summary"]
+    assert "Fix eu-west first" in second["summary"]
     assert still_open == 1
 
 

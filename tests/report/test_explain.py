@@ -37,22 +37,22 @@ def drifting(**checks: bool | None) -> Status:
 @pytest.mark.parametrize(
     ("subject", "words"),
     [
-        ("linux-x64", ["open in east-1", "blocked by not-confirmed", "clears in 1m 10s", "3 of 4 readings"]),
+        ("linux-x64", ["open in east-1", "Blocked by not-confirmed", "Clears in 1m 10s", "3 of 4 readings"]),
         (
             "linux-x64@east-1",
             [
-                "turning failed",
-                "would change the verdict",
+                "possibly unhealthy",
+                "Clears when ",
                 "14 of 16 ephemeral",
                 "$ kubectl",
-                "runbook: arc-monitor explain RunnersPending",
+                "Runbook: arc-monitor explain RunnersPending",
             ],
         ),
-        ("linux-x64@west-1", ["Ready to take over: yes (2 passed)", "ok access"]),
-        ("east-1", ["cluster east-1", "member linux-x64@east-1", "Because: RunnersPending"]),
-        ("us-east", ["cluster east-1"]),
+        ("linux-x64@west-1", ["Ready for failover: yes (2 passed)", "ok access"]),
+        ("east-1", ["Cluster east-1", "linux-x64@east-1  healthy for", "Cause: RunnersPending"]),
+        ("us-east", ["Cluster east-1"]),
         ("acme", ["4876 of 5000", "east-1: 42 repositories"]),
-        ("arc-monitor", ["leads", "newest cycle"]),
+        ("arc-monitor", ["Leader, started 2d 7h ago."]),
     ],
 )
 def test_everything_can_be_explained(subject: str, words: list[str]) -> None:
@@ -66,9 +66,9 @@ def test_everything_can_be_explained(subject: str, words: list[str]) -> None:
     [
         (
             samples.well(),
-            "jobs: serves; 2 waiting, the oldest for 14s; 6 running; 40 succeeded and 2 failed",
+            "State: serving; 2 queued, oldest 14s; 6 running; 40 succeeded and 2 failed",
         ),
-        (samples.suspect(), "jobs: does not serve; 14 waiting, the oldest for 5m; 2 running"),
+        (samples.suspect(), "State: stalled; 14 queued, oldest 5m; 2 running"),
     ],
 )
 def test_a_member_says_whether_its_jobs_run(status, line) -> None:
@@ -77,18 +77,18 @@ def test_a_member_says_whether_its_jobs_run(status, line) -> None:
 
 def test_it_names_what_was_ruled_out_and_puts_what_needs_a_look_first() -> None:
     said = told(samples.conflict(), "linux-x64@west-1")
-    assert "ruled out as the cause: ListenerCrashLoop, StaleSession" in said
-    checks = [line.split()[:2] for line in said.partition("Ready to take over: no")[2].splitlines()[1:4]]
+    assert "Ruled out as the root cause: ListenerCrashLoop, StaleSession" in said
+    checks = [line.split()[:2] for line in said.partition("Ready for failover: no")[2].splitlines()[1:4]]
     assert checks == [["NO", "listener"], ["?", "canary"], ["ok", "access"]]
 
 
 def test_a_proposal_says_what_it_does_how_to_answer_it_how_to_undo_it_and_when_it_ends() -> None:
     said = told(samples.proposed(), "gpu-a100")
     for words in (
-        "effect: opens west-1, then shuts north-1",
+        "Plan: open west-1, then close north-1",
         "$ arc-monitor approve p-01",
         "$ arc-monitor deny p-01",
-        "undo: arc-monitor undo ID",
+        "To undo: run arc-monitor undo with the ID",
         "in 29m",
     ):
         assert words in said
@@ -96,13 +96,13 @@ def test_a_proposal_says_what_it_does_how_to_answer_it_how_to_undo_it_and_when_i
 
 @pytest.mark.parametrize(
     ("order", "effect"),
-    [("make-before-break", "opens west-1, then shuts north-1"), ("fence-first", "shuts north-1, then opens west-1")],
+    [("make-before-break", "open west-1, then close north-1"), ("fence-first", "close north-1, then open west-1")],
 )
 def test_a_proposal_describes_its_effect_in_the_order_of_the_policy(order: str, effect: str) -> None:
     made = document(samples.proposed())
     pools = [msgspec.structs.replace(pool, order=order) for pool in made.pools]
     found = answer(msgspec.structs.replace(made, pools=pools), "gpu-a100")
-    assert f"effect: {effect}" in page(text(found), None).plain
+    assert f"Plan: {effect}" in page(text(found), None).plain
 
 
 @pytest.mark.parametrize("width", [80, 120])
@@ -118,7 +118,7 @@ def test_it_fits_the_terminal_but_for_what_is_copied_and_loses_no_word(situation
 
 def test_an_unknown_state_is_never_shown_as_healthy() -> None:
     said = told(samples.blind(), "west-1")
-    assert said.startswith("cluster west-1  BLIND")
+    assert said.startswith("Cluster west-1  UNKNOWN")
     assert "kubernetes unreachable" in said
     assert "listener_pods: connect timed out" in said
 
@@ -143,19 +143,22 @@ def test_a_finding_that_members_share_is_printed_once() -> None:
         )
     said = told(replace(status, assessment=replace(status.assessment, verdicts=verdicts)), "linux-x64")
     assert said.count("Both crash alike.") == 1
-    assert said.count("because of SameFaultEverywhere, above") == 2
-    assert said.count("also ListenerCrashLoop: It starts again and again.") == 2
+    assert said.count("Cause: SameFaultEverywhere (see above)") == 2
+    assert said.count("Also ListenerCrashLoop: It starts again and again.") == 2
 
 
-def test_what_a_decision_rests_on_is_not_said_twice() -> None:
+@pytest.mark.parametrize(
+    ("lead", "shown"), [("Failing over linux-x64.", "Failing over linux-x64."), ("would move it:", "would move it")]
+)
+def test_what_a_decision_rests_on_is_not_said_twice(lead: str, shown: str) -> None:
     status = samples.suspect()
     reason = status.assessment.verdicts[Subject(SubjectKind.MEMBER, "linux-x64@east-1")].findings[0].sentence
-    decision = replace(status.decisions["linux-x64"], sentence=f"would move it: {reason}")
+    decision = replace(status.decisions["linux-x64"], sentence=f"{lead} {reason}")
     changed = replace(status, decisions={**status.decisions, "linux-x64": decision})
     for subject in ("linux-x64", "linux-x64@east-1", "east-1"):
         said = told(changed, subject)
         assert said.count(reason) == 1
-        assert "would move it\n" in said
+        assert f"{shown}\n" in said
     assert reason in told(changed, "west-1")
 
 
@@ -163,20 +166,29 @@ def test_a_pool_that_can_go_nowhere_is_not_said_to_be_shut() -> None:
     status = samples.blocked()
     decision = replace(status.decisions["linux-x64"], target=())
     said = told(replace(status, decisions={**status.decisions, "linux-x64": decision}), "linux-x64")
-    assert "effect:" not in said
-    assert "Can't switch away from east-1: west-1: no listener pod for 12m." in said
+    assert "Plan:" not in said
+    assert "Failover away from east-1 is blocked. west-1: no listener pod for 12m." in said
+
+
+@pytest.mark.parametrize(("late", "line"), [(0.002, "2d 7h ago.\n"), (12.0, "The last cycle started 12s late.")])
+def test_late_cycle_is_shown_only_if_noticeable(late: float, line: str) -> None:
+    status = samples.well()
+    snapshot = replace(status.snapshot, observer=replace(status.snapshot.observer, cycle_late=late))
+    assert line in told(replace(status, snapshot=snapshot), "arc-monitor")
 
 
 class TestDrift:
     def test_drift_checks_are_listed_with_their_age_failures_first(self) -> None:
         said = told(drifting(controller=True, annotation=False, listener=None), "east-1")
-        lines = said.partition("Drift in cluster east-1: 1 passed, 1 failed, 1 not known\n")[2].splitlines()[:3]
+        lines = said.partition("Drift in cluster east-1: 1 passed, 1 failed, 1 unknown\n")[2].splitlines()[:3]
         assert [line.split()[:2] for line in lines] == [["NO", "annotation"], ["?", "listener"], ["ok", "controller"]]
         assert all(line.endswith("(6s ago)") for line in lines)
 
     def test_many_that_are_not_known_are_one_line(self) -> None:
         said = told(drifting(controller=None, annotation=None, listener=None, credential=None), "east-1")
-        assert "? not known: controller, annotation, listener, credential (6s ago)" in " ".join(said.split())
+        assert "? 4 checks have no data: controller, annotation, listener, credential (6s ago)" in " ".join(
+            said.split()
+        )
 
     def test_a_pool_shows_only_failed_drift_checks(self) -> None:
         assert "Drift" not in told(drifting(controller=True), "linux-x64")

@@ -23,14 +23,14 @@ from monitor.report.status_table import status_table
 @pytest.mark.parametrize(
     ("sample", "level", "whose", "word"),
     [
-        (samples.well, "ok", "nobody", "All is well"),
-        (samples.conflict, "warn", "us", "installed twice: linux-x64 in west-1; jobs run in east-1"),
-        (samples.suspect, "warn", "us", "linux-x64 in east-1; not confirmed yet"),
-        (samples.blocked, "bad", "us", "linux-x64 in east-1; new jobs wait"),
-        (samples.switching, "busy", "us", "Failover of linux-x64"),
-        (samples.blind, "blind", "observer", "can't read enough"),
-        (samples.github_down, "bad", "github", "The fault is at GitHub"),
-        (samples.drifted, "warn", "observer", "configuration is not in force"),
+        (samples.well, "ok", "nobody", "All healthy"),
+        (samples.conflict, "warn", "us", "installed twice: linux-x64 in west-1; jobs are going to east-1"),
+        (samples.suspect, "warn", "us", "linux-x64 in east-1 (unconfirmed)"),
+        (samples.blocked, "bad", "us", "linux-x64 in east-1; new jobs are queuing"),
+        (samples.switching, "busy", "us", "Failover in progress: linux-x64"),
+        (samples.blind, "blind", "observer", "has lost visibility"),
+        (samples.github_down, "bad", "github", "GitHub is having problems"),
+        (samples.drifted, "warn", "observer", "configuration was rejected"),
     ],
 )
 def test_the_headline_says_whose_trouble_it_is(sample: Callable[[], Status], level: str, whose: str, word: str) -> None:
@@ -93,22 +93,22 @@ PAUSE = Pause("linux-x64", "kim", "upgrade", samples.NOW - 60.0, samples.NOW + 4
 @pytest.mark.parametrize(
     ("status", "remedy", "next_"),
     [
-        (lambda: east_fails(pauses=(PAUSE,)), FAILOVER, "Without a command it switches from east-1 to west-1"),
-        (lambda: east_fails(Mode.OBSERVE), FAILOVER, "Waits for an operator: the pool's mode is observe"),
+        (lambda: east_fails(pauses=(PAUSE,)), FAILOVER, "Failover from east-1 to west-1 will start automatically"),
+        (lambda: east_fails(Mode.OBSERVE), FAILOVER, "needs manual action. linux-x64 is in observe mode"),
         (
             lambda: east_fails(Mode.PROPOSE),
             "west-1 can run the jobs: `arc-monitor approve p-8763fa16`",
-            "Switches from east-1 to west-1 after approval",
+            "Failover from east-1 to west-1 needs approval",
         ),
         (
             lambda: east_fails(west="fenced"),
             "west-1 can run the jobs: `arc-monitor switchover --back 20260915T081530-11aa`",
-            "west-1 is fenced since a failover",
+            "west-1 is disabled until failback",
         ),
         (
             lambda: east_fails(west="failed"),
-            f"Repair east-1 first: `{samples.runners_pending(samples.NOW).hints[0]}`",
-            "No cluster can run the jobs",
+            f"Fix east-1 first: `{samples.runners_pending(samples.NOW).hints[0]}`",
+            "No cluster can run these jobs",
         ),
     ],
     ids=["paused", "mode observe", "mode propose", "second region", "both regions"],
@@ -147,7 +147,7 @@ MEMBERS = tuple(Subject(SubjectKind.MEMBER, f"linux-x64@{cluster}") for cluster 
 GITHUB = Subject(SubjectKind.GITHUB, "acme")
 
 
-LASTED = "No fault is left; that has lasted for 43s of 5m."
+LASTED = "Stable for 43s; recovery is confirmed after 5m."
 
 
 @pytest.mark.parametrize(
@@ -163,8 +163,8 @@ LASTED = "No fault is left; that has lasted for 43s of 5m."
                     HistoryEntry(samples.NOW - 960.0, "", f"{GITHUB} failed", "was healthy: GitHubUnwell: 503"),
                 ),
             ),
-            "Recovering: east-1, west-1; jobs run",
-            f"Before: GitHub has a fault. {LASTED}",
+            "Recovering: east-1, west-1; jobs are running",
+            f"Earlier problem: GitHub is degraded. {LASTED}",
         ),
         (
             lambda: unwell(
@@ -172,17 +172,23 @@ LASTED = "No fault is left; that has lasted for 43s of 5m."
                 Health.HEALTHY,
                 MEMBERS[1],
                 history=(
-                    HistoryEntry(samples.NOW - 900.0, "", f"{MEMBERS[1]} degraded", "was healthy: StaleSession: z"),
+                    HistoryEntry(
+                        samples.NOW - 900.0, "", f"{MEMBERS[1]} degraded", "Previously healthy. StaleSession: z"
+                    ),
                 ),
             ),
-            "Recovering: west-1; jobs run",
-            f"Before: GitHub refuses the listener a session. {LASTED}",
+            "Recovering: west-1; jobs are running",
+            f"Earlier problem: Listener has a session conflict. {LASTED}",
         ),
-        (lambda: unwell(Health.FAILED, Health.HEALTHY, GITHUB), "GitHub works again; jobs run", f"{LASTED} No switch"),
+        (
+            lambda: unwell(Health.FAILED, Health.HEALTHY, GITHUB),
+            "GitHub is recovering; jobs are running",
+            f"{LASTED} Automatic failover is on hold",
+        ),
         (
             lambda: unwell(Health.DEGRADED, Health.BLIND, MEMBERS[1]),
-            "Not known to be healthy again: west-1; jobs run",
-            "not everything could be read since",
+            "Recovery not confirmed: west-1; jobs are running",
+            "some data is still missing",
         ),
     ],
     ids=["after GitHub's fault", "after a fault of ours", "GitHub itself", "unread since"],
@@ -193,14 +199,21 @@ def test_after_a_fault_the_headline_says_what_it_was_and_what_is_missing(
     headline = document(status()).headline
     assert headline.title == title
     assert sentence in headline.sentence
-    assert headline.attention == ("working hours" if "Not known" in title else "none")
+    assert headline.attention == ("working hours" if "not confirmed" in title else "none")
 
 
 def test_a_standby_that_can_not_be_read_is_named_as_one() -> None:
     status = unwell(Health.BLIND, Health.BLIND, MEMBERS[1], Subject(SubjectKind.CLUSTER, "west-1"))
-    assert document(status).headline.title == "Standby not known: linux-x64 in west-1; jobs run in east-1"
+    assert (
+        document(status).headline.title == "No data from the standby: linux-x64 in west-1; jobs are running in east-1"
+    )
     serving = unwell(Health.BLIND, Health.BLIND, *MEMBERS)
-    assert document(serving).headline.title == "linux-x64@east-1, linux-x64@west-1: not known"
+    assert document(serving).headline.title == "No data from linux-x64@east-1, linux-x64@west-1"
+
+
+def test_unreadable_cluster_is_named_without_its_scale_sets() -> None:
+    status = unwell(Health.BLIND, Health.BLIND, MEMBERS[0], Subject(SubjectKind.CLUSTER, "east-1"))
+    assert document(status).headline.title == "No data from east-1"
 
 
 def test_with_the_kill_switch_the_headline_is_not_all_well() -> None:
@@ -212,7 +225,10 @@ def test_with_the_kill_switch_the_headline_is_not_all_well() -> None:
 
 @pytest.mark.parametrize(
     ("seen", "why"),
-    [(Health.FAILED, "East-1 keeps winning"), (Health.HEALTHY, "east-1 looks healthy again; it gets no new jobs")],
+    [
+        (Health.FAILED, "East-1 keeps winning"),
+        (Health.HEALTHY, "Health checks are passing again in east-1. No new jobs"),
+    ],
 )
 def test_after_a_failover_the_headline_says_whether_the_source_is_well(seen: Health, why: str) -> None:
     status = samples.switching()
@@ -221,8 +237,11 @@ def test_after_a_failover_the_headline_says_whether_the_source_is_well(seen: Hea
     verdicts[subject] = replace(verdicts[subject], seen=seen)
     after = replace(status, running=(), assessment=replace(status.assessment, verdicts=verdicts))
     found = document(after).headline
-    assert (found.title, found.attention) == ("linux-x64 moved to west-1; new jobs run there", "working hours")
+    assert (found.title, found.attention) == ("linux-x64 failed over to west-1", "working hours")
     assert found.sentence.startswith(why)
+    serving = {**after.assessment.flows, "linux-x64@west-1": Flow(FlowState.SERVES)}
+    found = document(replace(after, assessment=replace(after.assessment, flows=serving))).headline
+    assert found.title == "linux-x64 failed over to west-1; jobs are running there"
     stopped = {**after.assessment.flows, "linux-x64@west-1": Flow(FlowState.STOPPED)}
     found = document(replace(after, assessment=replace(after.assessment, flows=stopped))).headline
-    assert (found.title, found.attention) == ("linux-x64 moved to west-1, and new jobs wait there", "now")
+    assert (found.title, found.attention) == ("linux-x64 failed over to west-1, but new jobs are queuing there", "now")

@@ -33,11 +33,11 @@ def with_jobs(status, *jobs, **more):
         ((JOB, replace(SECOND, automatic=True)), {}, "1 job is stranded in east-1", "now"),
         ((replace(JOB, automatic=True),), {}, "Re-running 1 job stranded in east-1", "none"),
         ((ENDED,), {}, "1 job is stranded in east-1", "now"),
-        ((replace(ENDED, since=NOW - 7200),), {}, "All is well", "none"),
+        ((replace(ENDED, since=NOW - 7200),), {}, "All healthy", "none"),
         ((replace(ENDED, since=NOW - 7200, obstacle=""),), {}, "1 job is stranded in east-1", "now"),
-        ((replace(JOB, freed_at=NOW), replace(SECOND, superseded=True)), {}, "All is well", "none"),
-        ((), {"unknown": (TOO_SOON,)}, "Looking for stranded jobs", "none"),
-        ((), {"undecided": 2}, "Looking for stranded jobs", "none"),
+        ((replace(JOB, freed_at=NOW), replace(SECOND, superseded=True)), {}, "All healthy", "none"),
+        ((), {"unknown": (TOO_SOON,)}, "Checking for stranded jobs", "none"),
+        ((), {"undecided": 2}, "Checking for stranded jobs", "none"),
     ],
 )
 def test_stranded_jobs_replace_all_is_well(jobs, more, title, attention) -> None:
@@ -53,7 +53,7 @@ def test_stranded_jobs_replace_all_is_well(jobs, more, title, attention) -> None
             NOT_ALLOWED,
             "add their repositories to automation.rescue_repositories and run `arc-monitor stranded east-1 --rescue`",
         ),
-        ("it had started", "each with the command that re-runs it: `arc-monitor stranded east-1`"),
+        ("it had started", "and their re-run commands: `arc-monitor stranded east-1`"),
     ],
 )
 def test_remedy_names_a_command_that_works(obstacle, remedy) -> None:
@@ -68,4 +68,4 @@ def test_outage_of_new_jobs_stays_in_the_title() -> None:
 
 def test_jobs_of_a_pool_that_was_removed_are_not_in_the_headline() -> None:
     switch = replace(samples.ended(NOW), pools=("gone",), stranded=LeftBehind(NOW, (JOB,)))
-    assert headline(replace(samples.well(), switches=(switch,))).title == "All is well"
+    assert headline(replace(samples.well(), switches=(switch,))).title == "All healthy"

@@ -43,38 +43,38 @@ def switch(kind: SwitchKind, outcome: Outcome | None = Outcome.DONE, **changes: 
 
 
 def left(intent: Intent) -> str:
-    return incident(intent).partition("## What is left to do\n\n")[2].partition("\n\n## ")[0]
+    return incident(intent).partition("## Next steps\n\n")[2].partition("\n\n## ")[0]
 
 
 CASES = {
     "a failover fences, and leaves jobs behind": (
         switch(SwitchKind.FAILOVER, **BOTH),
-        ["east-1 gets no new jobs until an operator switches back"],
+        ["No new jobs go to east-1 until you fail back"],
         ["arc-monitor switchover --back s-1", "arc-monitor stranded east-1"],
     ),
     "a member that another one stands in for has no target": (
         switch(SwitchKind.FAILOVER, **OUT),
-        ["linux-x64@east-1 stays shut until an operator resumes it"],
+        ["linux-x64@east-1 stays disabled until you resume it"],
         ["arc-monitor resume linux-x64@east-1", "arc-monitor stranded east-1"],
     ),
     "a drain is resumed": (
         switch(SwitchKind.DRAIN, **OUT),
-        ["had taken continue there"],
+        ["already assigned to east-1 continue there"],
         ["arc-monitor resume linux-x64@east-1", "arc-monitor stranded east-1"],
     ),
     "a drain may end by itself": (
         switch(SwitchKind.DRAIN, **OUT, until=T + 60.0),
-        ["is opened again at 2026-09-21 14:14:20Z"],
+        ["reopens at 2026-09-21 14:14:20Z"],
         ["arc-monitor resume linux-x64@east-1", "arc-monitor stranded east-1"],
     ),
     "a standby that is drained has no jobs": (
         replace(switch(SwitchKind.DRAIN, **OUT), states=(PoolState("linux-x64", 7, ("west-1",)),)),
-        ["stays shut until an operator resumes it"],
+        ["stays disabled until you resume it"],
         ["arc-monitor resume linux-x64@east-1"],
     ),
     "a planned switch leaves a healthy source": (
         switch(SwitchKind.SWITCHOVER, **BOTH),
-        ["Nothing is left to do."],
+        ["No action needed."],
         ["arc-monitor switchover --back s-1"],
     ),
     "a drill shuts what it tried": (
@@ -85,32 +85,32 @@ CASES = {
             steps=(OPEN, PROOF, replace(SHUT, gate=WEST)),
             course=Course.VISIT,
         ),
-        ["Nothing is left to do."],
+        ["No action needed."],
         [],
     ),
     "a resumed standby has no job to show": (
         switch(SwitchKind.RESUME, source=(), target=("west-1",), steps=(OPEN,), course=Course.OPEN_ONLY),
-        ["Nothing is left to do."],
+        ["No action needed."],
         [],
     ),
     "no job came in time": (
         switch(SwitchKind.FAILBACK, Outcome.INCOMPLETE, **BOTH),
-        ["no job was seen to start at linux-x64@west-1 in time"],
+        ["No job was seen starting on linux-x64@west-1 before the timeout"],
         ["arc-monitor explain linux-x64@west-1"],
     ),
     "a rolled back switch leaves no fence": (
-        replace(switch(SwitchKind.FAILOVER, Outcome.ROLLED_BACK, **BOTH), note="rolled back: west-1 is dark"),
-        ["rolled back", "west-1 is dark"],
+        replace(switch(SwitchKind.FAILOVER, Outcome.ROLLED_BACK, **BOTH), note="rolled back: west-1 is down"),
+        ["rolled back", "west-1 is down"],
         [],
     ),
     "an abandoned switch needs an operator": (
         replace(switch(SwitchKind.FAILOVER, Outcome.ABANDONED, **BOTH), records=()),
-        ["mixed state", "Step not done: shut acme/east-1."],
+        ["may be inconsistent", "Step not completed: close acme/east-1."],
         ["arc-monitor status"],
     ),
     "a running switch can be rolled back": (
         switch(SwitchKind.FAILOVER, None, **BOTH),
-        ["still running"],
+        ["still in progress"],
         ["arc-monitor status", "arc-monitor undo s-1"],
     ),
 }
@@ -122,12 +122,12 @@ def test_what_is_left_fits_the_kind_and_the_end(case: str) -> None:
     text = left(intent)
     assert [sentence for sentence in sentences if sentence not in text] == [], text
     assert re.findall(r"`([^`]+)`", text) == commands
-    assert "as desired" not in text, "what is done is not left to do"
+    assert "verified" not in text, "what is done is not left to do"
 
 
 def test_a_drain_does_not_lead_to_nowhere() -> None:
     text = incident(switch(SwitchKind.DRAIN, **OUT))
-    assert "| Out of | east-1 |" in text
+    assert "| From | east-1 |" in text
     assert "nowhere" not in text
 
 
@@ -138,18 +138,18 @@ def test_lines_of_several_pools_say_whose_they_are() -> None:
     entries.append(HistoryEntry(T - 8.0, "gpu-a100", "paused", "hands off", by="kim"))
     text = incident(intent, entries)
     assert text.count("gates are kept") == 1
-    assert "| linux-x64, gpu-a100: continued: gates are kept |" in text
+    assert "| linux-x64, gpu-a100: Automation resumed. gates are kept |" in text
     assert "a decision is no act" not in text
-    assert "| gpu-a100: paused: hands off (by kim) |" in text
+    assert "| gpu-a100: Paused (by kim). hands off |" in text
 
 
 def test_what_has_been_done_since_is_not_left_to_do() -> None:
     """It was failed back, and its jobs run again."""
     failover = switch(SwitchKind.FAILOVER, **BOTH)
     fenced = PoolState("linux-x64", 8, ("west-1",), (Fence("east-1", "s-1", T, "it was dark"),))
-    assert "gets no new jobs" in incident(failover, pools={"linux-x64": fenced})
+    assert "No new jobs go to" in incident(failover, pools={"linux-x64": fenced})
     after = incident(failover, pools={"linux-x64": PoolState("linux-x64", 9, ("east-1",))})
-    assert "gets no new jobs" not in after
+    assert "No new jobs go to" not in after
     assert "arc-monitor stranded east-1" in after
     freed = replace(failover, stranded=LeftBehind(T, (replace(samples.left_behind(T).jobs[0], freed_at=T),)))
     assert "arc-monitor stranded" not in incident(freed)

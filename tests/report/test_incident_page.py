@@ -49,7 +49,7 @@ class Tags(HTMLParser):
 def test_a_change_of_state_is_two_strips_that_touch() -> None:
     text = drawn(sample(0), sample(10), sample(20, gate=GateState.SHUT), sample(30, gate=GateState.SHUT))
     strips = re.findall(r'<rect class="state (\w+)" x="([\d.]+)" y="0" width="([\d.]+)"', text)
-    opened, shut = (strip for strip in strips if strip[0] in {"open", "shut"})
+    opened, shut = (strip for strip in strips if strip[0] in {"open", "closed"})
     assert float(opened[1]) + float(opened[2]) == pytest.approx(float(shut[1]), abs=0.2)
     assert "linux@eu-west: open from" in text
 
@@ -90,16 +90,16 @@ def test_the_first_screen_is_the_summary_and_what_is_left_and_the_rest_is_folded
     intent = samples.ended(T)
     course = RecordedTimeline((sample(0), sample(10)), ("linux@eu-west",))
     first, *folded = page(intent, incident(intent, (), course), course).split("<details>")
-    assert re.findall("<h2>(.*?)</h2>", first) == ["What is left to do"]
+    assert re.findall("<h2>(.*?)</h2>", first) == ["Next steps"]
     titles = [re.findall("<h2>(.*?)</h2>", part) for part in folded]
     assert titles == [
-        ["Gates, verdicts and queues over time"],
-        ["Why"],
+        ["Gates, health and queues over time"],
+        ["Reason"],
         ["Timeline (UTC)"],
-        ["Steps and calls"],
-        ["Before"],
+        ["Steps and API calls"],
+        ["Gates before the switch"],
         ["Stranded jobs"],
-        ["The switch"],
+        ["Details"],
     ]
 
 

@@ -20,16 +20,18 @@ def section(intent: Intent) -> str:
 
 def test_each_job_is_listed_and_one_command_has_the_lines_that_free_them() -> None:
     intent = replace(FAILOVER, stranded=replace(samples.left_behind(T), more=39))
-    assert "- 40 jobs will not run in east-1: `arc-monitor stranded east-1` lists them" in incident(intent)
+    assert "- 40 jobs are stranded in east-1. For re-run commands, see `arc-monitor stranded east-1`" in incident(
+        intent
+    )
     told = section(intent)
     assert (
         "| acme/web | 900 | [build \\| test](<https://github.com/acme/web/actions/runs/900/job/9001>) | linux-x64@"
         in told
     )
     assert "| acme/web | 901 | [lint](<" in told
-    assert told.count("| yes |") == told.count("| no, seen ") == 1
+    assert told.count("| yes |") == told.count("| no (as of ") == 1
     assert "- `arc-monitor stranded linux-x64@east-1`" in told
-    assert "Not known:\n\n- jobs that wait in any other repository" in told
+    assert "The list may be incomplete:\n\n- jobs that wait in any other repository" in told
 
 
 def test_the_html_page_has_them_too() -> None:
@@ -40,16 +42,16 @@ def test_the_html_page_has_them_too() -> None:
 
 def test_no_stranded_jobs_differs_from_not_searched() -> None:
     none = section(replace(FAILOVER, stranded=LeftBehind(T, unknown=("what waits elsewhere",))))
-    assert none.startswith("None was found, as of ")
+    assert none.startswith("None found as of ")
     assert "what waits elsewhere" in none
     unknown = section(FAILOVER)
-    assert unknown.startswith("Not known")
+    assert unknown.startswith("No data")
     assert "`arc-monitor stranded linux-x64@east-1`" in unknown
 
 
 def test_what_is_not_listed_is_counted() -> None:
     behind = replace(samples.left_behind(T), more=12)
-    assert "12 more were found and are not listed." in section(replace(FAILOVER, stranded=behind))
+    assert "12 more not shown." in section(replace(FAILOVER, stranded=behind))
 
 
 @pytest.mark.parametrize(

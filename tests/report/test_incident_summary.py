@@ -26,26 +26,26 @@ BEGAN = "at 2026-09-21 14:12:50Z"
             replace(LEFT, stranded=samples.left_behind(T)),
             RECORDED,
             (
-                "From 14:12:02Z on, east-1 ran no new jobs of linux-x64. "
-                f"arc-monitor began to move linux-x64 from east-1 to west-1 {BEGAN}. It completed after 30s. "
-                "**New jobs waited more than 14m**: the first one started in west-1 at 14:13:00Z, "
-                "and 1 job stayed behind."
+                "linux-x64 jobs stopped starting in east-1 at 14:12:02Z. "
+                f"arc-monitor started moving linux-x64 from east-1 to west-1 {BEGAN}. It completed in 30s. "
+                "**Longest queue time: over 14m.** The first job started in west-1 at 14:13:00Z. "
+                "1 job is still stranded."
             ),
         ),
-        (LEFT, None, f"arc-monitor began to move linux-x64 from east-1 to west-1 {BEGAN}. It completed after 30s."),
+        (LEFT, None, f"arc-monitor started moving linux-x64 from east-1 to west-1 {BEGAN}. It completed in 30s."),
         (
             switch(SwitchKind.FAILOVER, Outcome.INCOMPLETE, **BOTH, created_at=T - 30.0),
             replace(RECORDED, starts=STARTS[:2]),
             (
-                "From 14:12:02Z on, east-1 ran no new jobs of linux-x64. "
-                f"arc-monitor began to move linux-x64 from east-1 to west-1 {BEGAN}. "
-                "It ended after 30s without proof that jobs run there."
+                "linux-x64 jobs stopped starting in east-1 at 14:12:02Z. "
+                f"arc-monitor started moving linux-x64 from east-1 to west-1 {BEGAN}. "
+                "It ended after 30s, but no job was seen starting on the target."
             ),
         ),
         (
             switch(SwitchKind.DRAIN, **OUT, **BY_KIM),
             RECORDED,
-            f"kim began to shut east-1 to linux-x64 {BEGAN}. It completed after 30s.",
+            f"kim started closing east-1 to linux-x64 jobs {BEGAN}. It completed in 30s.",
         ),
         (
             switch(
@@ -58,7 +58,7 @@ BEGAN = "at 2026-09-21 14:12:50Z"
                 **BY_KIM,
             ),
             None,
-            f"kim began to try west-1 as a standby of linux-x64 {BEGAN}. The switch is still running.",
+            f"kim started a drill of standby west-1 for linux-x64 {BEGAN}. The switch is still in progress.",
         ),
     ],
     ids=["failover", "without a recording", "no job came", "drain", "a drill that runs"],

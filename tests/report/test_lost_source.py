@@ -24,7 +24,7 @@ def with_gap(subject: str, gap: Gap) -> Status:
 
 
 def headline_after(checklist: Checklist, status: Status, seconds: float):
-    status = replace(status, snapshot=replace(status.snapshot, at=samples.NOW + seconds))
+    status = replace(status, at=samples.NOW + seconds)
     return headline(replace(status, records=replace(status.records, checklist=checklist.update(status, ()))))
 
 

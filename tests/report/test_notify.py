@@ -72,7 +72,7 @@ def webhook(folder: Path, peer: Peer, severity: Severity) -> Receiver:
 
 
 KINDS = {
-    "slack": Kind(slack, lambda body: ["over" if "Over:" in part else "on" for part in body["text"].split("\n\n")]),
+    "slack": Kind(slack, lambda body: ["over" if "Resolved:" in part else "on" for part in body["text"].split("\n\n")]),
     "pagerduty": Kind(pagerduty, lambda body: ["over" if body["event_action"] == "resolve" else "on"]),
     "webhook": Kind(webhook, lambda body: ["over" if one["status"] == "resolved" else "on" for one in body["alerts"]]),
 }
@@ -189,7 +189,7 @@ async def test_an_unreadable_secret_is_reported_in_one_line_without_secrets(kind
         file.write_text(text)
         await told.cycle(samples.conflict(NOW + 5.0))
     assert states(kind, peer) == ["on"]
-    assert ["not reached" in line["event"] for line in logged] == [True, False]
+    assert ["failed to reach" in line["event"] for line in logged] == [True, False]
     assert text.strip() not in str(logged)
 
 
@@ -208,13 +208,13 @@ async def test_an_alert_that_fails_in_an_unforeseen_way_holds_up_no_other() -> N
         await outbox.settle()
     assert told == ["linux"]
     assert (outbox.delivery.pending, outbox.delivery.failures) == (0, 1)
-    assert [line["event"] for line in logged] == ["alerts can't be delivered"]
+    assert [line["event"] for line in logged] == ["failed to deliver alerts"]
 
 
 async def test_a_secret_that_no_header_takes_is_one_line_too(tmp_path: Path) -> None:
     """A client would refuse it with an error that quotes it."""
     (tmp_path / "key").write_text("s\N{LATIN SMALL LETTER E WITH ACUTE}same")
-    with pytest.raises(Transient, match="contains no secret"):
+    with pytest.raises(Transient, match="must contain a single token"):
         secret(str(tmp_path / "key"))
 
 
@@ -408,7 +408,7 @@ def test_a_change_of_severity_is_no_end():
     ticket = replace(ticket, labels=ticket.labels | {"severity": "ticket"})
     ledger.update([ticket], NOW)
     (louder,) = ledger.update([failed("pool-0", "east")], NOW + 5.0)
-    assert "Needs attention now (before: can wait for working hours)" in message([louder], "")
+    assert "Escalated: needs attention now" in message([louder], "")
     assert ledger.update([ticket], NOW + 10.0, moving={"pool-0"}) == ()
     (quieter,) = ledger.update([ticket], NOW + 15.0)
     assert (quieter.over, quieter.was) == (False, Severity.PAGE)
@@ -435,7 +435,7 @@ def test_slack_takes_a_long_message_whole():
         [AlertUpdate(failed(f"{'p' * 900}-{number}", f"cluster-{number}"), NOW) for number in range(100)], ""
     )
     assert len(told) < 13_000
-    assert "more; `arc-monitor status` lists them all" in told
+    assert "more. Run `arc-monitor status` for the full list" in told
 
 
 def test_a_failover_that_worked_is_one_message_without_an_end():
@@ -445,7 +445,7 @@ def test_a_failover_that_worked_is_one_message_without_an_end():
     ended = replace(status, switches=(intent,), ends=SwitchTotals((end,)))
     (alert,) = successful_switches(ended, {})
     told = message([AlertUpdate(alert, NOW)], "")
-    assert f"moved from {intent.source[0]} to {intent.target[0]}; new jobs run there" in told
+    assert f"failed over from {intent.source[0]} to {intent.target[0]}; jobs are running there" in told
     assert message([AlertUpdate(alert, NOW, over=True)], "") == ""
     assert successful_switches(replace(ended, at=ended.at + 120.0), {}) == ()
 

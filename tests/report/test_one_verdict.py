@@ -54,17 +54,21 @@ PLACES: tuple[Callable[[Facts, Assessment], Iterator[str]], ...] = (
 
 FAULTS: dict[str, tuple[dict[str, Any], str, set[Callable[..., Any]]]] = {
     "no ready controller": ({"controllers": (controller(ready=0),)}, "has 0 of 1 replicas ready", set()),
-    "no scale set": (only_sets(), "the cluster has no scale set linux in runner group west-runners", set()),
+    "no scale set": (only_sets(), "scale set linux was not found in runner group west-runners", set()),
     "another runner group": (
         only_sets(scale_set("west", runner_group="x", registered_group="x")),
-        "scale set linux is in runner group x, not in west-runners",
+        "scale set linux is in runner group x instead of west-runners",
         set(),
     ),
-    "not registered": (only_sets(scale_set("west", scale_set_id=None)), "linux has no id at GitHub yet", set()),
-    "no listener": ({"listeners": (), "listener_pods": ()}, "0 listeners instead of one", set()),
+    "not registered": (
+        only_sets(scale_set("west", scale_set_id=None)),
+        "linux is not registered with GitHub yet",
+        set(),
+    ),
+    "no listener": ({"listeners": (), "listener_pods": ()}, "expected 1 listener, found 0", set()),
     "two listeners": (
         {"listeners": (OWN, SECOND), "listener_pods": (pod(OWN), pod(SECOND))},
-        "2 listeners instead of one",
+        "expected 1 listener, found 2",
         set(),
     ),
     "a listener that is down": (
@@ -74,7 +78,7 @@ FAULTS: dict[str, tuple[dict[str, Any], str, set[Callable[..., Any]]]] = {
     ),
     "no runner allowed": (only_sets(scale_set("west", max_runners=0)), "maxRunners is 0", {drift}),
     "another release": (only_sets(scale_set("west", version="0.12.1")), "0.12.1", {readiness}),
-    "one id twice": (only_sets(scale_set("west", scale_set_id=ids("east"))), f"id {ids('east')}", {readiness, drift}),
+    "one id twice": (only_sets(scale_set("west", scale_set_id=ids("east"))), str(ids("east")), {readiness, drift}),
 }
 
 

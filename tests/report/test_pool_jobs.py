@@ -35,28 +35,28 @@ COUNTED = {
     [
         (
             {"waiting": 3, "oldest": 125.0, **COUNTED},
-            "Jobs start within 40s (usual 20s), at least 3 wait (oldest 2m), 4 of 90 failed in 15m.",
+            "Queue time: 40s (usually 20s). At least 3 jobs queued, oldest 2m. 4 of 90 jobs failed in the last 15m.",
         ),
         (
             {"waiting": 0, **COUNTED, "window": 200.0},
-            "Jobs start within 40s (usual 20s), none waits, 4 of 90 failed in 3m.",
+            "Queue time: 40s (usually 20s). No jobs queued. 4 of 90 jobs failed in the last 3m.",
         ),
         (
             {"waiting": 1, "oldest": 1300.0, "started_at": T - 1500.0},
-            "At least 1 job waits (oldest 21m), none has started for 25m.",
+            "At least 1 job queued, oldest 21m. No job has started in 25m.",
         ),
-        ({"waiting": 0, "listed": tally(LISTED, LISTED)}, "Jobs start within 10s (usual 10s), none waits."),
-        ({"waiting": 0, "listed": tally(LISTED, LISTED), "shared": True}, "No job waits."),
+        ({"waiting": 0, "listed": tally(LISTED, LISTED)}, "Queue time: 10s (usually 10s). No jobs queued."),
+        ({"waiting": 0, "listed": tally(LISTED, LISTED), "shared": True}, "No jobs queued."),
         (
             {"waiting": 15, "oldest": 840.0, **COUNTED, "ended": None, "from_listener": True},
-            "Runners start within 40s (usual 20s), at least 15 jobs wait (oldest 14m).",
+            "Runner startup time: 40s (usually 20s). At least 15 jobs queued, oldest 14m.",
         ),
         (
             {"waiting": 0, **COUNTED, "ended": None, "from_listener": True, "listed": tally(LISTED, LISTED)},
-            "Jobs start within 10s (usual 10s), none waits.",
+            "Queue time: 10s (usually 10s). No jobs queued.",
         ),
-        ({"waiting": 0}, "No job waits."),
-        ({}, "Not known how many jobs wait."),
+        ({"waiting": 0}, "No jobs queued."),
+        ({}, "Queue length unknown."),
     ],
     ids=[
         "all",
@@ -80,8 +80,8 @@ def test_what_is_known_of_a_pools_jobs_is_one_sentence(flow: dict[str, object], 
 @pytest.mark.parametrize(
     ("quarter", "sentence"),
     [
-        (int(T // QUARTER), "Runners start within 50s (usual 30s), no job waits."),
-        (7, "Runners usually start within 30s, no job waits."),
+        (int(T // QUARTER), "Runner startup time: 50s (usually 30s). No jobs queued."),
+        (7, "Usual runner startup time: 30s. No jobs queued."),
     ],
     ids=["today", "long ago"],
 )
@@ -103,7 +103,7 @@ def test_jobs_that_a_switch_left_behind_count_once_although_both_members_may_lis
     made = pool_flow_doc(replace(WELL.assessment, flows=flows), WELL.fleet.pools["linux-x64"], state)
     assert made is not None
     assert made.sentence.startswith(
-        "Jobs usually start within 20s, at least 13 wait (oldest 5m), none has started for 5m, "
+        "Usual queue time: 20s. At least 13 jobs queued, oldest 5m. No job has started in 5m. "
     )
 
 

@@ -79,7 +79,7 @@ async def test_one_message_shows_the_present_and_its_thread_the_news(tmp_path: P
 
     await tell(receiver, *(AlertUpdate(one, NOW + 90.0, over=True) for one in (ticket, page)))
     [(_, state), (_, news)] = workspace.taken()
-    assert state["text"].startswith(":white_check_mark: Over:")
+    assert state["text"].startswith(":white_check_mark: Resolved:")
     assert not news["reply_broadcast"]
 
 
@@ -134,4 +134,4 @@ def test_long_message_is_shortened_but_keeps_commands_and_links(filler: str, clu
     assert len(text.encode()) <= 4000
     for part in ("`arc-monitor failover linux`\n", "\n`arc-monitor explain linux`", "<https://x/act|Take action>"):
         assert part in text
-    assert ("more; `arc-monitor status` lists them all" in text) == (clusters > 1)
+    assert ("more. Run `arc-monitor status` for the full list" in text) == (clusters > 1)

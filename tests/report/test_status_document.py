@@ -66,12 +66,12 @@ def test_a_damaged_packing_is_no_document(damage: Callable[[bytes], bytes]) -> N
 @pytest.mark.parametrize(
     ("sample", "pool", "words", "after"),
     [
-        (samples.well, "linux-x64", "Nothing to do", None),
-        (samples.suspect, "linux-x64", "Switches from east-1 to west-1 if this lasts", 70.0),
-        (samples.blocked, "linux-x64", "Can't switch from east-1 to west-1: west-1: no listener pod for 12m.", None),
+        (samples.well, "linux-x64", "No action needed", None),
+        (samples.suspect, "linux-x64", "Failover from east-1 to west-1 will start if this continues", 70.0),
+        (samples.blocked, "linux-x64", "from east-1 to west-1 is blocked. west-1: no listener pod for 12m.", None),
         (samples.proposed, "gpu-a100", "approve p-01", 1740.0),
-        (samples.switching, "linux-x64", "now: shut acme/east-1", None),
-        (samples.github_down, "linux-x64", "No switch begins", None),
+        (samples.switching, "linux-x64", "Step 3 of 4: closing east-1", None),
+        (samples.github_down, "linux-x64", "Automatic failover is on hold", None),
     ],
 )
 def test_what_comes_next_is_said_with_its_time(
@@ -152,12 +152,12 @@ def test_what_is_not_known_of_a_standby_is_no_refusal(checks: tuple[Check, ...],
 
 def test_all_is_well_does_not_promise_a_standby_that_is_not_proven() -> None:
     status = samples.well()
-    assert "could move" not in document(status).headline.sentence
+    assert "not confirmed" not in document(status).headline.sentence
     name = "linux-x64@west-1"
     readiness = {**status.assessment.readiness, name: Readiness(name, (READY, YOUNG))}
     headline = document(replace(status, assessment=replace(status.assessment, readiness=readiness))).headline
     assert headline.level == "ok"
-    assert headline.sentence.endswith("Not known yet: whether linux-x64 could move to a standby.")
+    assert headline.sentence.endswith("Standby readiness is not confirmed yet for linux-x64.")
 
 
 def test_a_late_poll_is_reported_by_name_and_not_as_a_fault() -> None:
@@ -168,7 +168,7 @@ def test_a_late_poll_is_reported_by_name_and_not_as_a_fault() -> None:
     )
     assessment = replace(status.assessment, verdicts={**status.assessment.verdicts, subject: late})
     headline = document(replace(status, assessment=assessment)).headline
-    assert headline.title == "GitHub (acme): no fresh readings"
+    assert headline.title == "No recent data from GitHub (acme)"
     assert headline.sentence.startswith("GitHub acme: ARC-Mirror polled 7s ago.")
 
 
@@ -249,7 +249,7 @@ def test_drains_requests_and_drills_are_shown_with_their_times() -> None:
     fence = next(item.fence for item in pool.members if item.cluster == "west-1")
     assert fence is not None
     assert (fence.kind, fence.by, fence.reason, fence.until) == ("drain", "kim", "node upgrade", samples.NOW + 7200.0)
-    assert (pool.outlook.sentence, pool.outlook.at) == ("The drain of west-1 ends by itself.", samples.NOW + 7200.0)
+    assert (pool.outlook.sentence, pool.outlook.at) == ("The drain of west-1 ends automatically.", samples.NOW + 7200.0)
     day = 86400.0
     assert pool.drill == DrillDoc(7 * day, samples.NOW + 6 * day, samples.NOW - day, samples.NOW - 8 * day)
     (request,) = made.scheduled
@@ -276,7 +276,7 @@ def test_runner_counts_come_from_each_source() -> None:
         (GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "acme", "acme", "east"), "runner group east"),
         (
             GateRef(GateStrategy.SCALE_SET_GROUP, "acme", "acme", "east", "linux-x64", "parking"),
-            "scale set linux-x64 of runner group east",
+            "scale set linux-x64 in runner group east",
         ),
         (
             GateRef(GateStrategy.RUNS_ON_VARIABLE, "acme", "acme", "", "linux-east", variable="RUNNER"),

@@ -33,9 +33,9 @@ def test_seven_pools_fit_one_screen_and_what_needs_attention_leads():
     assert len(lines) <= 24
     assert max(map(len, lines)) <= 80
     first = next(number for number, line in enumerate(lines) if line.startswith("Pool ")) + 2
-    assert lines[first + 1].startswith("  At least 14 jobs wait (oldest 5m)")
+    assert lines[first + 1].startswith("  At least 14 jobs queued, oldest 5m")
     rows = [line.split()[:2] for line in lines[first:] if line.startswith((failed.name, "pool-"))]
-    assert rows == [[failed.name, "failed"], *([pool.name, "healthy"] for pool in pools)]
+    assert rows == [[failed.name, "unhealthy"], *([pool.name, "healthy"] for pool in pools)]
 
 
 def test_a_narrow_terminal_has_each_decision_beneath_its_pool():
@@ -43,7 +43,7 @@ def test_a_narrow_terminal_has_each_decision_beneath_its_pool():
     console.print(overview(document(samples.half_dead())))
     lines = console.file.getvalue().splitlines()
     assert max(map(len, lines)) <= 60
-    assert "  propose RunnersPending" in lines
+    assert "  proposed: RunnersPending" in lines
 
 
 @pytest.mark.parametrize("width", [60, 120])
@@ -52,4 +52,4 @@ def test_a_terminal_without_unicode_gets_ascii_alone(width):
     console = Console(file=io.TextIOWrapper(raw, encoding="ascii"), width=width, color_system=None)
     console.print(status_table(document(samples.well())))
     console.file.flush()
-    assert b"Cluster" in raw.getvalue() or b"wanted" in raw.getvalue()
+    assert b"Cluster" in raw.getvalue() or b"desired open" in raw.getvalue()

@@ -34,17 +34,17 @@ def cells(line: str) -> list[str]:
 def test_the_table_shows_wanted_beside_actual_and_marks_what_differs() -> None:
     text = printed(status_table(document(samples.switching())))
     east = next(line for line in text.splitlines() if line.startswith("east-1"))
-    assert cells(east)[1:5] == ["fenced", "failed", "shut", "! open"]
+    assert cells(east)[1:5] == ["disabled", "unhealthy", "closed", "! open"]
     assert "2/4 steps done" in text
-    assert "now: shut acme/east-1" in text
+    assert "closing east-1" in text
 
 
 def test_findings_beside_the_one_that_is_decided_on_are_shown() -> None:
     status = samples.conflict()
     decision = replace(status.decisions["linux-x64"], code="BothOpen", sentence="Both are open.")
     text = printed(status_table(document(replace(status, decisions={"linux-x64": decision}))))
-    assert " alert BothOpen: Both are open." in text
-    assert " also DuplicateScaleSet: Scale set 17 is installed" in text
+    assert " Alert (BothOpen): Both are open." in text
+    assert " Also DuplicateScaleSet: Scale set 17 is installed" in text
 
 
 def test_what_is_not_known_is_marked_and_never_zero() -> None:
@@ -69,7 +69,7 @@ def test_the_footer_has_pauses_proposals_and_the_legend() -> None:
     assert "Paused: gpu-a100 by kim until" in printed(status_table(document(samples.blocked())))
     text = printed(status_table(document(samples.proposed())))
     assert "arc-monitor approve p-01" in text
-    assert "or as zero" in text
+    assert "? = no data" in text
 
 
 def test_terminals_get_only_printable_text() -> None:
@@ -98,25 +98,28 @@ def test_the_local_time_stands_beside_utc(monkeypatch, zone, shown) -> None:
 
 
 def test_history_is_a_table_or_says_that_there_is_none() -> None:
-    assert "failback done" in printed(history_table(document(samples.well()).history))
-    assert "Nothing has happened" in printed(history_table([]))
+    assert "Failback complete" in printed(history_table(document(samples.well()).history))
+    assert "No events yet" in printed(history_table([]))
 
 
 def test_the_incident_report_lists_steps_in_order() -> None:
     entry = HistoryEntry(samples.NOW - 20.0, "linux-x64", "paused", "Hands off.", by="kim")
     other = HistoryEntry(samples.NOW - 20.0, "gpu-a100", "paused", "Not this one.")
     text = incident(samples.running(samples.NOW), (entry, other))
-    assert text.index("| Decision |") < text.index("paused: Hands off. (by kim)") < text.index("42 of 42")
+    assert text.index("| Decision |") < text.index("Paused (by kim). Hands off.") < text.index("42 of 42")
     assert "Not this one" not in text
     assert "`PUT /orgs/acme/actions/runner-groups/12/repositories -> 204 (request C0DE:1A2B)`" in text
     assert "| acme/east-1 | 11 | 42 repositories |" in text
     assert "`arc-monitor undo 20260921T142211-7f3a`" in text
 
 
+OUTCOMES = {"done": "complete", "incomplete": "unverified", "rolled-back": "rolled back", "abandoned": "abandoned"}
+
+
 @pytest.mark.parametrize("outcome", list(Outcome))
 def test_every_outcome_says_what_is_left(outcome: Outcome) -> None:
     text = incident(replace(samples.running(samples.NOW), outcome=outcome, finished_at=samples.NOW))
-    assert f"| Outcome | {outcome} |" in text
+    assert f"| Outcome | {OUTCOMES[outcome]} |" in text
     assert ": not done" in text
 
 

@@ -251,7 +251,7 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
         jobs = jobs_of(status, pools)
         moved_to = f"{name_list(pools)} failed over to {serving}"
         if jobs in {_RUNNING, _CAN_RUN}:
-            return HeadlineDoc("warn", US, moved_to if hosted else f"{moved_to}; {jobs} there", why)
+            return HeadlineDoc("warn", US, moved_to if hosted or jobs == _CAN_RUN else f"{moved_to}; {jobs} there", why)
         return HeadlineDoc("bad", US, f"{moved_to}, but {jobs} there", why)
     trouble = _problem_title(finding, [one.verdict.subject for one in failed])
     return HeadlineDoc("warn", US, f"{trouble}; jobs are going to {serving}", why)

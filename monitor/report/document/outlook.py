@@ -234,5 +234,5 @@ def _at_rest(status: Status, pool: Pool, decision: Decision | None) -> str:
 def route(source: Sequence[str], target: Sequence[str]) -> str:
     """Return the clusters that a switch leaves and opens, as part of a sentence."""
     if not target:
-        return f"from {name_list(source)}"
+        return f"away from {name_list(source)}"
     return f"from {name_list(source)} to {name_list(target)}" if source else f"to {name_list(target)}"
