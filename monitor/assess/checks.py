@@ -243,15 +243,17 @@ def _steady(member: MemberView) -> Check:
     listener = member.listener
     if listener is None or listener.pods is None:
         return checked("steady", None, "there is no listener to check", member.at)
-    if listener.looping or listener.conflicted:
-        window = span(member.thresholds.churn_window)
-        return checked(
-            "steady", False, f"the listener started {count(listener.starts, 'time')} in the last {window}", member.at
-        )
+    if listener.looping:
+        starts = f"{count(listener.starts, 'time')} in the last {span(member.thresholds.churn_window)}"
+        return checked("steady", False, f"the listener started {starts}", member.at)
+    if listener.conflicted:
+        return checked("steady", False, "the listener has a session conflict", member.at)
     if not listener.steady:
-        wanted = span(steady_after(member.thresholds))
-        ran = "is not running" if listener.ran_for is None else f"has only been up for {span(listener.ran_for)}"
-        return checked("steady", None, f"the listener {ran} ({wanted} of uptime required)", member.at)
+        text = "the listener is not running"
+        if listener.ran_for is not None:
+            required = span(steady_after(member.thresholds))
+            text = f"the listener has only been up for {span(listener.ran_for)} ({required} required)"
+        return checked("steady", None, text, member.at)
     return checked("steady", True, f"the listener has been up for {span(listener.ran_for or 0.0)}", member.at)
 
 
@@ -265,7 +267,8 @@ def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check
     if stuck is not None and member.memory.progress_at < member.at:
         pending, failed = (sum(getattr(one, state) for one in member.runner_sets) for state in ("pending", "failed"))
         lasted = member.at - max(stuck.since, member.memory.progress_at, member.last_job_at or 0.0)
-        text = f"no runner has started in {span(lasted)} ({pending} pending, {failed} failed)"
+        text = f"no runner has started in {span(lasted)}"
+        text += f" ({pending} pending, {failed} failed)" if pending or failed else ""
         if lasted >= member.thresholds.pending_after and not flow.progressing:
             return checked("runners", False, text, member.at)
         # Runners that were requested a moment ago do not show yet whether the cluster can start them.

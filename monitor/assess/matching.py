@@ -251,8 +251,8 @@ class Holder:
     def text(self) -> str:
         """Return where the scale set is, for messages."""
         one = self.scale_set
-        group = group_of(one)
-        return f"{one.namespace}/{one.name} in cluster {self.cluster} (runner group {group}, ID {one.scale_set_id})"
+        group, known_as = group_of(one), "no ID yet" if one.scale_set_id is None else f"ID {one.scale_set_id}"
+        return f"{one.namespace}/{one.name} in cluster {self.cluster} (runner group {group}, {known_as})"
 
 
 def holders(cluster: str, scale_sets: Iterable[ScaleSet]) -> tuple[Holder, ...]:

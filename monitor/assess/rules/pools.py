@@ -423,7 +423,7 @@ RETURNED_MEMBER = Rule(
     title="Recovered and ready for failback",
     looks_for="a scale set that was disabled by a failover, now passes all other readiness checks, and has no "
     "findings. Drained scale sets are not reported",
-    evidence_against="you fail back, or the scale set becomes unhealthy again",
+    evidence_against="the pool fails back, or the scale set becomes unhealthy again",
     reaction=Reaction.ALERT,
     severity=Severity.INFO,
     kind=SubjectKind.MEMBER,
