@@ -83,7 +83,7 @@ def test_healthy_setup_passes_without_writes(site: Site, served: Served, check: 
         "pool gpu",
         "surroundings",
     }
-    assert rows["github acme", "Actions service"]["text"] == "it has all 4 scale sets in their groups"
+    assert rows["github acme", "Actions service"]["text"] == "every scale set is in the expected runner group (4 checked)"
     assert not site.store.exists()
     assert served.door.writes == []
     assert served.do(lambda world: [one.writes for one in world.clusters.values()]) == [[], []]
@@ -132,7 +132,7 @@ CANARIES: dict[str, tuple[str | None, bool, tuple[str, str], str]] = {
     "not there": (None, False, ("fail", "unknown"), "could not be read"),
     "disabled": (BY_HAND, True, ("fail", "pass"), "takes runner_group and runs_on"),
     "not by hand": ("on: push\njobs: {}\n", False, ("pass", "fail"), "has no workflow_dispatch"),
-    "without an input": (BY_HAND.replace("runs_on", "labels"), False, ("pass", "fail"), "has no input runs_on"),
+    "without an input": (BY_HAND.replace("runs_on", "labels"), False, ("pass", "fail"), "is missing workflow_dispatch inputs: runs_on"),
 }
 
 

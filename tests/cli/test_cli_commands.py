@@ -199,10 +199,10 @@ def test_the_url_of_something_else_is_one_line(here: Here, served: Served, site:
     closed = held_port()
     for url, expected in {
         f"http://127.0.0.1:{closed}": "refused",
-        "nonsense": "'nonsense' is not a valid address such as http://host:9630",
+        "nonsense": "expected a URL such as http://host:9630, found 'nonsense'",
         "file:///etc/passwd": "is not a valid address",
-        served.places.api: "is this arc-monitor?",
-        f"{site.url}/metrics#": "holds no status that this version (",
+        served.places.api: "check that --url points to arc-monitor",
+        f"{site.url}/metrics#": "can't read the status from",
     }.items():
         result = here("status", "--url", url)
         assert (result.code, result.out) == (Exit.ERROR, "")
@@ -283,7 +283,7 @@ def test_what_is_scheduled_is_kept_and_withdrawn(ask: Here, served: Served) -> N
     [
         ("--at", "soon", "expected +2h"),
         ("--at", "2001-01-01T00:00Z", "is in the past"),
-        ("--at", "+0s", "is not above zero"),
+        ("--at", "+0s", "expected a duration greater than zero"),
         ("--at", "25:99", "expected +2h"),
         ("--for", "never", "expected a duration"),
     ],
@@ -295,7 +295,7 @@ def test_an_invalid_time_is_reported(ask: Here, option: str, value: str, expecte
 
 def test_a_check_beside_the_daemon_finds_its_address_and_its_store(ask: Here, site: Site) -> None:
     rows = {row["check"]: row["text"] for row in json.loads(ask("check", "-o", "json").out)["checks"]}
-    assert rows["web address"] == f"a daemon answers at 127.0.0.1:{site.port}"
+    assert rows["web address"] == f"arc-monitor is already listening on 127.0.0.1:{site.port}"
     assert "exists" in rows["store"]
 
 
@@ -334,8 +334,8 @@ def test_command_without_daemon_reports_the_pending_request(
     _copy(site.store, here.store)
     result = run(*command, "--timeout", "0.2")
     assert result.code == Exit.NO_ANSWER
-    assert "is the daemon running and leading?" in result.line
-    assert re.search(r"request r-[0-9a-f]{8} (stays in the store|only asks for a plan)", result.line)
+    assert "Check that it is running and is the leader." in result.line
+    assert re.search(r"Request r-[0-9a-f]{8} (is still in the store|is a dry run)", result.line)
 
 
 def republish(store: Path, change: Callable[[dict[str, Any]], None]) -> None:
@@ -355,7 +355,7 @@ def test_stale_status_is_shown_with_its_age(alone: tuple[Site, Here], site: Site
     for command in (("status",), ("explain", "linux")):
         result = run(*command)
         assert (result.code, "linux" in result.out) == (Exit.NO_ANSWER, True)
-        assert re.fullmatch(r"arc-monitor: the data are \d+s old; is the daemon running\?", result.line)
+        assert re.fullmatch(r"arc-monitor: the data is \d+s old; is the daemon running\?", result.line)
 
 
 @pytest.mark.parametrize(("passed", "code"), [(True, Exit.OK), (None, Exit.OK), (False, Exit.DRIFTED)])
@@ -436,7 +436,7 @@ def test_a_status_that_can_not_be_read_is_one_line(alone: tuple[Site, Here], sit
     store.close()
     result = run("status")
     assert result.code == Exit.ERROR
-    assert "holds no status that this version (" in result.line
+    assert "can't read the status from" in result.line
 
 
 def test_nothing_on_the_web_acts(site: Site) -> None:
@@ -461,7 +461,7 @@ def test_a_demo_does_not_show_another_daemon_for_its_own(site: Site, here: Here)
 @pytest.mark.parametrize(
     ("command", "expected"),
     [
-        (("status", "--watch"), "needs a terminal and a table"),
+        (("status", "--watch"), "requires a terminal and table output"),
         (("explain", "linux", "--url", "http://127.0.0.1:1", "--if", "region=eu:dark"), "can't be combined with --url"),
     ],
 )

@@ -38,9 +38,9 @@ def _changed(old: str, new: str) -> str:
 
 
 FAULTS = {
-    "nothing at all": ("", ":1:1: is empty; 'arc-monitor config example'"),
+    "nothing at all": ("", ":1:1: the file is empty; run 'arc-monitor config example'"),
     "no mapping": ("- a\n", ":1:1: expected a mapping"),
-    "broken yaml": ("github: [\n", ":2:1: not valid YAML"),
+    "broken yaml": ("github: [\n", ":2:1: invalid YAML"),
     "an unknown key": (GOOD + "timings: {poll: 5s}\n", "timings: unknown key; did you mean 'timing'?"),
     "a missing key": (_changed(", runner_group: arc-us", ""), "members[1].runner_group: is missing"),
     "a missing section": (_changed("pools:", "#pools:").split("#")[0], "pools: is missing"),
@@ -49,7 +49,7 @@ FAULTS = {
         _changed("runner_group: arc-us", "runner_group: arc-eu"),
         "Give each cluster its own runner group",
     ),
-    "a repository's url": (_changed("com/acme", "com/acme/web"), "give the organisation's URL"),
+    "a repository's url": (_changed("com/acme", "com/acme/web"), "Register the scale sets with the organization"),
     "a wrong duration": (GOOD + "timing: {poll: soon}\n", "timing.poll: expected a duration"),
     "a secret in the file": (_changed("token_file: token", "token_file: ghp_abcdefghij"), "looks like a token"),
 }
@@ -146,7 +146,7 @@ def test_the_file_is_named_by_place_or_by_option_and_not_by_both(here: Here, tmp
     file.write_text(GOOD)
     for command in ("validate", "show"):
         assert here("config", command, "-c", str(file)).out == here("config", command, str(file)).out != ""
-        assert "name one configuration" in here("config", command, "-c", str(file), str(file)).line
+        assert "specify either" in here("config", command, "-c", str(file), str(file)).line
 
 
 def test_what_show_prints_is_a_valid_configuration(here: Here, tmp_path: Path) -> None:
@@ -262,7 +262,7 @@ def test_full_disk_on_output_is_one_line() -> None:
             stdout=full, stderr=subprocess.PIPE, text=True, check=False, timeout=30,
         )  # fmt: skip
     assert done.returncode == Exit.ERROR
-    assert done.stderr == "arc-monitor: the output can't be written: the disk is full\n"
+    assert done.stderr == "arc-monitor: can't write the output: the disk is full\n"
 
 
 def test_as_a_module_it_is_the_same_command(tmp_path: Path) -> None:
@@ -270,5 +270,5 @@ def test_as_a_module_it_is_the_same_command(tmp_path: Path) -> None:
     file.write_text("github: [\n")
     result = arc_monitor("config", "validate", str(file))
     assert (result.code, result.out) == (Exit.ERROR, "")
-    assert "not valid YAML" in result.line
+    assert "invalid YAML" in result.line
     assert "Usage: arc-monitor" in arc_monitor("--help").out

@@ -18,7 +18,7 @@ def test_a_configuration_that_exists_is_left_as_it_is(here, tmp_path, monkeypatc
     (tmp_path / "config.yaml").write_text("mine")
     result = here("config", "init", "--context", "eu")
     assert result.code == Exit.ERROR
-    assert "config.yaml exists and was not changed" in result.err
+    assert "config.yaml already exists" in result.err
     assert (tmp_path / "config.yaml").read_text() == "mine"
 
 

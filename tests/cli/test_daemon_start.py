@@ -33,7 +33,7 @@ def _other_context(site: Site, cluster: str) -> str:
 
 def _no_yaml(site: Site, cluster: str) -> str:
     Path(site.document["clusters"][cluster]["kubeconfig"]).write_text("{{{{")
-    return "not valid YAML"
+    return "invalid YAML"
 
 
 def _folder(site: Site, cluster: str) -> str:

@@ -17,7 +17,7 @@ EU, US = "eu", "us"
 
 
 class Clusters:
-    """Two simulated clusters, and what is said of them."""
+    """Two simulated clusters, and the report on them."""
 
     def __init__(self, **layout) -> None:
         self.clock = SimClock(1_800_000_000.0)
@@ -112,7 +112,7 @@ async def test_one_cluster_under_two_names_is_no_duplicate():
     found = await here.look(EU, "eu-again", reach={"eu-again": EU})
     assert {name: one.why for name, one in found.left_out.items()} == {"eu-again": Absence.TWIN}
     assert [problem.code for problem in here.wrong] == [""]
-    assert "# ? not watched: eu-again" in found.text
+    assert "# ? Skipped eu-again" in found.text
     found = await here.look(EU, "eu-again", reach={"eu-again": EU}, every=True)
     assert here.wrong == ()
     assert "eu-again and eu are the same cluster" in here.text
@@ -142,7 +142,7 @@ async def test_metrics_are_read_where_listeners_show_them():
 async def test_a_refused_token_and_an_unknown_organisation_end_it(tmp_path):
     here = Clusters()
     (tmp_path / "token").write_text("ghp_wrong")
-    with pytest.raises(Permanent, match="GitHub refuses the token"):
+    with pytest.raises(Permanent, match="GitHub rejected the token"):
         await here.look(token=str(tmp_path / "token"))
     (tmp_path / "token").write_text("# of the platform team\nghp_wrong")
     with pytest.raises(Permanent, match=r"token holds no token: its first line is a comment"):
@@ -165,8 +165,8 @@ async def test_every_context_is_accounted_for():
         "tools": Absence.NO_ARC,
     }
     assert set(found.settings.clusters) == {EU}
-    assert "  # ? not watched: us: 401" in found.text
-    assert "  # ? not watched: tools: ARC is not installed there\n" in found.text
+    assert "  # ? Skipped us: 401" in found.text
+    assert "  # ? Skipped tools: ARC is not installed there\n" in found.text
     assert [problem.title for problem in here.wrong] == ["Cluster us can't be read"]
     assert "No ARC: tools" in here.text
     assert "3 of 3 clusters read" in here.progress

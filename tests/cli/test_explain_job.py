@@ -29,7 +29,7 @@ pytestmark = pytest.mark.anyio
 
 
 class Here:
-    """Two simulated clusters with a GitHub, and what is said of a job."""
+    """Two simulated clusters with a GitHub, and the explanation of a job."""
 
     def __init__(self, folder, origin=SERVER, **build) -> None:
         self.clock = SimClock(1_800_000_000.0)
@@ -105,9 +105,9 @@ FAULTS = [
 
 
 @pytest.mark.parametrize(
-    ("fault", "args", "waited", "stage", "said", "step"), FAULTS, ids=[str(one[:2]) for one in FAULTS]
+    ("fault", "args", "waited", "stage", "expected", "step"), FAULTS, ids=[str(one[:2]) for one in FAULTS]
 )
-async def test_a_waiting_job_is_explained_by_the_fault(fault, args, waited, stage, result, step, tmp_path):
+async def test_a_waiting_job_is_explained_by_the_fault(fault, args, waited, stage, expected, step, tmp_path):
     here = Here(tmp_path)
     here.world.faults.start(fault, **args)
     here.wait(60)
@@ -115,7 +115,7 @@ async def test_a_waiting_job_is_explained_by_the_fault(fault, args, waited, stag
     here.wait(waited)
     place = await here.ask(job)
     assert place.stage == stage, here.text
-    assert result in place.sentence, here.text
+    assert expected in place.sentence, here.text
     assert step in " ".join(place.step), here.text
     assert place.stuck
     assert sum(map(is_command, place.step)) <= 1
@@ -307,14 +307,14 @@ async def test_a_cluster_that_may_not_be_read_proves_nothing(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("address", "said"),
+    ("address", "expected"),
     [
         ("acme/web#7", "no token for github.com: run gh auth login"),
         ("https://ghe.example/acme/web/actions/runs/7", "no token for ghe.example: run gh auth login --hostname"),
-        ("7", "its repository is not known"),
+        ("7", "can't be looked up without a repository"),
     ],
 )
-async def test_nothing_is_sent_without_a_token_for_the_host(address, result, monkeypatch):
+async def test_nothing_is_sent_without_a_token_for_the_host(address, expected, monkeypatch):
     monkeypatch.setenv("PATH", "")  # there is no gh
     monkeypatch.delenv("GH_TOKEN", raising=False)
     monkeypatch.delenv("GITHUB_TOKEN", raising=False)

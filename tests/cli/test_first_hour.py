@@ -71,7 +71,7 @@ def test_three_commands_lead_from_an_empty_folder_to_a_daemon(tmp_path: Path, mo
         text = (home / "config.yaml").read_text()
         assert set(settings.clusters) == {"eu-1", "eu-2", "us-1"}
         for missing in ("tools: ARC is not installed there", "us-2: https://127.0.0.1:"):
-            assert f"# ? not watched: {missing}" in text
+            assert f"# ? Skipped {missing}" in text
         assert set(settings.connections["acme"].sentinel_repositories) == {"web", "models"}
 
         port = held_port()  # other daemons may run on this machine

@@ -50,7 +50,7 @@ def beside_a_configuration(tmp_path, monkeypatch):
 def test_option_without_effect_is_refused(here, command, options):
     result = here(*command.split())
     assert (result.code, result.out) == (Exit.USAGE, "")
-    assert f": {options} would be ignored, because " in result.line
+    assert f": can't use {options.replace(' and ', ' or ')}: " in result.line
 
 
 @pytest.mark.parametrize("variable", ["ARC_MONITOR_TOKEN_FILE", "ARC_MONITOR_CA_FILE"])
@@ -83,7 +83,7 @@ def from_another_pod(served):
         ),
         (lambda: app(Publisher(), Clock(), access=AccessRules(own_names=frozenset)), "421: this name is not known"),
         (lambda: PlainTextResponse("denied\n$ rm\x1b[2J", 403), "403: denied"),
-        (lambda: PlainTextResponse("", 403), "403: it gave no reason"),
+        (lambda: PlainTextResponse("", 403), "403: no reason given"),
     ],
     ids=["closed page", "unknown name", "proxy", "no body"],
 )

@@ -82,7 +82,7 @@ def test_a_command_of_a_nameless_user_reaches_the_store(tmp_path: Path) -> None:
 
     done = as_nameless("pause", "linux", "--reason", "test", "--timeout", "0", "--config", str(config))
 
-    assert "no answer in time" in done.stderr
+    assert "timed out waiting for the daemon" in done.stderr
     opened = SqliteStore.open(str(store), SystemClock())
     [request] = asyncio.run(opened.open_requests())
     asyncio.run(opened.close())
@@ -104,5 +104,5 @@ def test_inaccessible_folder_is_reported_in_one_line(tmp_path: Path, closed: str
 
     [line] = done.stderr.splitlines()
     assert done.returncode == 1
-    assert f"{closed} belongs to user" in line
-    assert "run this command as a user that may use it" in line
+    assert f"{closed} is owned by user" in line
+    assert "Run this command as a user with access" in line

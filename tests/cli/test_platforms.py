@@ -70,7 +70,7 @@ def test_commands_that_only_read_run(tmp_path, served):
 def test_the_daemon_says_in_one_line_what_it_needs(tmp_path):
     config = tmp_path / "config.yaml"
     config.write_text("{}")
-    wanted = "needs Linux or macOS (on Windows: WSL); commands that only read run here too"
+    wanted = "requires Linux or macOS. On Windows, use WSL; read-only commands work without it"
     assert run(["run", "--config", str(config)], ["demo"]) == [
         [Exit.ERROR, "", f"arc-monitor: run {wanted}\n"],
         [Exit.ERROR, "", f"arc-monitor: demo {wanted}\n"],

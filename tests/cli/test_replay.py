@@ -52,9 +52,9 @@ def test_another_policy_shows_the_switch_that_it_would_have_made(here: Here, flo
 @pytest.mark.parametrize(
     ("arguments", "status", "line"),
     [
-        (("--since", "yesterday"), 2, "--since 'yesterday': expected how long ago"),
+        (("--since", "yesterday"), 2, "--since: expected a duration (24h, 7d) or a timestamp"),
         (("--recording", "/nowhere/recording.db"), 1, "there is no recording at /nowhere/recording.db"),
-        (("--since", "2100-01-01T00:00:00Z"), 1, "has no data for that time"),
+        (("--since", "2100-01-01T00:00:00Z"), 1, "has no data for that period"),
     ],
 )
 def test_bad_input_is_one_line(here: Here, flown: Path, arguments: tuple[str, ...], status: int, line: str) -> None:
@@ -69,4 +69,4 @@ def test_without_a_recording_it_says_which_file_to_give(here: Here, flown: Path)
     (flown / "off.yaml").write_text(json.dumps({**document, "recording": "off"}))
     result = here("replay", "--config", str(flown / "off.yaml"))
     assert result.code == 1
-    assert "give --recording FILE" in result.err
+    assert "pass --recording FILE" in result.err

@@ -47,7 +47,7 @@ def test_a_store_that_a_daemon_writes_is_not_copied(here: Here, old: Path) -> No
 
 @pytest.mark.parametrize(
     ("target", "why"),
-    [("kubernetes:arc-monitor", "expected kubernetes:NAMESPACE/NAME"), ("old.db", "used for both stores")],
+    [("kubernetes:arc-monitor", "expected kubernetes:NAMESPACE/NAME"), ("old.db", "are the same store")],
 )
 def test_invalid_store_location_is_rejected(here: Here, old: Path, target: str, why: str) -> None:
     result = here("store", "copy", str(old), str(old) if target == "old.db" else target)

@@ -33,8 +33,8 @@ def test_status_over_tls_with_a_token(served: Served, tmp_path: Path) -> None:
             assert http.get(f"{url}/", auth=("anybody", TOKEN)).status_code == 200
         trust = {"ARC_MONITOR_CA_FILE": str(certificate)}
         for arguments, expected in (
-            ((), "needs a token; name a file with the token by --token-file"),
-            (("--token-file", str(wrong)), "the one in --token-file is not accepted"),
+            ((), "requires a token; pass one with --token-file"),
+            (("--token-file", str(wrong)), "rejected the token in --token-file"),
             (("--token-file", str(tmp_path / "none")), "can't be read: No such file or directory"),
         ):
             refused = arc_monitor("status", "--url", url, *arguments, env=trust)

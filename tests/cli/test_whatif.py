@@ -73,7 +73,7 @@ def test_a_simulated_incident_without_a_status_page_has_no_effect(
         return (replace(one, snapshot=replace(one.snapshot, status=None)) for one in whole(*arguments, **more))
 
     monkeypatch.setattr(recording, "frames", unread)
-    assert "the status page was not read" in here(*asked).err
+    assert "the recording has no data from GitHub's status page" in here(*asked).err
 
 
 def test_old_recording_prints_a_warning(here: Here, world: tuple[Path, float], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -90,7 +90,7 @@ def test_old_recording_prints_a_warning(here: Here, world: tuple[Path, float], m
         (("--if", "cluster=mars:dark"), "there is no cluster 'mars'"),
         (("--if", "nonsense"), "not a known fault"),
         (("nowhere", "--if", f"cluster={HOME}:dark"), "cluster or region 'nowhere'"),
-        ((), "explain needs a subject"),
+        ((), "specify what to explain"),
     ],
 )
 def test_bad_input_is_one_line(here: Here, flown: Path, arguments: tuple[str, ...], line: str) -> None:

@@ -11,6 +11,8 @@ import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 from unittest.mock import Mock, patch
 from urllib.parse import urlsplit
@@ -24,6 +26,7 @@ from monitor.cli.discovery import Wanted, discover
 from monitor.cli.job import Sources, find
 from monitor.cli.main import app
 from monitor.cli.options import UsageError
+from monitor.cli.setup_plan import write_plan
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
 from monitor.report import discovery
@@ -33,6 +36,7 @@ from monitor.report.explain import answer, text
 from monitor.report.explain.text import job_text
 from monitor.report.incident import incident
 from monitor.report.layout import page
+from monitor.setup.survey import Choices
 from monitor.sim.server import status_app
 
 FILTERS = {"awk", "grep", "tail", "head", "cut", "sort", "sed"}
@@ -184,6 +188,8 @@ class Shell:
         if name == "check":
             found = await discover(Wanted(tuple(made.params["contexts"])), self.rig.clock, self.rig.seams())
             return page(discovery.lines(found, discovery.problems(found), ()), None).plain
+        if name == "setup":
+            return await self._setup(tuple(made.params["contexts"] or ()), every=made.params["every"])
         asked = Mock()
         with ExitStack() as stack:
             for place in SENDERS:
@@ -194,6 +200,15 @@ class Shell:
                 raise Failed(f"arc-monitor: {error}") from error
         ((_, verb, target, arguments), more) = asked.call_args
         return await self._answered(verb, target, arguments, dry_run=more.get("dry_run", False))
+
+    async def _setup(self, contexts: tuple[str, ...], *, every: bool) -> str:
+        """Write a plan into a temporary folder; a token file stands in for the operator's login of gh."""
+        with TemporaryDirectory() as folder:
+            token = Path(folder, "token")
+            token.write_text(self.rig.world.github.token)  # noqa: ASYNC240 - one short line
+            wanted = Wanted(tuple(self.rig.world.clusters) if every else contexts, every=every, token_file=str(token))
+            plan = await write_plan(wanted, Choices(), Path(folder, "plan"), self.rig.clock, self.rig.seams())
+        return "\n".join(plan)
 
     async def _answered(self, verb: Verb, target: str, arguments: dict[str, str], *, dry_run: bool) -> str:
         name = f"shell-{next(NUMBER)}"

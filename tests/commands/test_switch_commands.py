@@ -9,7 +9,7 @@ from e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.status import Status
 from monitor.model.switch import Pause
-from monitor.report.notify.collect import alerts_of, ended_well
+from monitor.report.notify.collect import alerts_of, successful_switches
 from monitor.sim.jobs import Job, JobState
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
@@ -27,7 +27,7 @@ async def test_suggested_commands_complete_the_recovery(tmp_path: Path) -> None:
     shell, suggested = Shell(rig, 0.0), dict[str, None]()
 
     def read(status: Status) -> None:
-        for alert in (*alerts_of(status, {}, status.at), *ended_well(status, {})):
+        for alert in (*alerts_of(status, {}, status.at), *successful_switches(status, {})):
             lines = alert.annotations["description"].splitlines()
             suggested.update(dict.fromkeys(line[2:] for line in lines if line.startswith("$ arc-monitor ")))
 
