@@ -52,7 +52,7 @@ def what_if(settings: "Settings", faults: Sequence[str], subject: str, output: O
     try:
         imagined = [parse(text, fleet) for text in faults]
     except ValueError as error:
-        raise UsageError(f"--if {error}") from None
+        raise UsageError(f"--if: {error}") from None
     pools = _pools(fleet, subject)
     if not settings.recording.path:
         raise Permanent("--if requires a recording, but recording is turned off in the configuration")

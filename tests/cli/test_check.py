@@ -16,6 +16,7 @@ from monitor.cli.check_facts.cluster import _rights
 from monitor.cli.options import Exit
 from monitor.model.settings import ClusterAccess
 from monitor.sim.build import CANARY
+from monitor.sim.server import held_port
 
 Break = Callable[[Site], AbstractContextManager[Any]]
 Key = tuple[str, str]
@@ -83,7 +84,9 @@ def test_healthy_setup_passes_without_writes(site: Site, served: Served, check: 
         "pool gpu",
         "surroundings",
     }
-    assert rows["github acme", "Actions service"]["text"] == "every scale set is in the expected runner group (4 checked)"
+    assert (
+        rows["github acme", "Actions service"]["text"] == "every scale set is in the expected runner group (4 checked)"
+    )
     assert not site.store.exists()
     assert served.door.writes == []
     assert served.do(lambda world: [one.writes for one in world.clusters.values()]) == [[], []]
@@ -132,7 +135,12 @@ CANARIES: dict[str, tuple[str | None, bool, tuple[str, str], str]] = {
     "not there": (None, False, ("fail", "unknown"), "could not be read"),
     "disabled": (BY_HAND, True, ("fail", "pass"), "takes runner_group and runs_on"),
     "not by hand": ("on: push\njobs: {}\n", False, ("pass", "fail"), "has no workflow_dispatch"),
-    "without an input": (BY_HAND.replace("runs_on", "labels"), False, ("pass", "fail"), "is missing workflow_dispatch inputs: runs_on"),
+    "without an input": (
+        BY_HAND.replace("runs_on", "labels"),
+        False,
+        ("pass", "fail"),
+        "is missing workflow_dispatch inputs: runs_on",
+    ),
 }
 
 
@@ -268,7 +276,8 @@ def test_unreachable_github_does_not_hide_cluster_rows(breaks: Break, result: st
 
 def test_table_is_complete_when_everything_is_down(site: Site, check: Check) -> None:
     baseline = set(check()[1])
-    site.document["alertmanager"] = {"urls": ["http://127.0.0.1:9"]}
+    closed = f"http://127.0.0.1:{held_port()}"
+    site.document["alertmanager"] = {"urls": [closed]}
     with ExitStack() as stack:
         for breaks in (
             fault("api_unreachable", cluster=HOME),
@@ -280,7 +289,7 @@ def test_table_is_complete_when_everything_is_down(site: Site, check: Check) -> 
         code, rows = check()
     assert code == Exit.CHECK_FAILED
     assert {area for area, _ in rows} >= {area for area, _ in baseline} - {"fleet"}
-    assert rows["surroundings", "Alertmanager http://127.0.0.1:9"]["result"] == "fail"
+    assert rows["surroundings", f"Alertmanager {closed}"]["result"] == "fail"
     assert rows["surroundings", "store"]["result"] == "pass"
     assert all(row["text"] for row in rows.values())
 

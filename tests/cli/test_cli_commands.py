@@ -200,7 +200,7 @@ def test_the_url_of_something_else_is_one_line(here: Here, served: Served, site:
     for url, expected in {
         f"http://127.0.0.1:{closed}": "refused",
         "nonsense": "expected a URL such as http://host:9630, found 'nonsense'",
-        "file:///etc/passwd": "is not a valid address",
+        "file:///etc/passwd": "expected a URL",
         served.places.api: "check that --url points to arc-monitor",
         f"{site.url}/metrics#": "can't read the status from",
     }.items():
@@ -273,7 +273,7 @@ def test_a_standby_is_drained_and_resumed_without_a_call(ask: Here, served: Serv
 def test_what_is_scheduled_is_kept_and_withdrawn(ask: Here, served: Served) -> None:
     result = granted(ask, "switchover", "linux", "--to", AWAY, "--at", "+2h", "--yes")
     (name,) = re.findall(r"arc-monitor deny (r-[0-9a-f]{8})", result.out)
-    assert (result.code, "scheduled for" in result.out) == (0, True)
+    assert (result.code, "Scheduled for" in result.out) == (0, True)
     assert ask("deny", name).code == 0
     assert served.serving() == {HOME}
 
@@ -387,7 +387,7 @@ def test_missing_store_is_reported_with_its_path(alone: tuple[Site, Here], comma
     here, run = alone
     result = run(*command)
     assert (result.code, result.out) == (Exit.ERROR, "")
-    assert f"there is no store at {here.store}" in result.line
+    assert f"no store found at {here.store}" in result.line
     assert not here.store.exists()
 
 
@@ -409,9 +409,9 @@ def _newer(path: Path) -> None:
 @pytest.mark.parametrize(
     ("make", "expected"),
     [
-        (lambda path: path.write_bytes(b"no database at all " * 100), "it is not a database; set store.sqlite"),
-        (Path.mkdir, "it can't be opened; run this as"),
-        (_other_program, "is a database of another program; set store.sqlite"),
+        (lambda path: path.write_bytes(b"no database at all " * 100), "not a SQLite database; set store.sqlite"),
+        (Path.mkdir, "can't open the file; run as"),
+        (_other_program, "is another program's database; set store.sqlite"),
         (_newer, "was written by a newer version"),
     ],
     ids=["noise", "a folder", "another program", "a newer version"],
@@ -455,7 +455,7 @@ def _copy(source: Path, target: Path) -> None:
 def test_a_demo_does_not_show_another_daemon_for_its_own(site: Site, here: Here) -> None:
     port = site.url.rpartition(":")[2]
     result = here("demo", "--port", port)
-    assert (result.code, f"port {port} can't be had" in result.line) == (Exit.ERROR, True)
+    assert (result.code, f"can't listen on port {port}" in result.line) == (Exit.ERROR, True)
 
 
 @pytest.mark.parametrize(

@@ -42,8 +42,8 @@ FAULTS = {
     "no mapping": ("- a\n", ":1:1: expected a mapping"),
     "broken yaml": ("github: [\n", ":2:1: invalid YAML"),
     "an unknown key": (GOOD + "timings: {poll: 5s}\n", "timings: unknown key; did you mean 'timing'?"),
-    "a missing key": (_changed(", runner_group: arc-us", ""), "members[1].runner_group: is missing"),
-    "a missing section": (_changed("pools:", "#pools:").split("#")[0], "pools: is missing"),
+    "a missing key": (_changed(", runner_group: arc-us", ""), "members[1].runner_group: missing key"),
+    "a missing section": (_changed("pools:", "#pools:").split("#")[0], "pools: missing key"),
     "an unknown cluster": (_changed("cluster: us", "cluster: use"), "unknown cluster 'use'; did you mean 'us'?"),
     "one set in two clusters": (
         _changed("runner_group: arc-us", "runner_group: arc-eu"),
@@ -86,7 +86,7 @@ def test_a_configuration_may_come_through_a_pipe(here: Here, monkeypatch: pytest
         return here("config", "validate", "-")
 
     assert piped(GOOD).out == "-: valid: 2 clusters, 1 pool, 2 members\n"
-    assert "pools.linux.members[1].runner_group: is missing" in piped(_changed(", runner_group: arc-us", "")).line
+    assert "pools.linux.members[1].runner_group: missing key" in piped(_changed(", runner_group: arc-us", "")).line
     assert piped("").line.startswith("-:1:1: is empty")
 
 
@@ -95,7 +95,7 @@ def test_a_configuration_may_come_through_a_pipe(here: Here, monkeypatch: pytest
     [
         (lambda _: None, "No such file or directory"),
         (Path.mkdir, "Is a directory"),
-        (lambda path: path.write_bytes(b"\xff\xfe\x00"), "not UTF-16"),
+        (lambda path: path.write_bytes(b"\xff\xfe\x00"), "not valid UTF-16"),
         (lambda path: path.symlink_to(path), "symbolic link"),
     ],
     ids=["missing", "a folder", "bytes", "a loop"],
@@ -116,7 +116,7 @@ def test_valid_but_unlikely_settings_give_advice_only(here: Here, tmp_path: Path
     result = here("config", "validate", str(file))
     assert result.code == 0
     advice, valid = result.out.splitlines()
-    assert advice.startswith(f"{file}: advice: timing.freshness: 20s is shorter than poll + request_timeout (25s);")
+    assert advice.startswith(f"{file}: advice: timing.freshness: 20s is shorter than poll + request_timeout (25s).")
     assert valid.startswith(f"{file}: valid: ")
 
 

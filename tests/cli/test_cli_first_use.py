@@ -35,7 +35,7 @@ def test_alerts_dashboards_and_runbooks_are_written_into_a_new_folder(here, tmp_
 def test_a_findings_code_is_explained_by_its_runbook(here):
     result = here("explain", "RunnersPending")
     assert result.code == Exit.OK
-    assert result.out.startswith("# Runners do not start\n")
+    assert result.out.startswith("# Runners aren't starting\n")
     assert "## What to do" in result.out
 
 

@@ -28,7 +28,7 @@ def _missing(site: Site, cluster: str) -> str:
 
 def _other_context(site: Site, cluster: str) -> str:
     site.document["clusters"][cluster]["context"] = "mars"
-    return f"context 'mars': there is no such context (there are: {cluster})"
+    return f"context 'mars': context not found (available: {cluster})"
 
 
 def _no_yaml(site: Site, cluster: str) -> str:
@@ -43,7 +43,7 @@ def _folder(site: Site, cluster: str) -> str:
 
 def _no_token(site: Site, connection: str) -> str:
     Path(site.document["github"][connection]["token_file"]).unlink()
-    return "github-token can't be read: No such file or directory"
+    return "github-token: No such file or directory"
 
 
 def _hanging_token(site: Site, connection: str) -> str:
@@ -51,12 +51,12 @@ def _hanging_token(site: Site, connection: str) -> str:
     token = Path(site.document["github"][connection]["token_file"])
     token.unlink()
     os.mkfifo(token)
-    return "github-token can't be read: the disk did not respond"
+    return "github-token: disk read timed out"
 
 
 def _empty_token(site: Site, connection: str) -> str:
     Path(site.document["github"][connection]["token_file"]).write_text("\n")
-    return "github-token holds no token"
+    return "github-token has no valid token"
 
 
 def _bad_key(site: Site, connection: str) -> str:
@@ -98,7 +98,7 @@ def test_local_problem_is_reported_as_no_data(
             assert verdict.health == "blind"
             assert verdict.findings[0].code in {"ClusterAccessDenied", "GitHubAccessDenied"}
             assert sentence in verdict.findings[0].sentence
-            assert "refuses the daemon's credentials" in verdict.findings[0].sentence
+            assert "rejected arc-monitor's credentials" in verdict.findings[0].sentence
         decision = pool(status).decision
         assert decision is not None
         assert decision.kind in {"none", "hold", "alert"}
@@ -128,10 +128,10 @@ def test_of_two_daemons_on_one_store_one_leads_and_the_other_takes_over(served: 
         try:
             status = site.until(lambda found: found)
             assert not status.leader
-            assert "this process does not lead; it watches and does not act" in second.output()
+            assert "running as follower; monitoring only" in second.output()
             assert first.end() == 0
             site.until(lambda found: found.leader or None)
-            assert second.output().count("this process leads") == 2, "both logged to one file, one after the other"
+            assert second.output().count("became leader") == 2, "both logged to one file, one after the other"
         finally:
             first.end()
 
@@ -156,14 +156,14 @@ def test_a_switch_that_was_asked_for_long_ago_is_not_begun(served: Served, tmp_p
         site.start()
         answer = poll(lambda: asyncio.run(answered()), site.diagnostics)
         assert (answer.state, answer.code) == ("refused", "lapsed")
-        assert "due 17m ago, while no daemon was running; ask again" in answer.answer
+        assert "due 17m ago, when no daemon was running. Submit it again" in answer.answer
         assert site.stop() == 0
     assert served.serving() == {HOME}
 
 
 UNUSABLE = {
-    "no such folder": ("/proc/nowhere/state.db", "its folder can't be created"),
-    "no writing there": ("/proc/state.db", "it can't be opened"),
+    "no such folder": ("/proc/nowhere/state.db", "can't create its directory"),
+    "no writing there": ("/proc/state.db", "can't open the file"),
 }
 
 
@@ -182,7 +182,7 @@ def test_a_store_that_can_not_be_made_ends_the_start(
 def test_a_configuration_that_may_not_be_read_is_one_line(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         site.config.chmod(0)
-        assert "can't be read: Permission denied" in site.run("run").line
+        assert "permission denied: " in site.run("run").line
 
 
 @pytest.mark.parametrize("listen", ["no-such-host.invalid:9630", "203.0.113.7:9630"])
@@ -201,7 +201,7 @@ def test_unusable_listen_address_fails_startup(
 def test_sigterm_stops_the_daemon_during_its_start(served: Served, tmp_path: Path, number: signal.Signals) -> None:
     with new_site(tmp_path, served) as site:
         daemon: Process = site.start()
-        poll(lambda: "watching" in daemon.output(), daemon.result)
+        poll(lambda: "monitoring started" in daemon.output(), daemon.output)
         assert daemon.end(number) == 0
         assert daemon.output().splitlines()[-1].endswith("stopped")
         assert "Traceback" not in daemon.output()

@@ -68,17 +68,17 @@ GITHUB: dict[str, tuple[Callable[[Served], AbstractContextManager[object]], str]
     "401": (lambda served: served.rule("actions/", 401), "401"),
     "403": (lambda served: served.rule("actions/", 403), "403"),
     "404": (lambda served: served.rule("actions/", 404), "404"),
-    "429": (lambda served: served.rule("actions/", 429, headers={"retry-after": "1"}), "rate limiting for"),
+    "429": (lambda served: served.rule("actions/", 429, headers={"retry-after": "1"}), "rate limited by GitHub for"),
     "500": (lambda served: served.rule("actions/", 500), "500"),
     "a page of html": (lambda served: served.rule("actions/", 502, body=HTML, kind="text/html"), "502"),
     "html that says 200": (
         lambda served: served.rule("actions/", 200, body=HTML, kind="text/html"),
-        "unreadable",
+        "invalid response",
     ),
-    "another shape": (lambda served: served.rule("actions/", 200, body="[1]"), "unreadable"),
+    "another shape": (lambda served: served.rule("actions/", 200, body="[1]"), "invalid response"),
     "cut in the middle": (
         lambda served: served.rule("actions/", 200, body='{"total_count": 3, "runner'),
-        "unreadable",
+        "invalid response",
     ),
     "slow": (lambda served: served.rule("actions/", delay=TIMEOUT), "no response within"),
     "nobody listens": (lambda served: served.fault("github_unreachable"), "refused"),
@@ -96,7 +96,7 @@ def test_github_error_is_reported_without_failover(
         )
         assert "\n" not in text
         assert "Unicorn" not in text
-        assert status.headline.title != "All is well"
+        assert status.headline.title != "All healthy"
         decision = pool(status).decision
         assert decision is not None
         assert decision.kind in {"none", "alert", "hold"}
@@ -124,7 +124,7 @@ def test_rejected_write_is_rolled_back_and_reported(
         result = ask("switchover", "linux", "--to", AWAY, "--yes", "--force")
     assert rule.hits == 1
     assert result.code == Exit.INCOMPLETE
-    assert re.fullmatch(r"(begun: s-\S+\n)?", result.err)
+    assert re.fullmatch(r"(Started s-\S+\n)?", result.err)
     assert "rolled back" in result.out
     assert str(status) in result.out
     assert served.serving() == {HOME}
@@ -156,7 +156,7 @@ def test_full_disk_stops_switches_but_not_monitoring(
         assert str(site.store) in sentence
         ready, metrics, alive = site.get("/readyz"), site.get("/metrics"), site.get("/healthz")
         assert ready is not None
-        assert (ready.status_code, "the store takes no writes" in ready.text) == (503, True)
+        assert (ready.status_code, "the store is not writable" in ready.text) == (503, True)
         assert metrics is not None
         assert re.search(r"^arc_monitor_store_writable 0(\.0)?$", metrics.text, re.MULTILINE)
         assert alive is not None
@@ -198,7 +198,7 @@ def test_a_switch_interrupted_by_sigterm_is_finished_after_the_next_start(
             assert asked.code == Exit.NO_ANSWER
             poll(lambda: slow.hits or None, site.diagnostics)
             first.send_signal(number)
-            poll(lambda: first.ended or "stopping" in first.output(), first.result)
+            poll(lambda: first.ended or "stopping" in first.output(), first.output)
         assert first.wait() == (0 if number is not signal.SIGKILL else -signal.SIGKILL)
         assert slow.hits == 1, "no step was begun after the signal"
         assert elsewhere.serving() >= before, "what was open stays open until the target is"
@@ -290,7 +290,7 @@ def test_internal_error_is_logged_without_local_values(form: str) -> None:
     result = _log(form, subprocess.PIPE)
     assert (result.code, result.out) == (0, "ended\n")
     assert "on purpose" in result.err
-    assert "job failed" in result.err
+    assert "scheduled task failed" in result.err
     assert "ghp_secret" not in result.err
 
 

@@ -45,12 +45,12 @@ pytestmark = pytest.mark.anyio
     ("fault", "title"),
     [
         ({}, None),
-        ({"fault": "controller_down", "cluster": EU}, "The ARC controller is down"),
+        ({"fault": "controller_down", "cluster": EU}, "ARC controller is down"),
         (
             {"fault": "orphan_listener", "cluster": EU, "scale_set": "linux"},
-            "Two listeners for one scale set in one cluster",
+            "Orphaned listener is competing for the session",
         ),
-        ({"fault": "runners_pending", "cluster": EU}, "Runners do not start: no node has room"),
+        ({"fault": "runners_pending", "cluster": EU}, "Runners aren't starting: pods can't be scheduled"),
     ],
     ids=["healthy", "no controller", "an orphaned listener", "runners that do not start"],
 )
@@ -86,7 +86,7 @@ async def test_one_cluster_alone_leaves_both_causes_open(after, code, tmp_path, 
     (loser,) = [name for name, arc in here.world.arcs.items() if arc.scale_set("linux").listener.session is None]
     await here.look(loser)
     assert [problem.code for problem in here.wrong] == [code]
-    assert "a cluster that is not watched has the same scale set" in here.text
+    assert "an unmonitored cluster is running the same scale set" in here.text
     assert f"arc-monitor check --context {loser} --context {({EU, US} - {loser}).pop()}" in here.text
     (tmp_path / "token").write_text(here.world.github.token)
     await here.look(loser, token=str(tmp_path / "token"))
@@ -99,10 +99,10 @@ async def test_a_listener_that_has_recovered_runs():
     here.world.faults.start("listener_oom", cluster=EU, scale_set="linux")
     await here.clock.sleep(60.0)
     await here.look()
-    assert "listener crashes" in here.text
+    assert "listener crash-looping" in here.text
     await here.clock.sleep(200.0)
     await here.look()
-    assert "listener crashes" not in here.text
+    assert "listener crash-looping" not in here.text
     assert here.wrong == ()
 
 
@@ -126,7 +126,7 @@ async def test_runner_groups_show_which_member_is_the_standby(tmp_path):
     found = await here.look(token=str(tmp_path / "token"))
     assert found.settings.fleet.pools["linux"].canary_repositories == {"acme/canary"}
     assert set(found.settings.connections["acme"].sentinel_repositories) == {"api", "web", "worker"}
-    assert "Not known without GitHub" not in here.text
+    assert "Not checked without GitHub access" not in here.text
 
 
 async def test_metrics_are_read_where_listeners_show_them():
@@ -145,12 +145,12 @@ async def test_a_refused_token_and_an_unknown_organisation_end_it(tmp_path):
     with pytest.raises(Permanent, match="GitHub rejected the token"):
         await here.look(token=str(tmp_path / "token"))
     (tmp_path / "token").write_text("# of the platform team\nghp_wrong")
-    with pytest.raises(Permanent, match=r"token holds no token: its first line is a comment"):
+    with pytest.raises(Permanent, match=r"token has no valid token: the first line is a comment"):
         await here.look(token=str(tmp_path / "token"))
-    with pytest.raises(Permanent, match="gone can't be read: No such file"):
+    with pytest.raises(Permanent, match=r"can't read token file .*gone: No such file"):
         await here.look(token=str(tmp_path / "gone"))
     found = await here.look(github="https://github.example/other")
-    assert "no scale set there is registered at https://github.example/other" in found.left_out[EU].reason
+    assert "not to https://github.example/other" in found.left_out[EU].reason
     assert found.settings is None
 
 
@@ -166,10 +166,10 @@ async def test_every_context_is_accounted_for():
     }
     assert set(found.settings.clusters) == {EU}
     assert "  # ? Skipped us: 401" in found.text
-    assert "  # ? Skipped tools: ARC is not installed there\n" in found.text
-    assert [problem.title for problem in here.wrong] == ["Cluster us can't be read"]
+    assert "  # ? Skipped tools: ARC is not installed\n" in found.text
+    assert [problem.title for problem in here.wrong] == ["Can't read cluster us"]
     assert "No ARC: tools" in here.text
-    assert "3 of 3 clusters read" in here.progress
+    assert "Read 3 of 3 clusters" in here.progress
     await here.look("tools")
     assert [problem.title for problem in here.wrong] == ["No ARC in tools"]
 
@@ -180,7 +180,7 @@ async def test_a_missing_right_is_named_once_with_its_rule():
     here.world.faults.start("api_forbidden", cluster=EU, resource="pods/log")
     await here.look()
     (problem,) = here.wrong
-    assert problem.title == "Rights are missing in cluster eu"
+    assert problem.title == "Missing permissions in cluster eu"
     assert '{"apiGroups": [""], "resources": ["pods/log"], "verbs": ["get"]}' in problem.hints[0]
     here.world.faults.start("api_forbidden", cluster=EU, resource="autoscalingrunnersets")
     found = await here.look()
@@ -199,10 +199,10 @@ async def test_a_clock_that_is_off_is_named_once():
     assert problem.title == "This machine's clock is off"
     assert "10m ahead of cluster eu and 10m ahead of cluster us" in problem.sentence
     await here.look(EU)
-    assert [problem.title for problem in here.wrong] == ["The clocks here and in cluster eu differ"]
+    assert [problem.title for problem in here.wrong] == ["Clock skew between this machine and cluster eu"]
     here.world.arcs[EU].cluster.doors.skew = 0.0
     await here.look()
-    assert [problem.title for problem in here.wrong] == ["The clock of cluster us is off"]
+    assert [problem.title for problem in here.wrong] == ["Clock skew in cluster us"]
 
 
 @pytest.mark.parametrize(("valid", "note"), [(True, ""), (False, "gh auth login --hostname github.example")])

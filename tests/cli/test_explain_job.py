@@ -19,7 +19,7 @@ from monitor.report.layout import page
 from monitor.sim.build import build_world, group_name
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.jobs import JobState
-from monitor.sim.server import github_app, kube_apps
+from monitor.sim.server import github_app, held_port, kube_apps
 from monitor.sim.timeline import SimClock
 
 EU, US = "eu", "us"
@@ -79,26 +79,33 @@ def publish(here):
 
 FAULTS = [
     # What is wrong, for how long the job has waited, the stage, words of the answer, words of the one step.
-    ("runners_pending", {"cluster": EU}, 60, "blocked", "no node has room", "get pods"),
+    ("runners_pending", {"cluster": EU}, 60, "blocked", "pods can't be scheduled", "get pods"),
     (
         "runners_pending",
         {"cluster": EU, "reason": "ImagePullBackOff"},
         60,
         "blocked",
-        "can't be fetched",
+        "image pull failed",
         "get pods",
     ),
-    ("runner_quota", {"cluster": EU, "runners": 0}, 60, "blocked", "refuses to create", "logs deployment/"),
-    ("runners_failing", {"cluster": EU}, 60, "blocked", "runner fails at the start", "get ephemeralrunners"),
+    (
+        "runner_quota",
+        {"cluster": EU, "runners": 0},
+        60,
+        "blocked",
+        "runner creation is being rejected",
+        "logs deployment/",
+    ),
+    ("runners_failing", {"cluster": EU}, 60, "blocked", "pods are crashing at startup", "get ephemeralrunners"),
     ("max_runners_zero", {"cluster": EU, "scale_set": "linux"}, 60, "blocked", "maxRunners is 0", "raise maxRunners"),
     ("controller_down", {"cluster": EU}, 60, "blocked", "controller", "kubectl --context eu"),
-    ("bad_credentials", {"cluster": EU}, 200, "blocked", "linux in cluster eu should run it", ""),
+    ("bad_credentials", {"cluster": EU}, 200, "blocked", "linux in cluster eu can't run jobs", ""),
     (
         "group_restricted",
         {"group": "arc-eu"},
         60,
         "not-served",
-        "not open to .github/workflows/ci.yml",
+        "does not allow .github/workflows/ci.yml",
         "runner-groups/",
     ),
 ]
@@ -138,12 +145,12 @@ async def test_a_job_that_waits_for_its_concurrency_group_names_the_run_in_it(or
     place = await here.ask(here.queue(state=JobState.PENDING))
     assert (place.stage, place.stuck) == ("concurrency", False)
     if origin != SERVER:
-        assert f"run {first.run_id} (CI) of its concurrency group ci-main" in place.sentence
+        assert f"run {first.run_id} (CI) in concurrency group ci-main" in place.sentence
         place_of = "acme/web" if origin == HOSTED else "acme.ghe.com/acme/web"
         assert place.step[-1] == f"gh run cancel {first.run_id} -R {place_of}"
     else:  # GHES 3.19 does not show concurrency groups
         assert place.step[-1] == "gh run list -R github.example/acme/web --status in_progress"
-        assert place.unknown == ("which one it waits for",)
+        assert place.unknown == ("which run is blocking the job",)
 
 
 async def test_no_runner_with_its_labels(tmp_path):
@@ -153,7 +160,7 @@ async def test_no_runner_with_its_labels(tmp_path):
     assert "'linux'" in place.step[0]
     place = await here.ask(here.queue("ubuntu-latest"))
     assert (place.stage, place.stuck) == ("queued", False)
-    assert "GitHub's own runners" in place.sentence
+    assert "GitHub-hosted runner" in place.sentence
 
 
 async def test_a_runner_group_that_does_not_let_it_in(tmp_path):
@@ -161,16 +168,14 @@ async def test_a_runner_group_that_does_not_let_it_in(tmp_path):
     here.world.github.allow("arc-eu", "api")
     job = here.queue()
     place = await here.ask(job)
-    assert (
-        "linux in cluster eu has the labels that it asks for, but its runner group arc-eu is not open" in place.sentence
-    )
+    assert "linux in cluster eu matches the job's labels, but its runner group arc-eu does not allow" in place.sentence
     group, web = here.world.github.groups.named("arc-eu"), job.repository
     path = f"orgs/acme/actions/runner-groups/{group.id}/repositories/{web.id}"
     assert place.step[-1] == f"GH_HOST=github.example gh api -X PUT {path}"
     here.world.github.allow("arc-eu", "api", "web")
     publish(here)
     place = await here.ask(here.queue())
-    assert "not open to public repositories" in place.sentence
+    assert "does not allow public repositories" in place.sentence
     assert "/settings/actions/runner-groups/" in place.step[-1]
 
 
@@ -181,7 +186,7 @@ async def test_all_runners_are_busy(tmp_path):
     here.wait(20)
     place = await here.ask(job)
     assert (place.stage, place.stuck) == ("queued", False), here.text
-    assert place.sentence == "linux in cluster eu has as many runners as it may have, and all are busy"
+    assert place.sentence == "queued because linux in cluster eu is at its runner limit and all runners are busy"
 
 
 async def test_job_assigned_to_an_unhealthy_cluster_gets_rerun_commands(tmp_path):
@@ -192,7 +197,8 @@ async def test_job_assigned_to_an_unhealthy_cluster_gets_rerun_commands(tmp_path
     here.wait(400)
     place = await here.ask(job)
     assert (place.stage, place.stuck) == ("stranded", True), here.text
-    assert "most likely assigned it to linux in cluster eu, which can't run it: no node has room" in place.sentence
+    assert "most likely assigned this job to linux in cluster eu, which can't run it" in place.sentence
+    assert "Cause: pods can't be scheduled" in place.sentence
     assert place.step[-1].startswith(f"gh run cancel {job.run_id} -R github.example/acme/web; gh run watch")
 
 
@@ -202,12 +208,12 @@ async def test_a_job_that_runs_and_one_that_ended_name_cluster_node_and_image(tm
     here.wait(30)
     place = await here.ask(job)
     assert (place.stage, place.stuck) == ("running", False)
-    assert place.sentence == "it runs in cluster eu, on node node-1"
+    assert place.sentence == "running in cluster eu on node node-1"
     here.wait(90)
     for contexts, known in (((EU, US), True), ((US,), False)):
         place = await here.ask(job, *contexts)
         assert place.stage == "ended"
-        assert place.sentence.startswith("it succeeded")
+        assert place.sentence.startswith("succeeded")
         facts = " ".join(place.facts)
         assert ("node node-1" in facts and "image ghcr.io/" in facts) is known
         assert ("not known" in facts) is not known
@@ -234,7 +240,7 @@ async def test_a_run_names_the_job_that_waits_and_lists_the_others(tmp_path):
     test = here.queue("linx", run=first, name="test\x1b[2J")
     for address in (f"{SERVER}/acme/web/actions/runs/{first.run_id}", f"github.example/acme/web#{first.run_id}"):
         await here.ask(first, address=address)
-        assert here.text.startswith("test\N{REPLACEMENT CHARACTER}[2J: no scale set has the labels")
+        assert here.text.startswith("test\N{REPLACEMENT CHARACTER}[2J: no scale set matches the job's labels")
         assert f"build (in_progress)  {SERVER}/acme/web/actions/runs/{first.run_id}/job/{first.id}" in here.text
     await here.ask(first, address=f"github.example/acme/web#{test.id}")
     assert here.text.startswith("test\N{REPLACEMENT CHARACTER}")
@@ -278,7 +284,7 @@ async def test_a_cluster_that_does_not_respond_may_have_the_job(tmp_path):
     here.world.faults.start("region_dark", cluster=EU)
     job = here.queue()
     place = await here.ask(job)
-    assert place.sentence == "cluster eu does not respond, and no other cluster may run it"
+    assert place.sentence == "blocked because cluster eu is unreachable and no other cluster can run this job"
     assert any(line.startswith("cluster eu: ") for line in place.unknown), here.text
     here.world.github.allow("arc-us", "web")
     here.wait(10)
@@ -303,14 +309,14 @@ async def test_a_cluster_that_may_not_be_read_proves_nothing(tmp_path):
     here.world.faults.start("api_unauthorised", cluster=EU)
     place = await here.ask(here.queue())
     assert (place.stage, place.stuck) == ("queued", False), "it is new, and similar jobs start"
-    assert "which runners could take it" in place.unknown
+    assert "which runners could run the job" in place.unknown
 
 
 @pytest.mark.parametrize(
     ("address", "expected"),
     [
-        ("acme/web#7", "no token for github.com: run gh auth login"),
-        ("https://ghe.example/acme/web/actions/runs/7", "no token for ghe.example: run gh auth login --hostname"),
+        ("acme/web#7", "no token for github.com. Run gh auth login"),
+        ("https://ghe.example/acme/web/actions/runs/7", "no token for ghe.example. Run gh auth login --hostname"),
         ("7", "can't be looked up without a repository"),
     ],
 )
@@ -321,7 +327,7 @@ async def test_nothing_is_sent_without_a_token_for_the_host(address, expected, m
     if "ghe." in address:
         monkeypatch.setenv("GH_TOKEN", "for github.com")
     seams = Seams(kube=lambda *_: pytest.fail("no cluster is asked"), http=lambda *_: pytest.fail("nothing is sent"))
-    with pytest.raises(Permanent, match=result):
+    with pytest.raises(Permanent, match=expected):
         await find(JobAddress.parse(address), Sources(), SimClock(), seams)
 
 
@@ -340,7 +346,7 @@ def test_the_command_with_a_configuration_and_without_one(served, tmp_path):
     with new_site(tmp_path, served) as site:
         result = site.run("explain", address)
         assert result.code == Exit.UNHEALTHY, result
-        assert result.out.startswith("build: no scale set has the labels that it asks for: linx.")
+        assert result.out.startswith("build: no scale set matches the job's labels (linx).")
         result = site.run("explain", address.rpartition("/")[2], "-o", "json")
         assert json.loads(result.out)["stage"] == "not-served"
         reach = {"KUBECONFIG": ":".join(map(str, site.files.kubeconfigs.values()))}
@@ -350,8 +356,8 @@ def test_the_command_with_a_configuration_and_without_one(served, tmp_path):
         assert "stage: not-served" in result.out
         served.do(lambda world: world.github.allow(group_name(HOME), "canary"))
         result = site.run("explain", queue(served, "linux"))
-        assert "$ arc-monitor explain linux" in result.out, "the daemon may have shut the group"
-        result = site.run("explain", "31415", "--url", "http://127.0.0.1:1")
+        assert "$ arc-monitor explain linux" in result.out, "the daemon may have closed the group"
+        result = site.run("explain", "31415", "--url", f"http://127.0.0.1:{held_port()}")
         assert result.code == Exit.ERROR, "a number is a name too, which the daemon may know"
         for wrong in (("linux", "--context", HOME), (address, "--url", "http://127.0.0.1:1", "--all-contexts")):
             assert site.run("explain", *wrong).code == Exit.USAGE

@@ -74,7 +74,7 @@ async def test_init_keeps_the_holder_of_the_session_and_check_prints_the_finding
         found = await fleet.init(*contexts)
         assert members(found) == [holder]
     [finding] = [problem for problem in problems(found) if problem.code == "DuplicateScaleSet"]
-    assert f"remove linux from cluster {loser}" in finding.hints[1]
+    assert f"uninstall linux from cluster {loser}" in finding.hints[1]
     # A configuration whose member is the crashing installation gets the same advice.
     for text in (found.text, found.text.replace(f"cluster: {holder}", f"cluster: {loser}")):
         rows = await fleet.check(text)
@@ -89,7 +89,7 @@ async def test_check_never_wraps_a_command_of_the_repair(tmp_path, capsys, monke
     rows = await fleet.check((await fleet.init("us", "eu")).text)
     print_table(table(rows), crop=False)
     commands = [f"$ {step}" for row in rows for step in row.steps if is_command(step)]
-    assert len(commands) == 4
+    assert len(commands) == 5
     assert set(commands) <= {line.strip() for line in capsys.readouterr().out.splitlines()}
 
 

@@ -31,9 +31,9 @@ pace: 10
 """Two clusters share a runner group; the others have an old ARC, an expired certificate, and no ARC."""
 
 WRONG = {
-    "Cluster us-2 can't be read": "its certificate expired on ",
+    "Can't read cluster us-2": "certificate expired on ",
     "The same scale set is installed twice  (DuplicateScaleSet)": "linux@eu-1 is installed a second time in eu-2",
-    "Different ARC releases in the clusters of a pool  (VersionSkew)": "linux@us-1 0.9.3",
+    "ARC versions differ between clusters  (VersionSkew)": "linux@us-1 0.9.3",
 }
 
 
@@ -70,7 +70,7 @@ def test_three_commands_lead_from_an_empty_folder_to_a_daemon(tmp_path: Path, mo
         settings = load(home / "config.yaml")
         text = (home / "config.yaml").read_text()
         assert set(settings.clusters) == {"eu-1", "eu-2", "us-1"}
-        for missing in ("tools: ARC is not installed there", "us-2: https://127.0.0.1:"):
+        for missing in ("tools: ARC is not installed", "us-2: https://127.0.0.1:"):
             assert f"# ? Skipped {missing}" in text
         assert set(settings.connections["acme"].sentinel_repositories) == {"web", "models"}
 
@@ -78,7 +78,7 @@ def test_three_commands_lead_from_an_empty_folder_to_a_daemon(tmp_path: Path, mo
         (home / "config.yaml").write_text(f"{text}web: {{listen: '127.0.0.1:{port}'}}\n")
         daemon = Process(following(written), tmp_path / "daemon.log")
         try:
-            poll(lambda: _answers(port), daemon.result)
+            poll(lambda: _answers(port), daemon.output)
         finally:
             assert daemon.end() == 0
 

@@ -79,9 +79,12 @@ def from_another_pod(served):
     [
         (
             lambda: from_another_pod(app(Publisher(), Clock(), access=AccessRules(local_only=True))),
-            "403: without a token this is only shown to local clients: use kubectl port-forward, set web.token_file",
+            (
+                "403: only local clients are allowed, because no token is configured; use kubectl port-forward, set"
+                " web.token_file"
+            ),
         ),
-        (lambda: app(Publisher(), Clock(), access=AccessRules(own_names=frozenset)), "421: this name is not known"),
+        (lambda: app(Publisher(), Clock(), access=AccessRules(own_names=frozenset)), "421: unrecognized host name"),
         (lambda: PlainTextResponse("denied\n$ rm\x1b[2J", 403), "403: denied"),
         (lambda: PlainTextResponse("", 403), "403: no reason given"),
     ],

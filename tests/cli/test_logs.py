@@ -13,7 +13,7 @@ from monitor.cli.options import Exit
 pytestmark = pytest.mark.full
 
 FIELDS = {"timestamp", "level", "event"}
-OUTSIDE = {"watching", "stopping", "stopped", "SIGHUP received; reloading the configuration"}
+OUTSIDE = {"monitoring started", "stopping", "stopped", "SIGHUP received; reloading the configuration"}
 
 
 def test_lines_can_be_followed(served: Served, tmp_path: Path) -> None:
@@ -23,7 +23,7 @@ def test_lines_can_be_followed(served: Served, tmp_path: Path) -> None:
         result = granted(site.run, "switchover", "linux", "--to", AWAY, "--yes")
         assert result.code == Exit.OK, result
         daemon.send_signal(signal.SIGHUP)
-        poll(lambda: "SIGHUP received" in daemon.output(), daemon.result)
+        poll(lambda: "SIGHUP received" in daemon.output(), daemon.output)
         assert site.stop() == 0
         lines: list[dict[str, Any]] = [json.loads(line) for line in daemon.output().splitlines()]
     assert all(line.keys() >= FIELDS for line in lines)
@@ -37,10 +37,10 @@ def test_lines_can_be_followed(served: Served, tmp_path: Path) -> None:
         assert line["cycle"]
     assert all(line["github_request"] for line in written)
     assert len({line["cycle"] for line in lines if line.get("switch") == begun["switch"]}) > 1
-    asked = [line for line in lines if line["event"] == "github answered"]
+    asked = [line for line in lines if line["event"] == "github response"]
     assert all(("poll" in line) != ("cycle" in line) for line in asked), "asked by a poll or by a cycle"
     polls = {line["poll"].partition("#")[0] for line in asked if "poll" in line}
     assert polls - {f"stranded/{begun['switch']}"} == {"github/acme"}
     assert {written[0]["github_request"]} <= {line["github_request"] for line in asked}
     loose = {line["event"] for line in lines if not line.keys() & {"cycle", "poll"}}
-    assert loose <= OUTSIDE | {"the configuration was read again; nothing is different"}, loose
+    assert loose <= OUTSIDE | {"configuration reloaded; no changes"}, loose

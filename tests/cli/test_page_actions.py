@@ -23,8 +23,8 @@ async def test_an_operator_ends_a_pause_from_the_page(served: Served, tmp_path: 
         assert "Automation of linux is paused by bob: upgrade" in await phone.open("/act")
         await phone.open(phone.content.links[0])
         assert phone.content.fields["by"] == "ann"
-        assert "automation of pool linux is resumed" in await phone.press()
-        assert "Done automation of pool linux is resumed Confirmed by ann" in await phone.press()
+        assert "Automation resumed for pool linux" in await phone.press()
+        assert "Done Automation resumed for pool linux. Confirmed by ann" in await phone.press()
         assert site.until(lambda status: not status.pauses or None)
         assert "ann" in site.run("history", "linux").out
         assert site.stop() == 0

@@ -37,22 +37,24 @@ def test_the_configuration_is_read_again_and_a_wrong_one_is_not_used(served: Ser
         daemon.send_signal(signal.SIGHUP)
         status = site.until(lambda status: status if [pool.name for pool in status.pools] == ["linux"] else None)
         assert status.leader
-        assert "this part of the new configuration needs a restart; it stays as it is" in daemon.output()
+        assert "setting requires a restart; keeping the current value" in daemon.output()
         assert (metric(site, "config_last_reload_success_timestamp_seconds") or 0.0) > first
 
         site.config.write_text(json.dumps({**whole, "log": {"level": "loud"}}, indent=2))
-        poll(lambda: metric(site, "config_last_reload_successful") == 0, daemon.result)
-        refused = [line for line in map(_logged, daemon.output().splitlines()) if "not used" in line.get("event", "")]
+        poll(lambda: metric(site, "config_last_reload_successful") == 0, daemon.output)
+        refused = [
+            line for line in map(_logged, daemon.output().splitlines()) if "reload failed" in line.get("event", "")
+        ]
         assert len(refused) == 1, "one line"
         assert re.match(rf"{site.config}:\d+:\d+: log\.level: ", refused[0]["reason"])
         shown = site_run(site, "status")
-        assert "A new configuration is not in force" in shown
+        assert "The new configuration was rejected" in shown
         assert [pool.name for pool in site.until(lambda status: status).pools] == ["linux"]
 
         site.document = whole
         site.write()
         site.until(lambda status: len(status.pools) == 2 or None)
-        poll(lambda: metric(site, "config_last_reload_successful") == 1, daemon.result)
+        poll(lambda: metric(site, "config_last_reload_successful") == 1, daemon.output)
         assert site.stop() == 0
         assert "Traceback" not in daemon.output()
     assert served.serving() == {HOME}
@@ -88,5 +90,5 @@ def test_a_mounted_file_that_is_swapped_is_taken(served: Served, tmp_path: Path)
         (tmp_path / "..new").symlink_to("two")
         (tmp_path / "..new").rename(tmp_path / "..data")
         site.until(lambda status: len(status.pools) == 1 or None)
-        assert "a new configuration is in force" in daemon.output()
+        assert "new configuration applied" in daemon.output()
         assert site.stop() == 0

@@ -45,7 +45,7 @@ def test_another_policy_shows_the_switch_that_it_would_have_made(here: Here, flo
     )
     assert result.code == 0
     assert "switch" in result.out
-    assert "linux: 0 switches then, 1 switch with this policy" in result.out
+    assert "linux: 0 switches recorded, 1 switch with this policy" in result.out
     assert result.err == ""
 
 
@@ -53,7 +53,7 @@ def test_another_policy_shows_the_switch_that_it_would_have_made(here: Here, flo
     ("arguments", "status", "line"),
     [
         (("--since", "yesterday"), 2, "--since: expected a duration (24h, 7d) or a timestamp"),
-        (("--recording", "/nowhere/recording.db"), 1, "there is no recording at /nowhere/recording.db"),
+        (("--recording", "/nowhere/recording.db"), 1, "no recording found at /nowhere/recording.db"),
         (("--since", "2100-01-01T00:00:00Z"), 1, "has no data for that period"),
     ],
 )

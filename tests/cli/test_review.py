@@ -46,7 +46,7 @@ def test_report_since_reviews_only_that_period(here):
     review = json.loads(here("report", "--since", "7d", "--format", "json").out)
     assert review["pools"][0]["objective"] == {"within": 60, "percent": 95, "jobs": 10, "achieved": 100, "met": True}
     assert review["regions"] == [{"region": "eu", "runner_hours": 4, "idle_hours": 0, "cost": 2, "idle_cost": 0}]
-    assert "Objective met by 1 of 1 pool with jobs." in here("report", "--since", "7d").out
+    assert "1 of 1 pool with jobs met the objective." in here("report", "--since", "7d").out
     assert "<table>" in here("report", "--since", "7d", "--format", "html").out
 
 
@@ -61,7 +61,7 @@ def test_history_keeps_its_columns_in_80(here, monkeypatch):
     monkeypatch.setenv("COLUMNS", "80")
     head, _, *rows = here("history").out.splitlines()
     assert max(map(len, rows)) <= 80
-    assert {row.index("member linux") for row in rows if "member linux" in row} == {head.index("What")}
+    assert {row.index("linux@eu-west") for row in rows if "linux@eu-west" in row} == {head.index("Event")}
 
 
 @pytest.mark.parametrize("command", ["report", "report s-1 --since 7d", "report --since soon", "history --since 0s"])

@@ -24,9 +24,9 @@ def test_a_request_under_way_is_read_to_its_end_and_the_next_start_goes_on(serve
         site.ready()
         with served.rule(WRITES, delay=TIMEOUT) as slow:
             asked, earlier = asks(site, target), len(served.door.writes)
-            poll(lambda: slow.hits, daemon.result)
+            poll(lambda: slow.hits, daemon.output)
             daemon.send_signal(signal.SIGTERM)
-            poll(lambda: "stopping" in daemon.output(), daemon.result)
+            poll(lambda: "stopping" in daemon.output(), daemon.output)
         assert daemon.wait() == 0
         asked.kill()
         writes = len(served.door.writes) - earlier
@@ -39,7 +39,7 @@ def test_a_request_under_way_is_read_to_its_end_and_the_next_start_goes_on(serve
         site.start()
         site.until(lambda status: (not status.running and served.serving() == {target}) or None, 90.0)
         assert site.stop() == 0
-        assert "this process leads" in daemon.output()
+        assert "became leader" in daemon.output()
 
 
 def test_a_second_signal_cuts_it_short(served: Served, tmp_path: Path) -> None:
@@ -48,9 +48,9 @@ def test_a_second_signal_cuts_it_short(served: Served, tmp_path: Path) -> None:
         site.ready()
         with served.rule(WRITES, delay=TIMEOUT) as slow:
             asked = asks(site, other(served))
-            poll(lambda: slow.hits, daemon.result)
+            poll(lambda: slow.hits, daemon.output)
             daemon.send_signal(signal.SIGTERM)
-            poll(lambda: "stopping" in daemon.output(), daemon.result)
+            poll(lambda: "stopping" in daemon.output(), daemon.output)
             daemon.send_signal(signal.SIGTERM)
             assert daemon.wait() == 128 + signal.SIGTERM
         asked.kill()

@@ -41,7 +41,7 @@ def test_a_store_that_a_daemon_writes_is_not_copied(here: Here, old: Path) -> No
         fcntl.flock(lock, fcntl.LOCK_EX)
         result = here("store", "copy", str(old), str(old.with_name("new.db")))
     assert result.code == Exit.REFUSED
-    assert f"a daemon leads on {old}; stop it" in result.line
+    assert f"a running daemon is using {old}; stop it" in result.line
     assert not old.with_name("new.db").exists()
 
 

@@ -120,10 +120,10 @@ def forget_flags(github):
 CONTRADICTIONS = {
     "narrow App": ("whole-lists", lambda it: it.github.select_repositories("canary"), "on all repositories"),
     "no empty list": ("empty-list", lambda it: setattr(it, "refuses", r"PUT .*\[\]"), "has a canary repository"),
-    "PATCH loses a flag": ("patch", forget_flags, "Give the groups of linux access lists"),
-    "late routing": ("jobs-follow", lambda it: setattr(it.github.groups, "routing_lag", 100.0), "Use mode propose"),
-    "very late routing": ("jobs-follow", lambda it: setattr(it.github.groups, "routing_lag", 900.0), "mode propose"),
-    "queued jobs stay": ("queued-jobs-move", assign_once, "Only new jobs of linux"),
+    "PATCH loses a flag": ("patch", forget_flags, "Use selected repositories for linux"),
+    "late routing": ("jobs-follow", lambda it: setattr(it.github.groups, "routing_lag", 100.0), "Use propose mode"),
+    "very late routing": ("jobs-follow", lambda it: setattr(it.github.groups, "routing_lag", 900.0), "propose mode"),
+    "queued jobs stay": ("queued-jobs-move", assign_once, "Only new linux jobs"),
     "no re-run": ("rerun", lambda it: setattr(it, "refuses", "/rerun"), "Set rescue: manual"),
 }
 

@@ -24,18 +24,18 @@ def test_status_over_tls_with_a_token(served: Served, tmp_path: Path) -> None:
     with new_site(tmp_path, served) as site:
         site.document["web"] |= web
         daemon = site.start()
-        poll(lambda: "watching" in daemon.output(), daemon.result)
+        poll(lambda: "monitoring started" in daemon.output(), daemon.output)
         url = f"https://127.0.0.1:{site.port}"
         assert f"page={url}/" in daemon.output()
         with httpx.Client(verify=ssl.create_default_context(cafile=certificate), timeout=TIMEOUT) as http:
-            poll(lambda: http.get(f"{url}/healthz").status_code == 200, daemon.result)
+            poll(lambda: http.get(f"{url}/healthz").status_code == 200, daemon.output)
             assert http.get(f"{url}/metrics").status_code == 401
             assert http.get(f"{url}/", auth=("anybody", TOKEN)).status_code == 200
         trust = {"ARC_MONITOR_CA_FILE": str(certificate)}
         for arguments, expected in (
             ((), "requires a token; pass one with --token-file"),
             (("--token-file", str(wrong)), "rejected the token in --token-file"),
-            (("--token-file", str(tmp_path / "none")), "can't be read: No such file or directory"),
+            (("--token-file", str(tmp_path / "none")), "No such file or directory"),
         ):
             refused = arc_monitor("status", "--url", url, *arguments, env=trust)
             assert (refused.code, refused.out) == (Exit.ERROR, "")

@@ -44,8 +44,8 @@ def flown(world: tuple[Path, float], monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_it_says_what_would_be_decided_and_when(here: Here, flown: Path) -> None:
     result = here("explain", "--if", f"cluster={HOME}:dark", "--config", str(flown))
     assert result.code == 0
-    assert f"linux: would be moved from {HOME} to {AWAY}" in result.out
-    assert "nothing was changed" in result.out
+    assert f"linux: would switch from {HOME} to {AWAY}" in result.out
+    assert "Nothing was changed" in result.out
 
 
 def test_as_data(here: Here, flown: Path) -> None:
@@ -59,7 +59,7 @@ def test_as_data(here: Here, flown: Path) -> None:
 def test_a_cluster_or_region_stands_for_its_pools(here: Here, flown: Path, subject: str) -> None:
     result = here("explain", subject, "--if", f"cluster={HOME}:dark", "--config", str(flown))
     assert (result.code, result.err) == (0, "")
-    assert f"linux: would be moved from {HOME} to {AWAY}" in result.out
+    assert f"linux: would switch from {HOME} to {AWAY}" in result.out
 
 
 def test_a_simulated_incident_without_a_status_page_has_no_effect(
@@ -87,9 +87,9 @@ def test_old_recording_prints_a_warning(here: Here, world: tuple[Path, float], m
 @pytest.mark.parametrize(
     ("arguments", "line"),
     [
-        (("--if", "cluster=mars:dark"), "there is no cluster 'mars'"),
-        (("--if", "nonsense"), "not a known fault"),
-        (("nowhere", "--if", f"cluster={HOME}:dark"), "cluster or region 'nowhere'"),
+        (("--if", "cluster=mars:dark"), "--if: unknown cluster 'mars'"),
+        (("--if", "nonsense"), "unknown failure"),
+        (("nowhere", "--if", f"cluster={HOME}:dark"), "cluster or region named 'nowhere'"),
         ((), "specify what to explain"),
     ],
 )

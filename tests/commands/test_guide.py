@@ -37,9 +37,7 @@ def test_the_configuration_says_what_moves_together(tmp_path: Path, monkeypatch:
     (first, *shown), *_ = steps()
     assert first == "$ arc-monitor config validate"
     assert validated(tmp_path, gpu="observe", linux="observe") == shown
-    assert (
-        "pool linux would move too, and its mode is observe" in validated(tmp_path, gpu="propose", linux="observe")[0]
-    )
+    assert "would move too, but is in observe mode" in validated(tmp_path, gpu="propose", linux="observe")[0]
     assert validated(tmp_path, gpu="propose", linux="propose") == shown
 
 
