@@ -96,7 +96,7 @@ def test_a_status_page_that_is_watched_and_not_read_is_named() -> None:
     lost = StatusObservation(START, Signal(Path.STATUS, Answer.UNKNOWN, START, "timed out", UnknownCause.LOCAL))
     assert unknown(None) == []
     assert unknown(StatusObservation(START, Signal(Path.STATUS, Answer.OK, START))) == []
-    assert unknown(old) == ["status page: last read 6m ago"]
+    assert unknown(old) == ["status page: last checked 6m ago"]
     assert unknown(lost) == ["status page: timed out"]
 
 

@@ -62,7 +62,7 @@ def of_east(seen, code):
 def test_unregistered_runners_trigger_failover_when_jobs_are_queued(gate):
     finding = of_east(walk(running=20, gate=gate), "RunnersOffline")
     assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.SWITCH_MEMBER)
-    assert "although 20 runners run" in finding.sentence
+    assert "reports 20 running runners, but none has been online on GitHub" in finding.sentence
 
 
 def test_short_lived_runners_listed_as_offline_count_as_working():
@@ -101,13 +101,13 @@ def test_mostly_offline_runners_trigger_failover_once_jobs_are_queued():
         Reaction.SWITCH_MEMBER,
         Severity.PAGE,
     )
-    assert "the cluster reports 20 running runners, and GitHub has at most 3 online" in finding.sentence
+    assert "The cluster reports 20 running runners, but GitHub shows at most 3 online" in finding.sentence
 
 
 def test_failed_runners_in_most_slots_alert_although_others_work():
     finding = of_east(walk(running=3, failed=17, online=3, busy=(1, 2, 3)), "SlotsLost")
     assert finding.reaction is Reaction.ALERT
-    assert "17 of 20 slots" in finding.sentence
+    assert "17 of 20 runner slots" in finding.sentence
     assert "exceeded quota" in finding.sentence
     assert of_east(walk(running=15, failed=5, online=15), "SlotsLost") is None
 
@@ -116,8 +116,8 @@ def test_a_finding_for_busy_runners_has_their_numbers():
     everything = tuple(range(20))
     finding = of_east(walk(running=20, online=20, busy=everything), "AllBusy")
     assert finding.reaction is Reaction.ALERT
-    assert "all 20 runners" in finding.sentence
-    assert "west could be opened beside it" in finding.sentence
+    assert "All runners in linux@east are busy (maxRunners: 20)" in finding.sentence
+    assert "overflow to west" in finding.sentence
     assert of_east(walk(running=20, online=20, busy=everything, jobs=0), "AllBusy") is None
 
 
@@ -138,4 +138,5 @@ def test_a_cluster_with_room_for_few_runners_has_one_steady_finding():
         seconds: of_east(walk(seconds, running=2, online=2, busy=lambda passed: (passed // 180,)), "RunnersPending")
         for seconds in (480.0, 525.0, 540.0, 630.0, 705.0)
     }
-    assert all(one.impact and "20 runners wanted, 2 running" in one.sentence for one in found.values())
+    assert all(one.impact and "18 linux jobs are queued" in one.sentence for one in found.values())
+    assert all(any("20 desired, 2 running" in fact.text for fact in one.evidence) for one in found.values())

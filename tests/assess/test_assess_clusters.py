@@ -182,7 +182,7 @@ class TestControlPlaneOverloaded:
 
         finding = found(story(slow, OUTAGE + 600.0), "ControlPlaneOverloaded", "east")
         assert (finding.reaction, finding.impact) == (Reaction.PROPOSE, True)
-        assert "starts jobs too slowly" in finding.sentence
+        assert "Jobs are starting slowly" in finding.sentence
 
     def test_runners_going_offline_confirm_the_outage_without_a_new_delay(self) -> None:
         daemon = Daemon()
@@ -249,7 +249,7 @@ class TestClusterUnreachable:
         seen = story(make, OUTAGE + 3600.0)
         finding = found(seen, "ClusterUnreachable", "east")
         assert (finding.reaction, finding.health) == (Reaction.HOLD, Health.BLIND)
-        assert "jobs keep starting" in finding.sentence
+        assert "the cluster itself may be fine" in finding.sentence
         assert seen.cluster("east").health is Health.BLIND
         assert not any(one.reaction.switches for one in seen.findings)
 
@@ -267,7 +267,7 @@ class TestClusterUnreachable:
 
     def test_outage_is_unconfirmed_without_github_data(self) -> None:
         seen = story(dark_east, OUTAGE + 3600.0)
-        assert "does not show yet" in found(seen, "ClusterUnreachable", "east").sentence
+        assert "GitHub hasn't confirmed an outage" in found(seen, "ClusterUnreachable", "east").sentence
         assert seen.member("linux@east").health is Health.BLIND
 
     def test_old_offline_runners_of_an_idle_group_prove_nothing(self) -> None:
@@ -328,7 +328,7 @@ class TestClusterUnreachable:
             return dark_east(at, runners=runners(counts("east")) | {"east-gpu": busy}, queue=waiting(at, 3, 900.0))
 
         seen = story(make, OUTAGE + 900.0, daemon)
-        assert "jobs keep starting" in found(seen, "ClusterUnreachable", "east").sentence
+        assert "the cluster itself may be fine" in found(seen, "ClusterUnreachable", "east").sentence
         assert "RegionDark" not in {code for code, _ in codes(seen)}
 
     def test_one_blip_is_no_verdict(self) -> None:
@@ -344,7 +344,7 @@ class TestClusterAccessDenied:
         seen = story(lambda at: snapshot(at, denied_obs("east", at)), START + 1800.0)
         finding = found(seen, "ClusterAccessDenied", "east")
         assert (finding.reaction, finding.health) == (Reaction.HOLD, Health.BLIND)
-        assert "refuses the daemon's credentials" in finding.sentence
+        assert "rejected arc-monitor's credentials" in finding.sentence
         assert "RegionDark" not in {code for code, _ in codes(seen)}
 
 
@@ -372,7 +372,7 @@ class TestControllerDown:
     def test_a_lost_node_is_named_first(self) -> None:
         lost = pod(listener(scale_set("east")), node="node-7", node_lost=True)
         finding = found(Daemon().walk(self.east(START, listener_pods=(lost,))), "ControllerDown", "east")
-        assert finding.sentence.startswith("In cluster east node node-7 does not answer, and controller ")
+        assert finding.sentence.startswith("The ARC controller in east is down. Node node-7 is unreachable. ")
         assert "kubectl --context east get nodes" in finding.hints
         assert not any("restart" in hint for hint in finding.hints)
 
@@ -394,8 +394,8 @@ class TestControllerDown:
         at = START + POLL
         seen = daemon.walk(snapshot(at, cluster_obs("east", at, controllers=())))
         finding = found(seen, "ControllerDown")
-        assert "Deployment is gone" in finding.sentence
-        assert "install the controller's chart again" in finding.hints[0]
+        assert "Deployment was deleted" in finding.sentence
+        assert "reinstall the controller chart" in finding.hints[0]
 
     def test_one_that_was_scaled_to_0_is_scaled_up_and_not_restarted(self) -> None:
         off = replace(controller(ready=0), wanted=0)
@@ -419,7 +419,7 @@ class TestObserver:
         board = snapshot(START, *(failing_obs(name, START) for name in ("east", "west")))
         finding = found(Daemon().walk(board), "ObserverBlind")
         assert finding.health is Health.BLIND
-        assert "none of 2 clusters gives" in finding.sentence
+        assert "Requests to both clusters are failing" in finding.sentence
 
     def test_no_cluster_readable_for_any_reason_is_blind(self) -> None:
         board = snapshot(START, failing_obs("east", START), denied_obs("west", START))

@@ -71,8 +71,8 @@ class TestDuplicates:
         finding = found(seen, "DuplicateScaleSet")
         assert finding.subject.name == "linux@west"
         assert finding.health is Health.DEGRADED
-        assert "linux@west is installed a second time in east" in finding.sentence
-        assert "configuration is wrong" in finding.sentence
+        assert "Scale set linux is installed in west and east" in finding.sentence
+        assert "This is a misconfiguration" in finding.sentence
         assert seen.member("linux@east").health is Health.HEALTHY
         assert seen.member("linux@east").finding is None
         assert not any(one.reaction.switches for one in seen.findings)
@@ -170,15 +170,16 @@ class TestDuplicates:
         seen = polls(Daemon(), boards, 900.0)
         finding = found(seen, "DuplicateScaleSet", "linux@east")
         assert (finding.reaction, finding.health) == (Reaction.ALERT, Health.HEALTHY)
-        assert "installed a second time in west" in finding.sentence
-        assert "the listener there loses" in finding.sentence
-        assert any("in cluster west started" in item.text for item in finding.evidence)
+        assert "installed in east and west" in finding.sentence
+        assert "The duplicate listener in west can't get a session" in finding.sentence
+        assert any("in west started" in item.text for item in finding.evidence)
         assert any("session-conflict" in item.text for item in finding.evidence) is logged
         remove, forget = finding.hints[2].split(" && ")
         assert remove == "kubectl --context west -n copy delete autoscalingrunnerset linux --wait=false"
         assert forget == "kubectl --context west -n copy annotate autoscalingrunnerset linux runner-scale-set-id-"
         assert "-n copy wait --for=delete autoscalingrunnerset/linux" in finding.hints[4]
         assert finding.hints[6].startswith(f"kubectl --context east -n {NAMESPACE} annotate autoscalingrunnerset linux")
+        assert finding.hints[-1] == "arc-monitor setup --context east --context west"
         assert [item.code for item in seen.findings] == ["DuplicateScaleSet"]
         assert seen.member("linux@east").seen is Health.HEALTHY
 
@@ -190,11 +191,18 @@ class TestDuplicates:
         removing = {one.hints[2].partition(" && ")[0] for one in seen.findings if one.code == "DuplicateScaleSet"}
         assert removing == {f"helm --kube-context west -n {NAMESPACE} uninstall arc"}
 
+    def test_duplicate_in_the_same_cluster_does_not_point_to_setup(self) -> None:
+        both = (scale_set("east"), scale_set("east", namespace="copy", created_at=START - 60.0))
+        seen = Daemon().walk(snapshot(START, cluster_obs("east", START, scale_sets=both)))
+        finding = found(seen, "DuplicateScaleSet", "linux@east")
+        assert "Scale set linux is installed more than once in east" in finding.sentence
+        assert finding.hints[-1].startswith("Reinstall linux in cluster east")
+
     def test_one_cluster_under_two_names_is_not_a_duplicate(self) -> None:
         same = (scale_set("east", uid="628db358"),)
         seen = Daemon().walk(snapshot(START, *(cluster_obs(name, START, scale_sets=same) for name in ("east", "west"))))
         finding = found(seen, "OneClusterTwice", "west")
-        assert finding.sentence.startswith("Clusters east and west of the configuration are the same cluster")
+        assert finding.sentence.startswith("east and west point to the same cluster")
         assert {"DuplicateScaleSet", "SharedScaleSetId"}.isdisjoint({code for code, _ in codes(seen)})
 
     def test_duplicate_is_remembered_while_its_cluster_is_unreachable(self) -> None:
@@ -239,7 +247,7 @@ class TestDuplicates:
         seen = polls(Daemon(), boards, 600.0)
         finding = found(seen, "SharedScaleSetId", "linux@west")
         assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
-        assert f"id {ids('east')}" in finding.evidence[0].text
+        assert f"ID {ids('east')}" in finding.evidence[0].text
         assert found(seen, "SharedScaleSetId", "linux@east").health is Health.HEALTHY
         assert not any(item.reaction.switches for item in seen.findings)
 
@@ -286,7 +294,8 @@ class TestUnwatchedClusters:
         seen = self.walk(*runner_sets, own=own, busy=busy)
         finding = found(seen, code, "linux@east")
         assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
-        assert "a cluster that is not watched" in finding.sentence
+        assert "an unmonitored cluster" in finding.sentence
+        assert ("arc-monitor setup --all-contexts" in finding.hints) is (code == "DuplicateScaleSet")
         assert not any(is_command(hint) and "autoscalingrunnerset" in hint for hint in finding.hints)
         assert {one for one, _ in codes(seen)} == {code}
 
@@ -303,7 +312,7 @@ class TestUnwatchedClusters:
 
     def test_jobs_starting_without_a_session_are_reported(self) -> None:
         finding = found(self.walk(jobs=True), "SessionStuck")
-        assert any("although this listener has no session" in item.text for item in finding.evidence)
+        assert any("while this listener had no session" in item.text for item in finding.evidence)
 
     def test_duplicate_evidence_is_kept_while_the_conflict_lasts(self) -> None:
         daemon = Daemon()

@@ -60,7 +60,7 @@ def test_three_short_outages_alert_and_change_no_verdict() -> None:
     seen = story(3 * PERIOD + 120.0, "east")
     finding = found(seen, "Flapping", "linux@east")
     assert (finding.reaction, finding.health) == (Reaction.ALERT, Health.HEALTHY)
-    assert "it began to fail 3 times within" in finding.sentence
+    assert "it failed 3 times in the last" in finding.sentence
     assert finding.since == START + PERIOD
     assert seen.member("linux@east").seen is Health.HEALTHY
 

@@ -101,7 +101,7 @@ def counting(east, west, source="metrics", *, calmer=0):
 def test_jobs_that_fail_at_once_lead_to_a_proposal_if_others_succeed(source):
     finding = of_east(counting((0, 1), (1, 0), source), "JobsFail")
     assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.PROPOSE)
-    assert "after 8s each" in finding.sentence
+    assert "after 8s on average" in finding.sentence
     assert len(finding.paths) == (2 if source == "metrics" else 1)
 
 
@@ -113,7 +113,7 @@ def test_more_failed_jobs_than_in_the_pools_other_cluster_are_a_ticket():
     finding = of_east(counting((1, 1), (1, 0)), "JobsFail")
     assert (finding.reaction, finding.severity) == (Reaction.ALERT, Severity.TICKET)
     assert "of 80 jobs failed" in finding.sentence
-    assert "0 of 40 in the pool's other clusters" in finding.sentence
+    assert "In the pool's other clusters, 0 of 40 jobs failed" in finding.sentence
 
 
 def test_failing_jobs_are_reported_until_few_are_left():

@@ -193,7 +193,7 @@ class TestDrift:
         finding = found(with_groups(group("east"), group("west")), "GateNotAsDesired", "linux@east")
         assert (finding.health, finding.severity, finding.impact) == (Health.FAILED, Severity.PAGE, True)
         assert finding.reaction is Reaction.ALERT
-        assert "jobs have nowhere to go" in finding.sentence
+        assert "New linux jobs can't start, because no cluster is open" in finding.sentence
 
     def test_a_gate_that_lost_a_repository_is_a_ticket(self) -> None:
         finding = found(with_groups(group("east", APP), group("west", SITE)), "GateNotAsDesired", "linux@east")
@@ -202,7 +202,7 @@ class TestDrift:
     def test_closed_gate_beside_an_open_one_has_a_hint_to_keep_it(self) -> None:
         daemon = Daemon(pools=states("east", "west"))
         finding = found(daemon.walk(snapshot(START)), "GateNotAsDesired", "linux@west")
-        assert "west-runners was changed, or the configuration" in finding.sentence
+        assert "west-runners or the arc-monitor configuration was changed" in finding.sentence
         assert finding.hints[-1] == "arc-monitor switchover linux --to east --force --dry-run"
 
     def test_two_open_gates_of_an_active_standby_pool(self) -> None:
@@ -237,7 +237,7 @@ class TestDrift:
     def test_a_group_that_does_not_exist(self) -> None:
         finding = found(with_groups(group("east", APP)), "RunnerGroupMissing", "linux@west")
         assert finding.reaction is Reaction.HOLD
-        assert "no runner group west-runners in acme" in finding.sentence
+        assert "Runner group west-runners doesn't exist in acme" in finding.sentence
 
     @pytest.mark.parametrize(
         ("url", "enterprise", "command"),
@@ -311,7 +311,7 @@ class TestFenced:
         assert codes(seen) == {("ReturnedMember", "linux@east"), ("StandbyNotReady", "linux")}
         alone = found(seen, "StandbyNotReady", "linux")
         assert (alone.health, alone.severity) == (Health.HEALTHY, Severity.TICKET)
-        assert alone.sentence.startswith("linux has no standby")
+        assert alone.sentence.startswith("linux has no usable standby")
         assert alone.hints == ("arc-monitor switchover --back i-1",)
 
     def test_drained_member_is_resumed(self) -> None:

@@ -176,7 +176,7 @@ class TestStatusPage:
         seen = daemon.walk(snapshot(at, status=unread(at)))
         assert (("GitHubUnwell", CONNECTION) in codes(seen)) is holds
         if holds:
-            assert "its status page last said Actions major_outage" in found(seen, "GitHubUnwell").sentence
+            assert "status page last reported major outage for Actions" in found(seen, "GitHubUnwell").sentence
 
     def test_green_status_page_clears_the_incident(self) -> None:
         daemon = Daemon()
@@ -205,7 +205,7 @@ class TestListeners:
             at = START + poll * POLL
             seen = daemon.walk(snapshot(at, *(self.crashing(name, at, cause) for name in ("east", "west"))))
         finding = found(seen, "GitHubUnwell")
-        assert "all 2 clusters" in finding.sentence
+        assert "both clusters" in finding.sentence
         assert {fact.path for fact in finding.evidence} == {Path.KUBERNETES}
         assert not any(verdict.finding.reaction.switches for verdict in seen.verdicts.values() if verdict.finding)
 
@@ -237,7 +237,7 @@ class TestBudget:
     def test_exhausted_rate_limit_is_reported_with_its_reset_time(self) -> None:
         github = github_obs(START, budget=RateBudget(5000, 0, START + 600.0))
         finding = found(Daemon().walk(snapshot(START, github=github)), "GitHubBudget")
-        assert "0 of 5000 requests left, more in 10m" in finding.sentence
+        assert "resets in 10m; 5000 of 5000 requests used" in finding.sentence
         assert finding.health is Health.BLIND
 
     def test_a_part_that_was_rate_limited(self) -> None:

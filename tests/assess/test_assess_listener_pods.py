@@ -33,10 +33,10 @@ class TestListenerPodMissing:
         [
             ((), "has no pod"),
             ((pod(OWN, phase="Failed", reason="Evicted", state=ContainerState.NONE, running_since=None),), "Evicted"),
-            ((pod(OWN, deleting=True),), "node is lost"),
-            ((pod(OWN, node_lost=True),), "on a node that does not answer"),
-            ((pod(OWN, node_lost=True, node="node-7"),), "on node node-7, which does not answer"),
-            ((pod(OWN, phase="Failed", state=ContainerState.TERMINATED, running_since=None),), "is Failed"),
+            ((pod(OWN, deleting=True),), "stuck in Terminating on a lost node"),
+            ((pod(OWN, node_lost=True),), "on an unreachable node"),
+            ((pod(OWN, node_lost=True, node="node-7"),), "on unreachable node node-7"),
+            ((pod(OWN, phase="Failed", state=ContainerState.TERMINATED, running_since=None),), "is in phase Failed"),
         ],
     )
     def test_a_listener_without_a_working_pod_fails_after_a_while(self, pods: tuple[Any, ...], words: str) -> None:
@@ -59,9 +59,9 @@ class TestListenerPodMissing:
         unregistered = (scale_set("east", scale_set_id=None),)
         seen = walk(lambda _: {"scale_sets": unregistered, "listeners": (), "listener_pods": ()}, 300.0)
         finding = found(seen, "ListenerPodMissing")
-        assert "not registered at GitHub" in finding.sentence
+        assert "isn't registered with GitHub" in finding.sentence
         assert "logs deployment/arc-gha-rs-controller" in finding.hints[1]
-        assert "installed for acme" in finding.hints[2]
+        assert "installed in acme" in finding.hints[2]
         assert "runner group east-runners" in finding.hints[2]
 
     def test_running_pod_resets_the_absence(self) -> None:

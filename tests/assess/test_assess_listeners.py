@@ -66,7 +66,7 @@ class TestListenerRestarts:
 
     def test_a_new_daemon_reports_restarts_every_quarter_of_an_hour(self) -> None:
         finding = found(self.restarting(3000.0, 2200.0, 1100.0, 300.0), "ListenerRestarts")
-        assert finding.sentence.startswith("The listener of linux@east restarted 3 times within 45m")
+        assert finding.sentence.startswith("The listener for linux@east restarted 3 times in 45m")
         assert (finding.health, finding.reaction, finding.severity) == (
             Health.DEGRADED,
             Reaction.ALERT,
@@ -83,11 +83,11 @@ class TestListenerRestarts:
             seen = daemon.walk(snapshot(at + 60.0, board))
         assert seen is not None
         finding = found(seen, "ListenerRestarts")
-        assert "every 50m, as often as its session's token is renewed" in finding.sentence
+        assert "every 50m, which suggests that GitHub drops the session at each token renewal" in finding.sentence
 
     def test_restarts_at_another_regular_interval_are_reported_as_regular(self) -> None:
         finding = found(self.restarting(3000.0, 2100.0, 1200.0, 300.0), "ListenerRestarts")
-        assert "every 15m, at regular intervals" in finding.sentence
+        assert "every 15m, so look for something that runs on that schedule" in finding.sentence
 
     def test_evidence_quotes_the_last_log_line(self) -> None:
         words = exit_of(ExitCause.NETWORK, START - 300.0, "u2", "unexpected EOF")
@@ -120,9 +120,9 @@ class TestListenerAstray:
     @pytest.mark.parametrize(
         ("changes", "words"),
         [
-            ({"scale_set_id": 4711}, "uses scale set id 4711"),
+            ({"scale_set_id": 4711}, "uses scale set ID 4711"),
             ({"config_url": "https://github.com/other"}, "uses https://github.com/other"),
-            ({"runner_set": "linux-gone"}, "scales EphemeralRunnerSet linux-gone, which does not exist"),
+            ({"runner_set": "linux-gone"}, "points to EphemeralRunnerSet linux-gone, which does not exist"),
         ],
     )
     def test_a_listener_that_is_out_of_date_for_long(self, changes: dict[str, Any], words: str) -> None:
@@ -165,7 +165,7 @@ class TestNameTaken:
     def test_another_scale_sets_listener_of_that_name(self) -> None:
         foreign = listener(SET, scale_set_namespace="elsewhere")
         finding = found(self.here(listeners=(foreign,), listener_pods=()), "NameTaken")
-        assert "serves elsewhere/linux" in finding.sentence
+        assert "belongs to elsewhere/linux" in finding.sentence
 
     def test_a_scale_set_that_is_merely_missing_is_not_taken(self) -> None:
         assert "NameTaken" not in names(self.here(scale_sets=(), listeners=(), listener_pods=()))
@@ -210,7 +210,7 @@ class TestRunners:
         stuck = (runner_set(SET, desired=7, pending=7),)
         seen = walk(lambda _: {"runner_sets": stuck, "runner_troubles": (trouble(),)}, 300.0)
         reported = [item.text for item in found(seen, "RunnersPending").evidence]
-        assert "7 Pending Unschedulable: 0/3 nodes are available: 3 Insufficient nvidia.com/gpu." in reported
+        assert "7 runners Pending (Unschedulable): 0/3 nodes are available: 3 Insufficient nvidia.com/gpu." in reported
 
     def test_outdated_scale_set_quotes_its_runners(self) -> None:
         old = trouble(phase="Outdated", reason="Outdated", message="Runner is deprecated", count=2)
@@ -236,7 +236,7 @@ class TestJobsNotScaled:
 
         assert "JobsNotScaled" not in names(walk(make, 105.0))
         finding = found(walk(make, 150.0), "JobsNotScaled")
-        assert "1500 jobs assigned and 0 running for 2m, and maxRunners is 0" in finding.sentence.replace("120s", "2m")
+        assert "for 2m because maxRunners is 0. The scale set has 1500 jobs assigned and 0 running" in finding.sentence
         assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
         finding = found(walk(make, 900.0, queued=True), "JobsNotScaled")
         assert (finding.health, finding.reaction) == (Health.FAILED, Reaction.SWITCH_MEMBER)
@@ -323,7 +323,7 @@ class TestVersions:
         seen = self.seen(replace(SET, version="0.14.2"), controllers=("0.14.2",))
         finding = found(seen, "VersionSkew", "linux")
         assert (finding.severity, finding.reaction, finding.health) == (Severity.INFO, Reaction.NONE, Health.HEALTHY)
-        assert "linux@east 0.14.2 and linux@west 0.13.1" in finding.sentence
+        assert "linux@east (0.14.2) and linux@west (0.13.1)" in finding.sentence
         assert "VersionSkew" not in names(self.seen(replace(SET, version="0.13.0")))
 
     @pytest.mark.parametrize(("version", "newer"), [("0.15.1", False), ("0.16.0", True), ("1.0.0", True), ("", False)])

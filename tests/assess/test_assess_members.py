@@ -74,9 +74,9 @@ class TestScaleSetRollout:
     def test_without_waiting_jobs_a_rollout_starts_no_switch_and_shows_its_end(self) -> None:
         finding = found(walk(lambda _: self.rollout(), 3000.0), "ScaleSetRollout", "linux@east")
         assert (finding.health, finding.reaction, finding.severity) == (Health.DEGRADED, Reaction.ALERT, Severity.INFO)
-        assert "rollout of linux@east has lasted for 50m" in finding.sentence
-        assert "3 runners of the former spec have ended" in finding.sentence
-        assert "at most 5h 10m more" in finding.sentence
+        assert "linux@east has had no listener for 50m because of a rollout" in finding.sentence
+        assert "waiting for 3 runners from the previous spec to finish" in finding.sentence
+        assert "up to 5h 10m" in finding.sentence
 
     def test_rollout_triggers_failover_when_jobs_are_overdue(self) -> None:
         seen = walk(lambda _: self.rollout(), 600.0, github=lambda at: {"queue": waiting(at, 2, 300.0)})
@@ -87,7 +87,7 @@ class TestScaleSetRollout:
     def test_warm_runners_block_the_rollout_until_removed(self) -> None:
         finding = found(walk(lambda _: self.rollout(warm=2), 60.0), "ScaleSetRollout")
         assert finding.severity is Severity.TICKET
-        assert "2 runners without a job will not end" in finding.sentence
+        assert "can't finish without removing 2 idle runners" in finding.sentence
         assert finding.hints[1].endswith(
             'patch ephemeralrunnerset linux-abcde --type merge -p \'{"spec":{"replicas":0,"patchID":0}}\''
         )
@@ -96,7 +96,7 @@ class TestScaleSetRollout:
     def test_stuck_runners_block_the_rollout_until_removed(self, lasted: float, *, expected: bool) -> None:
         """Those with a wrong image keep the rollout waiting that corrects it."""
         finding = found(walk(lambda _: self.rollout(running=0, pending=2), lasted), "ScaleSetRollout")
-        assert ("2 runners without a job will not end" in finding.sentence) is expected
+        assert ("can't finish without removing 2 idle runners" in finding.sentence) is expected
         assert any(" patch ephemeralrunnerset " in hint for hint in finding.hints) is expected
 
     def test_listener_still_absent_after_a_rollout_is_reported_missing(self) -> None:
@@ -158,21 +158,25 @@ class TestScaleSets:
     @pytest.mark.parametrize(
         ("cause", "expected", "hint"),
         [
-            (ExitCause.CREDENTIALS, "the secret in cluster east is outdated", "in that secret"),
+            (
+                ExitCause.CREDENTIALS,
+                "key or token in cluster east is no longer valid",
+                "Update the scale set's GitHub secret",
+            ),
             (
                 ExitCause.ADDRESS_REFUSED,
-                "the address of cluster east is missing in the IP allow list",
-                "Add the address",
+                "the IP address of cluster east isn't on the IP allow list",
+                "add it to the IP allow list",
             ),
-            (ExitCause.SSO_REQUIRED, "not authorised for the single sign-on", "Configure SSO"),
-            (ExitCause.CLOCK_OFF, "the clock of its node in cluster east is wrong", "Correct the clocks"),
-            (ExitCause.NO_PERMISSION, "valid, but may not manage the runners of acme", "Read and write"),
-            (ExitCause.TOKEN_FORBIDDEN, "a policy of acme forbids tokens of this kind", "Personal access tokens"),
-            (ExitCause.SUSPENDED, "their App or account is suspended", "end the suspension"),
+            (ExitCause.SSO_REQUIRED, "isn't authorized for single sign-on", "Configure SSO"),
+            (ExitCause.CLOCK_OFF, "clock on its node in cluster east is wrong", "fix time synchronization"),
+            (ExitCause.NO_PERMISSION, "don't have permission to manage runners in acme", "Read and write"),
+            (ExitCause.TOKEN_FORBIDDEN, "a policy in acme doesn't allow its type", "Personal access tokens"),
+            (ExitCause.SUSPENDED, "GitHub App or account is suspended", "unsuspend it"),
             (
                 ExitCause.APP_REMOVED,
-                "its App was deleted, or is no longer installed for acme",
-                "install it for acme again",
+                "App was deleted, or is no longer installed in acme",
+                "reinstall it in acme",
             ),
         ],
     )
@@ -184,8 +188,8 @@ class TestScaleSets:
     @pytest.mark.parametrize(
         ("url", "right"),
         [
-            ("https://github.com/acme", "organisation permission"),
-            ("https://github.com/acme/app", "repository permission Administration"),
+            ("https://github.com/acme", "organization permission 'Self-hosted runners"),
+            ("https://github.com/acme/app", "'Administration: Read and write' on that repository"),
             ("https://github.com/enterprises/acme", "manage_runners:enterprise"),
         ],
     )
@@ -193,7 +197,7 @@ class TestScaleSets:
         own = {"scale_sets": (scale_set("east", config_url=url),)}
         crashing = self.crashing(ExitCause.NO_PERMISSION)
         hints = found(walk(lambda at: crashing(at) | own, 120.0), "CredentialsRejected").hints
-        rights = [hint for hint in hints if hint.startswith("To manage runners of")]
+        rights = [hint for hint in hints if hint.startswith("To manage ")]
         assert len(rights) == 1
         assert right in rights[0]
         assert not any("secret" in hint for hint in hints), "the key is good"
@@ -201,10 +205,10 @@ class TestScaleSets:
     @pytest.mark.parametrize(
         ("causes", "why", "restarts"),
         [
-            ((ExitCause.CREDENTIALS,) * 2, "every cluster needs the new one", 2),
-            ((ExitCause.NO_PERMISSION,) * 2, "may not manage the runners of acme", 0),
-            ((ExitCause.APP_REMOVED,) * 2, "no longer installed for acme", 2),
-            ((ExitCause.ADDRESS_REFUSED, ExitCause.CREDENTIALS), "for different reasons", 2),
+            ((ExitCause.CREDENTIALS,) * 2, "must be replaced in every cluster", 2),
+            ((ExitCause.NO_PERMISSION,) * 2, "don't have permission to manage runners in acme", 0),
+            ((ExitCause.APP_REMOVED,) * 2, "no longer installed in acme", 2),
+            ((ExitCause.ADDRESS_REFUSED, ExitCause.CREDENTIALS), "The reason differs between clusters", 2),
         ],
     )
     def test_a_login_refused_everywhere_is_reported_with_its_reason(
@@ -269,7 +273,7 @@ class TestListenerCrashLoop:
         exits = tuple(exit_info(ExitCause.OTHER, START - n * 5.0, f"u{n}", line) for n in range(1, 5))
         board = cluster_obs("east", START, listener_pods=(pod(OWN, "new", START - 1.0, exits=exits),))
         finding = found(Daemon().walk(snapshot(START, board)), "ListenerCrashLoop")
-        assert f'its last log line was "{line}"' in finding.sentence
+        assert f'Last log line: "{line}"' in finding.sentence
 
     def test_log_line_is_kept_when_a_later_exit_has_none(self) -> None:
         ends = [replace(exit_info(ExitCause.OTHER, START - n * 5.0, f"u{n}"), line="") for n in range(1, 5)]
@@ -294,16 +298,20 @@ class TestListenerCrashLoop:
     @pytest.mark.parametrize(
         ("cause", "expected", "hint"),
         [
-            (ExitCause.API_PROXY, "go to a proxy", "add 10.96.0.1 to proxy.noProxy"),
-            (ExitCause.GITHUB_PROXY, "the proxy between cluster east and GitHub", "credentialSecretRef"),
+            (
+                ExitCause.API_PROXY,
+                "A proxy is blocking its requests to the Kubernetes API",
+                "add 10.96.0.1 to proxy.noProxy",
+            ),
+            (ExitCause.GITHUB_PROXY, "The proxy between cluster east and GitHub", "credentialSecretRef"),
             (ExitCause.RUNNER_SET_PATCH, "can't patch its EphemeralRunnerSet", "delete autoscalinglistener"),
             (ExitCause.NETWORK, "can't reach GitHub", "firewall"),
             (ExitCause.GITHUB_ERROR, "errors", "githubstatus.com"),
-            (ExitCause.RATE_LIMIT, "rate limit", "an App of their own"),
+            (ExitCause.RATE_LIMIT, "rate limit", "their own GitHub App"),
             (ExitCause.OUT_OF_MEMORY, "out of memory", "listenerTemplate"),
-            (ExitCause.KILLED, "kills it", "get events"),
-            (ExitCause.SHUTDOWN, "recreates it", "a GitOps tool rewrites"),
-            (ExitCause.OTHER, "its last log line was", "logs"),
+            (ExitCause.KILLED, "keeps killing it", "get events"),
+            (ExitCause.SHUTDOWN, "keeps recreating it", "a GitOps tool is rewriting"),
+            (ExitCause.OTHER, "Last log line:", "logs"),
         ],
     )
     def test_each_cause_has_its_own_advice(self, cause: ExitCause, expected: str, hint: str) -> None:

@@ -135,7 +135,7 @@ def test_an_enterprise_server_needs_a_version_of_its_own(server: str, image: str
         assert refused.passed is False
         for text in (refused.text, found(seen, "RunnerVersionEnding").sentence):
             assert image in text
-            assert f"needs {needed} or later" in text
+            assert f"requires {needed} or later" in text
 
 
 class TestStandbyUntested:
@@ -179,7 +179,10 @@ class TestStandbyUntested:
         assert "StandbyUntested" not in {code for code, _ in codes(self.walk(36, **of))}
 
     def test_standby_test_expires(self) -> None:
-        assert "for 31d" in found(self.walk(36, drilled=START - 31 * DAY), "StandbyUntested").sentence
+        assert (
+            "hasn't started a runner in 31d"
+            in found(self.walk(36, drilled=START - 31 * DAY), "StandbyUntested").sentence
+        )
 
 
 def test_version_of_latest_tag_comes_from_githubs_runner_list() -> None:

@@ -109,7 +109,7 @@ class TestRunnersPending:
     def test_pending_runners_ask_for_a_switch(self, stuck: dict[str, int]) -> None:
         finding = found(walk(self.sets(**stuck), 120.0), "RunnersPending", "linux@east")
         assert (finding.reaction, finding.health, finding.impact) == (Reaction.SWITCH_MEMBER, Health.FAILED, True)
-        assert f"with {6 - stuck.get('running', 0)} jobs queued" in finding.sentence
+        assert f"{6 - stuck.get('running', 0)} linux jobs are queued" in finding.sentence
         assert "RunnersPending" not in names(walk(self.sets(**stuck), 105.0))
 
     def test_github_confirms_pending_runners(self) -> None:
@@ -118,7 +118,7 @@ class TestRunnersPending:
         aged = found(walk(stuck, 900.0, github=lambda at: {"queue": waiting(at, 2, at - START)}), "RunnersPending")
         unread = found(walk(stuck, 300.0, github=lambda _: {"runners": None}), "RunnersPending")
         assert quiet.paths == aged.paths == {Path.KUBERNETES, Path.GITHUB}
-        assert any("2 jobs are queued for linux" in fact.text for fact in aged.evidence)
+        assert any("2 linux jobs are queued" in fact.text for fact in aged.evidence)
         assert unread.paths == {Path.KUBERNETES}
 
     def test_no_finding_while_runners_keep_starting(self) -> None:
@@ -245,7 +245,7 @@ class TestRunnersPending:
 
         finding = found(walk(make, after), "RunnersPending")
         assert finding.reaction is (Reaction.ALERT if awaited else Reaction.SWITCH_MEMBER)
-        assert ("Nodes are being added" in finding.sentence) is awaited
+        assert ("The cluster is adding nodes" in finding.sentence) is awaited
 
     def test_the_same_in_both_clusters_holds(self) -> None:
         seen = walk(self.sets(desired=6, pending=6), 600.0, both=True)
@@ -257,7 +257,7 @@ class TestRunnersPending:
     def test_runners_without_pods_are_not_blamed_on_pods(self) -> None:
         finding = found(walk(self.sets(desired=4), 600.0), "RunnersPending")
         assert finding.health is Health.FAILED
-        assert "ARC has created none" in finding.sentence
+        assert "ARC hasn't created any runners" in finding.sentence
         assert any("logs linux-" in hint for hint in finding.hints), "the listener asks for them"
         assert any("logs deployment/" in hint for hint in finding.hints), "the controller creates them"
 

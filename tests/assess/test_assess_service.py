@@ -119,7 +119,7 @@ def test_runners_that_run_and_were_never_registered_are_offline_whatever_the_gat
         Daemon(fleet(own)),
     )
     finding = found(seen, "RunnersOffline", "linux@east")
-    assert "none of them has been registered at GitHub, although 4 runners run" in finding.sentence
+    assert "reports 4 running runners, but none has been registered with GitHub" in finding.sentence
     assert {fact.path for fact in finding.evidence} == {Path.SERVICE, Path.KUBERNETES}
 
 
@@ -144,7 +144,7 @@ class TestJobsBoundInVain:
             Severity.TICKET,
             False,
         )
-        assert "4 jobs bound to scale set linux" in finding.sentence
+        assert "scale set linux has 4 jobs assigned" in finding.sentence
 
     def test_one_registered_runner_clears_the_finding(self) -> None:
         def github(at: float) -> dict[str, Any]:
@@ -245,7 +245,7 @@ class TestScaleSetGone:
 class TestScaleSetMoved:
     def test_another_group_is_named_at_once(self) -> None:
         finding = found(walk(lambda at: with_service(at, reading(group="parked")), 0.0), "ScaleSetMoved", "linux@east")
-        assert "has it in runner group parked" in finding.sentence
+        assert "lists it in runner group parked" in finding.sentence
         assert (finding.health, finding.reaction) == (Health.DEGRADED, Reaction.ALERT)
         assert finding.paths == {Path.SERVICE}
 

@@ -57,9 +57,9 @@ class TestRecognition:
         assert finding.reaction is Reaction.ALERT
         assert seen.member("linux@east").health is Health.DEGRADED
         assert seen.listener_starts["linux@east"] >= 40
-        assert "each time as a new pod" in finding.evidence[0].text
+        assert "new pod each time" in finding.evidence[0].text
 
-    @pytest.mark.parametrize(("read_at", "words"), [(None, "could not be read yet"), (START, "does not show it")])
+    @pytest.mark.parametrize(("read_at", "words"), [(None, "hasn't been read yet"), (START, "doesn't show the cause")])
     def test_unknown_exit_cause_is_not_assumed(self, read_at: float | None, words: str) -> None:
         own = listener(scale_set("east"))
         events = tuple(started(own, f"u{number}", START - number * LOOP) for number in range(40))
@@ -134,7 +134,7 @@ class TestRecognition:
         seen = Daemon().walk(
             snapshot(START, cluster_obs("east", START, listener_pods=(loop_pod("east", START, *exits),)))
         )
-        assert "GitHub drops its session" in found(seen, "ListenerCrashLoop").sentence
+        assert "GitHub keeps dropping its session" in found(seen, "ListenerCrashLoop").sentence
 
 
 class TestLonelyConflicts:
@@ -149,8 +149,8 @@ class TestLonelyConflicts:
         seen = polls(Daemon(), boards, 240.0)
         finding = found(seen, "StaleSession", "linux@east")
         assert (finding.reaction, finding.health) == (Reaction.HOLD, Health.DEGRADED)
-        assert "Either the session of a listener that ended (out-of-memory) has not expired yet" in finding.sentence
-        assert "or a cluster that is not watched has the same scale set" in finding.sentence
+        assert "A previous listener exited (out-of-memory) and may have left its session open" in finding.sentence
+        assert "an unmonitored cluster is running the same scale set" in finding.sentence
         assert seen.member("linux@west").health is Health.HEALTHY
 
     def test_new_exit_does_not_extend_the_hold_while_jobs_are_overdue(self) -> None:
@@ -190,7 +190,7 @@ class TestLonelyConflicts:
         finding = found(seen, "SessionStuck", "linux@east")
         reaction = Reaction.SWITCH_MEMBER if health is Health.FAILED else Reaction.HOLD
         assert (finding.health, finding.reaction) == (health, reaction)
-        assert ("GitHub may be at fault" in finding.evidence[-1].text) is (health is Health.DEGRADED)
+        assert ("this may be a GitHub problem" in finding.evidence[-1].text) is (health is Health.DEGRADED)
 
     def test_conflict_clears_once_the_listener_stays_up(self) -> None:
         daemon = Daemon()
@@ -280,7 +280,7 @@ class TestLonelyConflicts:
         own = listener(scale_set("east"))
         events = tuple(started(own, f"u{ago}", START - ago) for ago in starts)
         seen = Daemon().walk(snapshot(START, looping("east", START, listener_starts=events)))
-        assert f"a session for {lasted}." in found(seen, code, "linux@east").sentence
+        assert f"a session for {lasted} (409 Conflict)." in found(seen, code, "linux@east").sentence
 
 
 class TestEverywhere:

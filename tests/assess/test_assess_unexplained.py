@@ -91,7 +91,7 @@ def test_runners_without_jobs_trigger_failover_even_with_unknown_cause() -> None
     )
     assert (finding.severity, finding.impact) == (Severity.PAGE, True)
     assert finding.paths == {Path.GITHUB, Path.KUBERNETES}
-    assert "5 runners run for 5 assigned jobs" in finding.sentence
+    assert "5 runners have been idle for 8m despite 5 assigned jobs" in finding.sentence
 
 
 def test_the_job_that_waits_longest_is_named_with_the_command_that_explains_it() -> None:
@@ -148,7 +148,7 @@ def test_long_queue_time_is_reported_while_other_jobs_start() -> None:
         at += POLL
     finding = found(seen, "Unexplained")
     assert (finding.health, finding.reaction, finding.severity) == (Health.HEALTHY, Reaction.ALERT, Severity.TICKET)
-    assert "may never run them" in finding.sentence
+    assert "they may never run" in finding.sentence
 
 
 @pytest.mark.parametrize("jobs", [1, EAST.max_runners], ids=["one", "as many as there may be"])
@@ -236,7 +236,7 @@ def test_known_cause_takes_precedence() -> None:
 
 def test_a_member_whose_runners_never_get_a_job_is_not_ready() -> None:
     (check,) = [one for one in walk().readiness["linux@east"].checks if one.name == "runners"]
-    assert (check.passed, "none has got one" in check.text) == (False, True)
+    assert (check.passed, "been idle for" in check.text) == (False, True)
     (early,) = [one for one in walk(105.0).readiness["linux@east"].checks if one.name == "runners"]
     assert early.passed
 

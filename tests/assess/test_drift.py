@@ -53,25 +53,25 @@ DRIFTS: dict[str, tuple[dict[str, Any], str, str]] = {
     "no id": (
         {"scale_sets": (replace(SET, scale_set_id=None),)},
         "annotation",
-        "runner-scale-set-id is missing",
+        "no runner-scale-set-id annotation",
     ),
     "two listeners": (
         {"listeners": (OWN, SECOND), "listener_pods": (POD, pod(SECOND))},
         "listener",
-        "2 listeners instead of one",
+        "expected 1 listener, found 2",
     ),
     "no running pod": (
         {"listener_pods": (replace(POD, state=ContainerState.TERMINATED, running_since=None),)},
         "listener",
         "has no running pod",
     ),
-    "another id": ({"listeners": (replace(OWN, scale_set_id=4711),)}, "listener id", "it uses scale set id 4711"),
+    "another id": ({"listeners": (replace(OWN, scale_set_id=4711),)}, "listener id", "it uses scale set ID 4711"),
     "another runner set": (
         {"runner_sets": (replace(runner_set(SET), name="linux-new"),)},
         "runner set",
-        "which does not exist (there is linux-new)",
+        "which does not exist (found linux-new)",
     ),
-    "no runner set": ({"runner_sets": ()}, "runner set", "no EphemeralRunnerSet of linux"),
+    "no runner set": ({"runner_sets": ()}, "runner set", "linux has no EphemeralRunnerSet"),
     "failed runners": ({"runner_sets": (runner_set(SET, desired=3, failed=3),)}, "failed runners", "3 failed runners"),
     "another release": ({"controllers": (controller(version="0.14.1"),)}, "versions", "controller 0.14.1"),
 }
@@ -87,7 +87,10 @@ def test_one_drift_is_one_failed_check(name: str) -> None:
 
 def test_a_group_that_was_changed_in_the_spec_alone() -> None:
     moved = replace(SET, runner_group="other")
-    assert "spec.runnerGroup is other, registered in east-runners" in failed(checks(scale_sets=(moved,)))["annotation"]
+    assert (
+        "spec.runnerGroup is other, but the scale set is registered in east-runners"
+        in failed(checks(scale_sets=(moved,)))["annotation"]
+    )
 
 
 def test_a_missing_group_and_a_gate_that_can_not_be_opened() -> None:

@@ -138,7 +138,7 @@ def test_standby_smaller_than_the_peak_is_ready_with_a_note():
         return snapshot(at, runners("east", at, 12, 12), small)
 
     (check,) = [one for one in play(0, board).readiness[WEST].checks if one.name == "capacity"]
-    assert (check.passed, check.text) == (True, "up to 5 runners, but the pool has needed 12 at once: jobs would queue")
+    assert (check.passed, check.text) == (True, "up to 5 runners, below the pool's peak of 12, so jobs would queue")
 
 
 @pytest.mark.parametrize(("neighbour_starts", "ready"), [(True, True), (False, False)])

@@ -93,21 +93,21 @@ def trace(**changes):
 CASES = {
     "a fork": (
         {"job": None, "run": replace(RUN, status="completed", conclusion="action_required")},
-        ("approval", True, "a maintainer of the repository has to approve it", "approve it on the run's page"),
+        ("approval", True, "waiting for a maintainer to approve this run", "review the change and approve the run"),
     ),
     "a reviewer": (
         {"job": held("waiting"), "approvals": (Approval("prod", ("ann", "team ops")),)},
-        ("approval", True, "to prod has to be approved", "Ask ann or team ops"),
+        ("approval", True, "to prod is waiting for approval", "Ask ann or team ops"),
     ),
     "a timer": (
         {"job": held("waiting"), "approvals": (Approval("prod", until=NOW + 600),)},
-        ("approval", False, "waits for the environment's timer, for 10m more", ""),
+        ("approval", False, "held by a wait timer for another 10m", ""),
     ),
     "another service": (
         {"job": held("waiting"), "approvals": (Approval("prod"),)},
-        ("approval", True, "waits for a protection rule", "on the run's page"),
+        ("approval", True, "waiting for a protection rule", "Check the run page"),
     ),
-    "an unknown approval": ({"job": held("waiting")}, ("approval", True, "approval of its deployment", "Review")),
+    "an unknown approval": ({"job": held("waiting")}, ("approval", True, "a deployment approval", "Review")),
     "another run": (
         {
             "job": None,
@@ -115,36 +115,41 @@ CASES = {
             "concurrency": "x",
             "ahead": RunAhead(5, "CI", "https://y"),
         },
-        ("concurrency", False, "run 5 (CI) of its concurrency group x has to end first", "gh run cancel 5 -R acme/web"),
+        (
+            "concurrency",
+            False,
+            "waiting for run 5 (CI) in concurrency group x to finish",
+            "gh run cancel 5 -R acme/web",
+        ),
     ),
     "a job beside it": (
         {"job": held("pending"), "concurrency": "x", "ahead": RunAhead(7, "CI", "https://y", "lint")},
-        ("concurrency", False, "job lint of the same run has to end first", ""),
+        ("concurrency", False, "waiting for job lint in this run to finish", ""),
     ),
     "a workflow file with a mistake": (
         {"job": None, "run": replace(RUN, status="completed", conclusion="startup_failure")},
-        ("ended", False, "it has ended without any job (startup failure)", "on the run's page"),
+        ("ended", False, "ended without running any jobs (startup failure)", "Check the run page"),
     ),
-    "a new job": ({"job": held("requested")}, ("created", False, "has not queued it yet", "")),
-    "nothing": ({}, ("queued", False, "waits for a runner of linux in cluster east", "")),
-    "a runner that starts": ({"sets": [scale_set(wanted=1)]}, ("queued", False, "where a runner is starting", "")),
+    "a new job": ({"job": held("requested")}, ("created", False, "not queued yet", "")),
+    "nothing": ({}, ("queued", False, "waiting for a runner from linux in cluster east", "")),
+    "a runner that starts": ({"sets": [scale_set(wanted=1)]}, ("queued", False, "a runner that is starting", "")),
     "offers that have ended": (
         {"job": old(1000)},
         ("stranded", True, "stopped offering it", "gh run rerun 7 -R acme/web --failed"),
     ),
-    "a late approval": ({"job": old(1000, run_changed_at=NOW - 60)}, ("queued", False, "waits for a runner", "")),
+    "a late approval": ({"job": old(1000, run_changed_at=NOW - 60)}, ("queued", False, "waiting for a runner", "")),
     "a label": (
         {"job": held("queued", labels=("linux", "gpu"))},
-        ("not-served", True, "no scale set has the labels", "remove the label gpu"),
+        ("not-served", True, "no scale set matches the job's labels", "remove the label gpu"),
     ),
     "GitHub's own runners": (
         {"job": held("queued", labels=("ubuntu-latest",)), "sets": [], "clusters": {"unread": {"west": "403"}}},
-        ("queued", False, "one of GitHub's own runners (ubuntu-latest)", "githubstatus.com"),
+        ("queued", False, "a GitHub-hosted runner (ubuntu-latest)", "githubstatus.com"),
     ),
-    "no labels": ({"job": held("queued", labels=())}, ("queued", False, "waits for a runner of linux", "")),
+    "no labels": ({"job": held("queued", labels=())}, ("queued", False, "waiting for a runner from linux", "")),
     "another organisation": (
         {"sets": [scale_set(config_url="https://github.com/other")]},
-        ("not-served", True, "belongs to https://github.com/other", ""),
+        ("not-served", True, "is registered to https://github.com/other", ""),
     ),
     "a parked scale set": (
         {"sets": [scale_set(record=MemberRecord(parked=True), member="linux@east")]},
@@ -152,93 +157,96 @@ CASES = {
     ),
     "another repository": (
         {"sets": [scale_set(config_url=f"{URL}/api")]},
-        ("not-served", True, f"belongs to {URL}/api", ""),
+        ("not-served", True, f"is registered to {URL}/api", ""),
     ),
     "its own repository": (
         {"sets": [scale_set(config_url=f"{URL}/web")], "group": None},
-        ("queued", False, "waits", ""),
+        ("queued", False, "waiting for a runner", ""),
     ),
     "repository access": (
         {"group": replace(EAST, repositories=())},
-        ("not-served", True, "east-runners is not open to acme/web", "runner-groups/2/repositories/501"),
+        ("not-served", True, "east-runners does not allow acme/web", "runner-groups/2/repositories/501"),
     ),
     "a public repository": (
         {"run": replace(RUN, private=False)},
-        ("not-served", True, "is not open to public repositories", "settings/actions/runner-groups/2"),
+        ("not-served", True, "does not allow public repositories", "settings/actions/runner-groups/2"),
     ),
     "a group for private ones": (
         {
             "run": replace(RUN, private=False),
             "group": replace(EAST, visibility=Visibility.PRIVATE, allows_public_repositories=True),
         },
-        ("not-served", True, "is not open to public repositories", ""),
+        ("not-served", True, "does not allow public repositories", ""),
     ),
     "a workflow rule": (
         {"group": replace(EAST, restricted_to_workflows=True, selected_workflows=(f"acme/web/{CI}@refs/heads/v2",))},
-        ("not-served", True, f"is not open to {CI}", ""),
+        ("not-served", True, f"does not allow {CI}", ""),
     ),
     "a workflow rule that fits": (
         {"group": replace(EAST, restricted_to_workflows=True, selected_workflows=(f"Acme/web/{CI}@refs/heads/main",))},
-        ("queued", False, "waits for a runner", ""),
+        ("queued", False, "waiting for a runner", ""),
     ),
     "an enterprise's group": (
         {"sets": [scale_set(config_url=ENTERPRISE)]},
-        ("not-served", True, "east-runners is not open to this organisation", "owner of the enterprise"),
+        ("not-served", True, "east-runners does not allow this organization", "an enterprise owner"),
     ),
-    "unknown groups": ({"group": None}, ("queued", False, "waits for a runner", "")),
+    "unknown groups": ({"group": None}, ("queued", False, "waiting for a runner", "")),
     "busy runners": (
         {"sets": [scale_set(max_runners=2, running=2)]},
-        ("queued", False, "as many runners as it may have", "raise maxRunners"),
+        ("queued", False, "is at its runner limit", "raise maxRunners"),
     ),
     "busy runners, of which one is replaced": (
         {
             "job": old(1000),
             "sets": [scale_set(max_runners=2, running=1, wanted=2, troubles=trouble("ContainerCreating"))],
         },
-        ("queued", False, "as many runners as it may have", "raise maxRunners"),
+        ("queued", False, "is at its runner limit", "raise maxRunners"),
     ),
     "a node": (
         {"sets": [scale_set(troubles=trouble("Unschedulable"))]},
-        ("blocked", True, "no node has room", "kubectl --context east -n arc describe pod linux-x1"),
+        ("blocked", True, "pods can't be scheduled", "kubectl --context east -n arc describe pod linux-x1"),
     ),
     "a new node": (
         {"sets": [scale_set(troubles=trouble("ScalingUp"))]},
-        ("blocked", False, "a new node is being added", ""),
+        ("blocked", False, "while the cluster is scaling up", ""),
     ),
     "an unknown reason": (
         {"sets": [scale_set(troubles=trouble("CreateContainerConfigError"))]},
-        ("blocked", True, "stay in CreateContainerConfigError", "describe pod"),
+        ("blocked", True, "stuck in CreateContainerConfigError", "describe pod"),
     ),
-    "a listener": ({"sets": [scale_set(listens=False)]}, ("blocked", True, "its listener", "get pods -A")),
+    "a listener": (
+        {"sets": [scale_set(listens=False)]},
+        ("blocked", True, "the listener that receives jobs from GitHub is not running", "get pods -A"),
+    ),
     "a fault": (
         {"sets": [scale_set(fault=Fault("ControllerDown", "The controller is down.", ("kubectl x",)))]},
-        ("blocked", True, "but can't: The controller is down", "kubectl x"),
+        ("blocked", True, "can't run jobs. Cause: The controller is down", "kubectl x"),
     ),
     "a healthy cluster, at first": (
         {"sets": [scale_set(listens=False), scale_set("west")]},
-        ("queued", False, "waits for a runner of linux in cluster west", ""),
+        ("queued", False, "waiting for a runner from linux in cluster west", ""),
     ),
     "a new node beside a healthy one": (
         {"job": old(400), "sets": [scale_set(wanted=1, troubles=trouble("ScalingUp")), scale_set("west")]},
-        ("blocked", False, "linux in cluster east: a new node", ""),
+        ("blocked", False, "linux in cluster east while the cluster is scaling up", ""),
     ),
     "an unhealthy cluster beside a healthy one": (
         {"job": old(400, running=2), "sets": [scale_set(listens=False), scale_set("west")]},
-        ("stranded", True, "most likely assigned it to linux in cluster east", "gh run cancel 7 -R acme/web; "),
+        ("stranded", True, "most likely assigned this job to linux in cluster east", "gh run cancel 7 -R acme/web; "),
     ),
     # Reassurance needs evidence, and ends.
-    "no runner requested for minutes": ({"job": old(200)}, ("queued", True, "it has not asked for one", "get pods")),
+    "no runner requested for minutes": ({"job": old(200)}, ("queued", True, "hasn't requested one", "get pods")),
     "a container that is created for too long": (
         {"job": old(20), "sets": [scale_set(wanted=1, troubles=trouble("ContainerCreating", 600))]},
-        ("blocked", True, "but can't: runners stay in ContainerCreating", "describe pod"),
+        ("blocked", True, "can't run jobs. Cause: runners are stuck in ContainerCreating", "describe pod"),
     ),
     "a node that does not come": (
         {"sets": [scale_set(wanted=1, troubles=trouble("ScalingUp", 1000))]},
-        ("blocked", True, "but can't: a new node is being added", "describe pod"),
+        ("blocked", True, "can't run jobs. Cause: the cluster is scaling up", "describe pod"),
     ),
     "wanted runners are not busy runners": (
         {"sets": [scale_set(max_runners=2, wanted=2, troubles=trouble("ContainerCreating", 20))]},
-        ("queued", False, "where a runner is starting", ""),
+        ("queued", False, "a runner that is starting", ""),
     ),
     "idle runners at the limit": (
         {"job": old(400), "sets": [scale_set(**FULL | {"busy": 0}, min_runners=2, runner_set="linux-abcde")]},
@@ -246,15 +254,15 @@ CASES = {
     ),
     "a runner between two jobs": (
         {"job": old(400), "sets": [scale_set(**FULL | {"busy": 0})], "similar": (similar(30),)},
-        ("queued", False, "as many runners as it may have", "raise maxRunners"),
+        ("queued", False, "is at its runner limit", "raise maxRunners"),
     ),
     "a full pool for hours": (
         {"job": old(7200), "sets": [scale_set(**FULL)]},
-        ("queued", True, "all are busy", "raise"),
+        ("queued", True, "all runners are busy", "raise"),
     ),
     "one stuck pod while jobs start": (
         {"sets": [scale_set(**NO_ROOM, started_at=NOW - 10)]},
-        ("blocked", False, "is short of runners", ""),
+        ("blocked", False, "can't start enough runners", ""),
     ),
     "a volume claim": (
         {
@@ -266,17 +274,17 @@ CASES = {
     ),
     "no cluster that can be read": (
         {"sets": [], "clusters": {"clusters": ()}},
-        ("queued", True, "the cause is unknown because no cluster was read", "--url"),
+        ("queued", True, "The cause is unknown because no cluster was checked", "--url"),
     ),
     "no cluster, but similar jobs start": (
         {"sets": [], "clusters": {"clusters": ()}, "similar": (similar(300),)},
-        ("queued", False, "no cluster was read", "--url"),
+        ("queued", False, "no cluster was checked", "--url"),
     ),
     "GitHub's own runners for long": (
         {"job": old(900, labels=("ubuntu-latest",))},
-        ("queued", True, "GitHub's own runners", "githubstatus.com"),
+        ("queued", True, "a GitHub-hosted runner", "githubstatus.com"),
     ),
-    "a new job that stays new": ({"job": old(900, status="requested")}, ("created", True, "not queued it", "GitHub")),
+    "a new job that stays new": ({"job": old(900, status="requested")}, ("created", True, "not queued yet", "GitHub")),
     "a run that has ended": (
         {"run": replace(RUN, status="completed", conclusion="cancelled")},
         ("stranded", True, "its run has ended", "gh run rerun 7"),
@@ -297,7 +305,7 @@ CASES = {
     ),
     "a closed cluster that ran the job before it": (
         {"job": old(1500), "group": CLOSED, "sets": [scale_set(), west()], "similar": (similar(1600),)},
-        ("stranded", True, "most likely assigned it to linux in cluster east", "gh run cancel 7"),
+        ("stranded", True, "most likely assigned this job to linux in cluster east", "gh run cancel 7"),
     ),
     "a closed cluster on which the daemon found it": (
         {
@@ -308,7 +316,7 @@ CASES = {
                 west(**FULL),
             ],
         },
-        ("stranded", True, "GitHub has assigned it to linux in cluster east", "gh run cancel 7"),
+        ("stranded", True, "GitHub assigned this job to linux in cluster east", "gh run cancel 7"),
     ),
     "a closed cluster or a full standby": (
         {"job": old(540), "group": CLOSED, "sets": [scale_set(**NO_ROOM), west(**FULL)]},
@@ -320,59 +328,59 @@ CASES = {
             "group": CLOSED,
             "sets": [scale_set(**NO_ROOM, record=MemberRecord(closed_at=NOW - 3000)), west(**FULL)],
         },
-        ("queued", False, "linux in cluster west has as many runners", "raise maxRunners"),
+        ("queued", False, "linux in cluster west is at its runner limit", "raise maxRunners"),
     ),
     "an open cluster that has it and has failed": (
         {"sets": [scale_set(**NO_ROOM), west()]},
-        ("blocked", True, "linux in cluster east should run it, but can't", "describe pod"),
+        ("blocked", True, "linux in cluster east can't run jobs", "describe pod"),
     ),
     # Routing.
     "a called workflow that the group admits": (
         {"job": held("queued", name="tests / build"), "run": CALLER, "group": restricted(f"acme/shared/{CI}@v2")},
-        ("queued", False, "waits for a runner", ""),
+        ("queued", False, "waiting for a runner", ""),
     ),
     "a called workflow at another ref": (
         {"job": held("queued", name="tests / build"), "run": CALLER, "group": restricted(f"acme/shared/{CI}@v1")},
-        ("not-served", True, f"is not open to acme/shared/{CI}", "changes the runner group"),
+        ("not-served", True, f"does not allow acme/shared/{CI}", "can change the runner group settings"),
     ),
     "the caller's own job": (
         {"run": CALLER, "group": restricted(f"acme/shared/{CI}@v2")},
-        ("not-served", True, f"is not open to {CI}", "changes the runner group"),
+        ("not-served", True, f"does not allow {CI}", "can change the runner group settings"),
     ),
     "a workflow whose ref is unknown": (
         {"run": replace(RUN, workflow=replace(FILE, refs=frozenset())), "group": restricted(f"acme/web/{CI}@v1")},
-        ("queued", False, "waits for a runner", ""),
+        ("queued", False, "waiting for a runner", ""),
     ),
     "groups of the same name": (
         {"sets": [scale_set(config_url=ENTERPRISE)], "groups": (CLOSED, replace(EAST, inherited=True))},
-        ("queued", False, "waits for a runner", ""),
+        ("queued", False, "waiting for a runner", ""),
     ),
     "an inherited group of the same name": (
         {"groups": (replace(CLOSED, inherited=True), EAST)},
-        ("queued", False, "waits for a runner", ""),
+        ("queued", False, "waiting for a runner", ""),
     ),
-    "a renamed group": ({"group": replace(EAST, name="other")}, ("queued", False, "waits for a runner", "")),
-    "its group in runs-on": ({"pinned": "org/East-Runners"}, ("queued", False, "waits for a runner", "")),
+    "a renamed group": ({"group": replace(EAST, name="other")}, ("queued", False, "waiting for a runner", "")),
+    "its group in runs-on": ({"pinned": "org/East-Runners"}, ("queued", False, "waiting for a runner", "")),
     "the enterprise's group in runs-on": (
         {"pinned": "ent/east-runners"},
         ("not-served", True, "not in runner group ent/east-runners", "Remove 'group'"),
     ),
     "a closed group in runs-on": (
         {"pinned": "east-runners", "group": CLOSED, "sets": [scale_set(), west()]},
-        ("not-served", True, "east-runners is not open to acme/web", "Remove 'group'"),
+        ("not-served", True, "east-runners does not allow acme/web", "Remove 'group'"),
     ),
     "a scale set that was deleted": (
         {"sets": [], "similar": (similar(900),)},
-        ("not-served", True, "its scale set has been deleted", "platform team"),
+        ("not-served", True, "That scale set was deleted", "platform team"),
     ),
     "a closed standby, while the active cluster was not read": (
         {"group": CLOSED, "similar": (similar(900, "west-runners"),)},
-        ("not-served", True, "is in a cluster that was not read", "platform team"),
+        ("not-served", True, "is in a cluster that wasn't checked", "platform team"),
     ),
     # Jobs with a runner.
     "an offline runner in a cluster that is down": (
         {"job": replace(RAN, status="in_progress"), "sets": [scale_set(silent=True)], "runner_online": False},
-        ("lost", True, "its runner in cluster east is gone", "gh run rerun --job 9"),
+        ("lost", True, "lost its runner in cluster east", "gh run rerun --job 9"),
     ),
     "a runner in a cluster that is down": (
         {"job": replace(RAN, status="in_progress"), "sets": [], "clusters": {"silent": ("east",)}},
@@ -388,27 +396,27 @@ CASES = {
     ),
     "a lost runner": (
         {"job": replace(RAN, status="in_progress"), "clusters": trace(end="Evicted")},
-        ("lost", True, "its runner in cluster east is gone (Evicted)", "gh run rerun --job 9 -R acme/web"),
+        ("lost", True, "lost its runner in cluster east (Evicted)", "gh run rerun --job 9 -R acme/web"),
     ),
     "a runner elsewhere": (
         {"job": replace(RAN, status="in_progress", runner="GitHub Actions 3")},
-        ("running", False, "it runs on GitHub Actions 3", ""),
+        ("running", False, "running on GitHub Actions 3", ""),
     ),
     "nothing more": (
         {"job": ended("success"), "clusters": trace(exists=False)},
-        ("ended", False, "it succeeded 20s ago", ""),
+        ("ended", False, "succeeded 20s ago", ""),
     ),
     "its failure": (
         {"job": ended("failure")},
-        ("ended", False, "it failed", "gh run view --job 9 -R acme/web --log-failed"),
+        ("ended", False, "failed 20s ago", "gh run view --job 9 -R acme/web --log-failed"),
     ),
     "its runner's end": (
         {"job": ended("failure"), "clusters": trace(end="OOMKilled, exit code 137")},
-        ("ended", False, "as its runner ended: OOMKilled, exit code 137", "gh run rerun --job 9"),
+        ("ended", False, "because its runner was terminated: OOMKilled, exit code 137", "gh run rerun --job 9"),
     ),
     "a runner that never came": (
         {"job": ended("cancelled", runner="", created_at=NOW - 86_420)},
-        ("ended", False, "GitHub cancels jobs that find no runner in 24h", "gh run rerun --job 9"),
+        ("ended", False, "GitHub cancels jobs that are queued for 24h", "gh run rerun --job 9"),
     ),
 }
 
@@ -416,9 +424,9 @@ CASES = {
 @pytest.mark.parametrize(("given", "answer"), CASES.values(), ids=CASES)
 def test_reason_for_a_queued_job(given, answer):
     found = place(**given)
-    stage, stuck, said, step = answer
+    stage, stuck, words, step = answer
     assert (found.stage, found.stuck) == (stage, stuck), found
-    assert said in found.sentence
+    assert words in found.sentence
     assert step in " ".join(found.step)
     assert found.step or not found.stuck
     assert (found.expected_by is not None) is (not stuck and found.state not in {"running", "finished"})
@@ -435,7 +443,7 @@ def test_a_refusal_beside_a_scale_set_that_fits_is_listed_after_it():
 
 def test_usual_queue_time_and_unknowns_are_reported():
     found = place(similar=(similar(100), similar(200)), unknown=("this",), clusters={"unread": {"west": "403"}})
-    assert found.facts == ("it has waited for 60s; 2 similar jobs waited for 20s (median)",)
+    assert found.facts == ("queued for 60s (median of 2 similar jobs: 20s)",)
     assert found.unknown == ("this", "cluster west: 403")
 
 

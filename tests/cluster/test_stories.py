@@ -86,7 +86,7 @@ def test_chart_pod_runs_and_responds_to_exec(here: Installed) -> None:
     assert ", 0 failed," in checked.stdout, checked.stdout + checked.stderr
     paused = here.arc_monitor("pause", "linux", "--reason", "a story", "--yes")
     assert paused.returncode == 0, paused.stderr
-    assert "linux is paused: a story" in paused.stdout
+    assert "Automation paused for linux. Reason: a story" in paused.stdout
 
 
 def test_an_image_that_cannot_be_pulled(with_jobs: Installed) -> None:
@@ -101,7 +101,7 @@ def test_a_quota_that_is_used_up(with_jobs: Installed) -> None:
 
 
 def test_runners_that_need_more_memory_than_they_may_have(with_jobs: Installed) -> None:
-    wait_for(with_jobs, "RunnersPending", "memory@here", "its pod has failed")
+    wait_for(with_jobs, "RunnersPending", "memory@here", "pod failed")
 
 
 def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed) -> None:
@@ -137,8 +137,8 @@ def test_a_listener_that_is_killed(here: Installed) -> None:
 def test_a_node_that_is_lost(here: Installed) -> None:
     here.node.freeze_kubelet()
     try:
-        wait_for(here, "ControllerDown", "here", "node node-1 does not answer")
-        wait_for(here, "ListenerPodMissing", "linux@here", "on node node-1, which does not answer")
+        wait_for(here, "ControllerDown", "here", "node-1 is unreachable")
+        wait_for(here, "ListenerPodMissing", "linux@here", "on unreachable node node-1")
     finally:
         here.node.thaw_kubelet()
     wait_for_job(here, time.time())

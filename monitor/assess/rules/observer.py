@@ -52,7 +52,8 @@ def _connectivity_evidence(view: View) -> tuple[Evidence, ...]:
         for one in connections
     )
     if len(polled) > 1 and len(failing) == len(polled):
-        whole = Evidence(view.now, Path.OBSERVER, f"requests to all {len(polled)} clusters are failing")
+        every = "both" if len(polled) == 2 else f"all {len(polled)}"
+        whole = Evidence(view.now, Path.OBSERVER, f"requests to {every} clusters are failing")
         return (whole, *clusters)
     if cut_off and any(one.signal.answer is Answer.UNREACHABLE for one in failing):
         whole = Evidence(view.now, Path.OBSERVER, "GitHub and at least one cluster are unreachable")

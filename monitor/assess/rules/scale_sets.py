@@ -290,7 +290,7 @@ def _idle_runners(member: MemberView, own: ScaleSet, lasted: float) -> int:
 def _outlook(member: MemberView, period: Period, idle: int) -> str:
     """Return how long new jobs may have to wait for the rollout."""
     if idle:
-        return f"It is blocked by {count(idle, 'idle runner')}, which must be removed manually."
+        return f"The rollout can't finish without removing {count(idle, 'idle runner')}."
     more = period.since + JOB_LIMIT - member.at
     if more <= 0:
         return "It will finish when the last running job does."
