@@ -19,7 +19,7 @@ from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.verdict import Severity
 from monitor.report.document.build import document
 from monitor.report.explain import answer, page, text
-from monitor.report.notify.collect import ended_well
+from monitor.report.notify.collect import successful_switches
 from monitor.report.status_table import overview, status_table
 from monitor.sim.build import Layout
 from monitor.sim.dispatch import HOSTED_GROUP
@@ -129,7 +129,7 @@ async def test_variable_set_externally_to_a_down_region_is_corrected(tmp_path: P
     (switch,) = status.switches
     assert (switch.kind, switch.target, switch.outcome) == (SwitchKind.FAILOVER, (HOSTED,), Outcome.DONE)
     assert COST in switch.reason
-    (news,) = ended_well(status, {})
+    (news,) = successful_switches(status, {})
     assert news.annotations["summary"] == f"linux moved from {HOME} to {COST}; new jobs go there"
     rig.world.github.home.variables.set("LINUX_RUNNER", f"linux-{HOME}")
     await rig.run(60.0, lambda _: there(rig) == {HOSTED})
