@@ -21,7 +21,7 @@ from monitor.assess.view import ClusterView, GitHubView, MemberView, View, heard
 from monitor.model.fleet import Member, Pool
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.kubernetes import LOGIN_REFUSED, NO_ROOM, Controller
-from monitor.model.signal import Answer, UnknownCause
+from monitor.model.signal import Answer, Signal, UnknownCause
 from monitor.model.text import count, listed, span
 from monitor.model.verdict import Check, Readiness
 
@@ -217,9 +217,17 @@ def _fence(member: MemberView) -> Check:
 
 
 def _api(cluster: ClusterView) -> Check:
-    signal = cluster.signal
+    return _responding("api", "Kubernetes API", cluster.signal)
+
+
+def _responding(name: str, api: str, signal: Signal) -> Check:
+    """Return whether an API responds; a failed check names the API, because its text is shown on its own."""
     passed = {Answer.OK: True, Answer.UNKNOWN: None}.get(signal.answer, False)
-    return checked("api", passed, signal.detail or f"Kubernetes API: {signal.answer}", signal.at)
+    text = signal.detail or f"{api}: {signal.answer}"
+    if passed is False:
+        state = "unreachable" if signal.answer is Answer.UNREACHABLE else "returning errors"
+        text = f"the {api} is {state}" + (f" ({signal.detail})" if signal.detail else "")
+    return checked(name, passed, text, signal.at)
 
 
 def _registered(member: MemberView) -> Check:
@@ -320,8 +328,7 @@ def _github(github: GitHubView) -> Check:
     signal = github.signal
     if signal.cause is UnknownCause.STALE:
         return checked("github", None, signal.detail, signal.at)
-    passed = {Answer.OK: True, Answer.UNKNOWN: None}.get(signal.answer, False)
-    return checked("github", passed, signal.detail or f"GitHub API: {signal.answer}", signal.at)
+    return _responding("github", "GitHub API", signal)
 
 
 def _gate(member: MemberView) -> Check:

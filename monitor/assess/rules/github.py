@@ -202,8 +202,8 @@ def _github_access_denied(view: View) -> Iterator[Finding]:
             continue
         text = signal.detail or "401 or 403"
         sentence = (
-            f"GitHub rejected arc-monitor's credentials for connection {name} ({text}). Failover is unavailable until "
-            "this is fixed."
+            f"GitHub rejected arc-monitor's credentials for connection {name}. Failover is unavailable until this is "
+            f"fixed. Error: {text.rstrip('.')}."
         )
         evidence = (Evidence(signal.at, Path.GITHUB, text),)
         hints = (
