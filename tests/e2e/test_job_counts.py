@@ -34,7 +34,7 @@ async def test_job_counts_survive_a_restart(tmp_path: Path) -> None:
     rig = reading(tmp_path, metrics=True)
     status = await rig.run(1800.0)
     before = jobs(status)
-    assert before.sentence.startswith("Jobs start within "), before
+    assert before.sentence.startswith("Queue time: "), before
     assert before.succeeded in range(25, 35)
     await rig.store.publish(packed(status), status.at)
     rig.world.arcs[HOME].listeners()[0].refresh()  # a new pod, which counts from 0
@@ -50,11 +50,11 @@ async def test_job_summary_falls_back_to_github_lists(tmp_path: Path) -> None:
     rig = reading(tmp_path, metrics=False)
     found = jobs(await rig.run(600.0))
     assert (found.starts, found.succeeded, found.failed) == ("jobs", None, None)
-    assert found.sentence.endswith(", none waits.")
+    assert found.sentence.endswith(" No jobs queued.")
     rig.world.faults.start("runners_pending", cluster=HOME)
     rig.world.faults.start("runners_pending", cluster=AWAY)
     found = jobs(await rig.run(1200.0))
-    assert found.sentence.endswith("none has started for 20m."), found
+    assert found.sentence.endswith("No job has started in 20m."), found
 
 
 async def test_replay_from_a_later_segment_has_the_same_counts(tmp_path: Path) -> None:

@@ -90,11 +90,11 @@ async def test_job_pinned_to_a_closed_group_is_advised_to_unpin(site, monkeypatc
     site.wait(4 * MINUTE)
     place = await site.explain(job)
     assert place.stuck
-    assert any("names a runner group" in line for line in place.unknown), "the workflow file can't be read"
+    assert any("specifies a runner group" in line for line in place.unknown), "the workflow file can't be read"
     site.github.workflows["acme/web"] = {"ci.yml": "jobs: {build: {runs-on: {group: north, labels: [linux]}}}"}
     place = await site.explain(job)
     assert place.state == "unroutable", site.text
-    assert place.step == ("Remove 'group' from its 'runs-on', so that any cluster can run it.",)
+    assert place.step == ("Remove 'group' from 'runs-on' so that any cluster can run the job.",)
 
 
 async def test_deleted_scale_set_is_not_blamed_on_the_workflow(site):
@@ -107,12 +107,12 @@ async def test_deleted_scale_set_is_not_blamed_on_the_workflow(site):
     job = site.job("linux")
     site.wait(15 * MINUTE)
     place = await site.explain(job)
-    assert "its scale set has been deleted" in place.sentence
-    assert "runs-on" not in site.text
+    assert "That scale set was deleted" in place.sentence
+    assert "runs-on" not in site.text.replace("queued, runs-on: linux", "", 1), "only the job's header mentions it"
 
 
 @pytest.mark.parametrize(
-    ("fault", "cause"), [("runner_pods_deleted", "its pod was deleted"), ("node_lost", "its node does not respond")]
+    ("fault", "cause"), [("runner_pods_deleted", "its pod was deleted"), ("node_lost", "its node is not responding")]
 )
 async def test_job_whose_pod_is_gone_is_lost(site, fault, cause):
     site.single()
@@ -130,7 +130,7 @@ async def test_check_reports_a_controller_whose_scale_sets_are_gone(site):
     site.single().uninstall("linux")
     site.wait(5 * MINUTE)
     assert [(problem.title, problem.minor) for problem in await site.check()] == [
-        ("Cluster north has no scale set", False)
+        ("Cluster north has no scale sets", False)
     ]
 
 
@@ -142,7 +142,7 @@ async def test_check_names_an_enterprise_group_that_admits_no_organisation(site)
     site.jobs("linux")
     site.wait(10 * MINUTE)
     await site.check()
-    assert "Runner group second admits no organisation No job can reach linux in south." in site.text
+    assert "Runner group second has no organisations Jobs can't reach linux in south." in site.text
 
 
 async def test_check_reads_github_with_a_token_from_the_environment(site, monkeypatch):
@@ -158,8 +158,8 @@ async def test_check_reads_github_with_a_token_from_the_environment(site, monkey
 @pytest.mark.parametrize(
     ("reason", "message", "cause"),
     [
-        ("FailedCreatePodSandBox", "no free IP address for this pod", "network or sandbox can't be set up"),
-        ("FailedMount", 'secret "cache" not found', "a volume can't be mounted"),
+        ("FailedCreatePodSandBox", "no free IP address for this pod", "pod sandbox creation failed"),
+        ("FailedMount", 'secret "cache" not found', "volume mount failed"),
     ],
 )
 async def test_warning_event_of_a_pod_that_is_never_created_is_the_cause_everywhere(site, reason, message, cause):
@@ -227,21 +227,21 @@ async def test_scale_set_in_a_namespace_that_no_controller_watches(site):
     cause = "no controller watches namespace team-gpu"
     assert cause in (await site.check())[0].title, site.text
     assert "stale" not in site.text
-    assert cause in (await site.explain(job)).sentence
+    assert cause.capitalize() in (await site.explain(job)).sentence
     finding = (await site.daemon(4 * MINUTE))["ListenerPodMissing", "gpu@north"]
-    assert cause in finding.sentence
+    assert cause.capitalize() in finding.sentence
     assert "GitHub" not in " ".join(finding.hints)
 
 
 @pytest.mark.parametrize(
-    ("namespace", "said", "secret"),
+    ("namespace", "expected", "secret"),
     [
-        ({"deletionTimestamp": "2027-01-15T08:00:00Z"}, "Its whole namespace is being deleted.", False),
-        ({}, "Probably its GitHub secret was deleted first, which", True),
-        (None, "The cause was not read.", True),
+        ({"deletionTimestamp": "2027-01-15T08:00:00Z"}, "Its entire namespace is being deleted.", False),
+        ({}, "Its finalizer needs the GitHub secret, which was probably deleted first.", True),
+        (None, "The cause is unknown.", True),
     ],
 )
-async def test_stuck_deletion_names_the_namespace_if_it_may_be_read(tmp_path, monkeypatch, namespace, said, secret):
+async def test_stuck_deletion_names_the_namespace_if_it_may_be_read(tmp_path, monkeypatch, namespace, expected, secret):
     plain = InProcessKube.get
 
     async def get(self, path, *arguments, **options):
@@ -259,8 +259,8 @@ async def test_stuck_deletion_names_the_namespace_if_it_may_be_read(tmp_path, mo
     rig.world.faults.start(event.what, **event.arguments)
     status = await rig.run(300, until=rig.found("DeletionStuck"))
     finding = rig.found("DeletionStuck")(status)
-    assert said in finding.sentence
-    assert any("create it again" in hint for hint in finding.hints) is secret
+    assert expected in finding.sentence
+    assert any("recreate it with the same name" in hint for hint in finding.hints) is secret
     assert "ClusterAccessDenied" not in rig.codes()
 
 

@@ -49,7 +49,7 @@ async def test_version_is_rechecked_when_it_expires_without_notice(tmp_path: Pat
     status = await rig.run(600.0)
     finding = rig.found("ScaleSetOutdated")(status)
     assert finding is not None
-    assert f"no longer accepts version {VERSION}" in finding.sentence
+    assert f"no longer accepts its runner version, {VERSION}" in finding.sentence
     assert (rig.serving(), rig.world.github.landed) == ({HOME}, [])
 
 

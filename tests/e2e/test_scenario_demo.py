@@ -28,7 +28,7 @@ pytestmark = pytest.mark.full
 SHORT = """\
 id: X1
 title: The daemon's credentials for a cluster have expired
-why: 401 says nothing about the cluster.
+why: A 401 is not evidence of an outage.
 settle: 1m
 timeline:
   - {at: 0s, fault: api_unauthorised, cluster: eu-west}
@@ -56,8 +56,8 @@ def demo(*arguments: str) -> tuple[int, str]:
 
 
 def test_list_shows_every_scenario() -> None:
-    status, said = demo("--list")
-    listed = {line.split(" ", maxsplit=1)[0] for line in said.splitlines()}
+    status, output = demo("--list")
+    listed = {line.split(" ", maxsplit=1)[0] for line in output.splitlines()}
     assert status == 0
     assert set(library()) <= listed
 
@@ -66,25 +66,25 @@ def test_list_shows_every_scenario() -> None:
 def test_a_file_is_played_and_judged(tmp_path: Path, code: str, lasts: str, status: int) -> None:
     path = tmp_path / "short.yaml"
     path.write_text(SHORT.replace("CODE", code).replace("LASTS", lasts))
-    ended, said = demo("--scenario", str(path), "--speed", "30")
-    assert ended == status, said
-    assert ("Everything that was expected was seen" in said) == (status == 0)
-    assert ("not seen: RegionDark of eu-west" in said) == (status == 1)
+    ended, output = demo("--scenario", str(path), "--speed", "30")
+    assert ended == status, output
+    assert ("All expectations were met" in output) == (status == 0)
+    assert ("expected but not seen: RegionDark on eu-west" in output) == (status == 1)
 
 
 def test_scenario_can_expect_a_rejected_configuration() -> None:
-    status, said = demo("--scenario", "c12")
-    assert status == 0, said
-    assert named("C12").expect.refused in said
+    status, output = demo("--scenario", "c12")
+    assert status == 0, output
+    assert named("C12").expect.refused in output
 
 
 def test_invalid_scenario_prints_a_one_line_error(tmp_path: Path) -> None:
     path = tmp_path / "bad.yaml"
     path.write_text(SHORT.replace("LASTS", "1m").replace("title:", "titel:"))
-    status, said = demo("--scenario", str(path))
+    status, output = demo("--scenario", str(path))
     assert status == 1
-    assert "titel" in said
-    assert len(said.splitlines()) == 1
+    assert "titel" in output
+    assert len(output.splitlines()) == 1
 
 
 def test_closed_pipe_is_not_an_error() -> None:
@@ -111,11 +111,11 @@ async def test_a_scenario_without_enough_time_is_reported_as_such(
 
     monkeypatch.setattr(scenario_player, "set_stage", busy)
     monkeypatch.setattr(scenario_player, "TIMEOUT", 0.0)
-    path, paper = tmp_path / "short.yaml", StringIO()
+    path, printed = tmp_path / "short.yaml", StringIO()
     path.write_text(SHORT.replace("settle: 1m", "settle: 0s").replace("CODE", "RegionDark").replace("LASTS", "1m"))
-    assert not await scenario_player.play(read(path), Console(file=paper, width=300), speed=30, port=0)
-    assert "not seen within 0s" in paper.getvalue()
-    assert ("Try a lower --speed" in paper.getvalue()) is late
+    assert not await scenario_player.play(read(path), Console(file=printed, width=300), speed=30, port=0)
+    assert "timed out after 0s" in printed.getvalue()
+    assert ("Try a lower --speed" in printed.getvalue()) is late
 
 
 def standing(tmp_path: Path, status: Status | None = None) -> Stage:
