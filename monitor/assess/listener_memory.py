@@ -25,7 +25,7 @@ from monitor.model.kubernetes import (
     ListenerStart,
 )
 from monitor.model.signal import not_before
-from monitor.model.text import count, span
+from monitor.model.text import span
 from monitor.model.verdict import Evidence
 
 
@@ -205,10 +205,12 @@ def restarts(member: MemberView, listener: ListenerView) -> Evidence:
     """Return evidence of how often a listener started, and whether in place or as new pods."""
     pod = listener.pod
     window = span(member.thresholds.churn_window)
-    in_place = pod is not None and pod.restart_count > 0
-    way = f"same pod, restart count {pod.restart_count}" if pod is not None and in_place else "new pod each time"
-    times = count(listener.starts, "time")
-    return member.cluster_fact(f"listener {listener.listener.name} started {times} in {window} ({way})")
+    if pod is not None and pod.restart_count > 0:
+        way = f" (same pod, restart count {pod.restart_count})"
+    else:
+        way = " (new pod each time)" if listener.starts > 1 else ""
+    times = "once" if listener.starts == 1 else f"{listener.starts} times"
+    return member.cluster_fact(f"listener {listener.listener.name} started {times} in {window}{way}")
 
 
 def exit_evidence(member: MemberView, exit_info: ListenerExit) -> Evidence:

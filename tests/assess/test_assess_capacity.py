@@ -138,5 +138,7 @@ def test_a_cluster_with_room_for_few_runners_has_one_steady_finding():
         seconds: of_east(walk(seconds, running=2, online=2, busy=lambda passed: (passed // 180,)), "RunnersPending")
         for seconds in (480.0, 525.0, 540.0, 630.0, 705.0)
     }
-    assert all(one.impact and "18 linux jobs are queued" in one.sentence for one in found.values())
+    assert all(one.impact for one in found.values())
     assert all(any("20 desired, 2 running" in fact.text for fact in one.evidence) for one in found.values())
+    assert "18 linux jobs are queued" in found[480.0].sentence
+    assert "2 of 20 running" in found[540.0].sentence

@@ -74,7 +74,7 @@ class TestScaleSetRollout:
     def test_without_waiting_jobs_a_rollout_starts_no_switch_and_shows_its_end(self) -> None:
         finding = found(walk(lambda _: self.rollout(), 3000.0), "ScaleSetRollout", "linux@east")
         assert (finding.health, finding.reaction, finding.severity) == (Health.DEGRADED, Reaction.ALERT, Severity.INFO)
-        assert "linux@east has had no listener for 50m because of a rollout" in finding.sentence
+        assert "linux@east has no listener because of a rollout that started 50m ago" in finding.sentence
         assert "waiting for 3 runners from the previous spec to finish" in finding.sentence
         assert "up to 5h 10m" in finding.sentence
 

@@ -259,8 +259,8 @@ def _scale_set_rollout(view: View) -> Iterator[Finding]:
         number = sum(one.running + one.pending for one in member.runner_sets)
         left = count(number, "runner")
         sentence = (
-            f"{member.name} has had no listener for {span(member.at - period.since)} because of a rollout. ARC is "
-            f"waiting for {left} from the previous spec to finish. {_outlook(member, period, idle)}"
+            f"{member.name} has no listener because of a rollout that started {span(member.at - period.since)} ago. "
+            f"ARC is waiting for {left} from the previous spec to finish. {_outlook(member, period, idle)}"
         )
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
         yield SCALE_SET_ROLLOUT.finding(
