@@ -8,6 +8,6 @@ from alerting.play import Theatre, played
 
 @pytest.fixture(scope="session")
 def theatre(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Theatre]:
-    """Everything was played, and everybody who watched can still be asked."""
+    """Play the whole story, and keep the servers running for queries."""
     with played(tmp_path_factory.mktemp("theatre")) as found:
         yield found

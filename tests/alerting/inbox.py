@@ -1,4 +1,4 @@
-"""Whom alerts are delivered to, over real sockets: writes down what came, and can hang, fail or hang up."""
+"""An alert receiver on real sockets. It records requests, and can hang, fail or disconnect."""
 
 import json
 import threading
@@ -13,7 +13,7 @@ from typing import Any
 class Mood(Enum):
     """How a path answers."""
 
-    WELL = "takes what comes"
+    HEALTHY = "accepts requests"
     FAILS = "answers 500"
     HANGS = "takes the request and answers nothing"
     HANGS_UP = "closes the connection without an answer"
@@ -30,7 +30,7 @@ class Inbox:
     def __init__(self) -> None:
         self.came: defaultdict[str, list[Any]] = defaultdict(list)
         self.asked: defaultdict[str, int] = defaultdict(int)
-        self._moods: defaultdict[str, Mood] = defaultdict(lambda: Mood.WELL)
+        self._moods: defaultdict[str, Mood] = defaultdict(lambda: Mood.HEALTHY)
         self._over = threading.Event()
         inbox = self
 
@@ -64,7 +64,7 @@ class Inbox:
         """Take a request in; the status to answer with, None for no answer."""
         mood = self._moods[path]
         self.asked[path] += 1
-        if mood is Mood.WELL:
+        if mood is Mood.HEALTHY:
             self.came[path].append(body)
             return 200
         if mood is Mood.HANGS:
@@ -72,7 +72,7 @@ class Inbox:
         return 500 if mood is Mood.FAILS else None
 
     def close(self) -> None:
-        """Let go of everybody who still waits, and end."""
+        """Release all hanging requests and stop."""
         self._over.set()
         self._server.shutdown()
         self._server.server_close()

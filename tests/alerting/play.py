@@ -1,6 +1,6 @@
 """The demo's story, a GitHub incident, a blind observer and a daemon that is gone, under the eyes of a real Prometheus.
 
-Three Alertmanagers have the shipped example: one is told by Prometheus alone, one by the daemon alone, one by both.
+Three Alertmanagers use the shipped example. One gets alerts from Prometheus, one from the daemon, one from both.
 The rules and the example run at the speed of the demo.
 """
 
@@ -48,18 +48,18 @@ END: Final = "The end"
 
 @dataclass
 class Theatre:
-    """What watches, and what it was seen to say.
+    """The monitoring servers, and what they reported.
 
     Attributes:
-        ruled: told by Prometheus alone.
-        pushed: told by the daemon alone.
-        both: told by both.
-        box: the receivers of all of them, and those whom the daemon tells itself.
+        ruled: gets alerts from Prometheus only.
+        pushed: gets alerts from the daemon only.
+        both: gets alerts from both.
+        box: the receivers of all of them, and the daemon's direct receivers.
         address: of the daemon's page.
         hooks: where the daemon takes GitHub's webhooks.
         moments: when each act began and ended.
         seen: what held at a step, by its name.
-        said: the story as it was told.
+        narration: the demo's output.
         log: of the daemon.
     """
 
@@ -73,12 +73,12 @@ class Theatre:
     hooks: str = field(default_factory=held_address)
     moments: dict[str, tuple[float, float]] = field(default_factory=dict)
     seen: dict[str, Any] = field(default_factory=dict)
-    said: io.StringIO = field(default_factory=io.StringIO)
+    narration: io.StringIO = field(default_factory=io.StringIO)
     log: Path | None = None
 
     @property
     def all(self) -> dict[str, Prometheus | Alertmanager]:
-        """Everybody who knows alerts, and runs."""
+        """The running servers that hold alerts."""
         found: dict[str, Prometheus | Alertmanager] = {
             "prometheus": self.prometheus,
             "ruled": self.ruled,
@@ -88,22 +88,22 @@ class Theatre:
         return {who: server for who, server in found.items() if server.runs}
 
     def fires(self, name: str) -> None:
-        """Wait until everybody has the alert, by either path; those who are told by both take it for one."""
+        """Wait until every server has the alert, by either path."""
         for who, server in self.all.items():
-            until(lambda server=server: name in server.firing(), f"{who} has {name}", self.told)  # type: ignore[misc]
+            until(lambda server=server: name in server.firing(), f"{who} has {name}", self.diagnostics)  # type: ignore[misc]
         alerts = [one for one in self.both.alerts() if one["labels"]["alertname"] == name]
         self.seen[name] = alerts
 
     def over(self, *names: str) -> None:
-        """Wait until nobody has any of the alerts any more."""
+        """Wait until no server has any of these alerts."""
         for who, server in self.all.items():
-            until(lambda server=server: not server.firing() & set(names), f"{who} is rid of {names}", self.told)  # type: ignore[misc]
+            until(lambda server=server: not server.firing() & set(names), f"{who} is rid of {names}", self.diagnostics)  # type: ignore[misc]
 
-    def told(self) -> str:
-        """What everybody says now."""
+    def diagnostics(self) -> str:
+        """Return the current alerts and recent logs, for a failure message."""
         alerts = [f"{who}: {sorted(server.firing())}" for who, server in self.all.items()]
         log = self.log.read_text("utf-8")[-3000:] if self.log else ""
-        return "\n".join([*alerts, self.said.getvalue()[-3000:], log])
+        return "\n".join([*alerts, self.narration.getvalue()[-3000:], log])
 
     def notified(self, path: str) -> list[tuple[str, str]]:
         """Alerts by name and state that were delivered to a receiver of an Alertmanager, in order."""
@@ -112,10 +112,10 @@ class Theatre:
 
 
 class Listener(Narrator):
-    """Tells the story, and at some of its steps waits for what the alerts must be by then."""
+    """Narrates the story, and waits for the expected alerts at some of its steps."""
 
     def __init__(self, stage: Stage, theatre: Theatre) -> None:
-        super().__init__(stage, Console(file=theatre.said, width=160), SPEED)
+        super().__init__(stage, Console(file=theatre.narration, width=160), SPEED)
         self._theatre = theatre
         self._title = ""
 
@@ -146,26 +146,28 @@ class Listener(Narrator):
 
 def conflict_named(theatre: Theatre) -> None:
     """By the rules, and by the daemon; the peer that was away learns it when it is back."""
-    until(lambda: "ArcMonitorSessionConflict" in theatre.both.firing(), "a push", theatre.told)
+    until(lambda: "ArcMonitorSessionConflict" in theatre.both.firing(), "a push", theatre.diagnostics)
     theatre.pushed.start()
     theatre.fires("ArcMonitorSessionConflict")
 
 
 def failed_over(theatre: Theatre) -> None:
-    """The sick region is still sick, its runners are asked why, and those who hung or failed are well from now on."""
+    """Wait for the alert and runner diagnosis of the failed region, then let the broken receivers recover."""
     theatre.fires("ArcMonitorMemberFailed")
     # Runners are asked once they have been short for half a minute, whatever the speed.
-    until(lambda: theatre.prometheus.query("arc_monitor_runner_troubles"), "why runners do not come", theatre.told)
+    until(
+        lambda: theatre.prometheus.query("arc_monitor_runner_troubles"), "why runners do not come", theatre.diagnostics
+    )
     for path in RECEIVERS:
         until(lambda path=path: theatre.box.asked[path], f"{path} is asked")  # type: ignore[misc]
         theatre.seen[path] = len(theatre.box.came[path])
-        theatre.box.mood(path, Mood.WELL)
+        theatre.box.mood(path, Mood.HEALTHY)
     for path in RECEIVERS:
-        until(lambda path=path: "Runners aren't starting" in str(theatre.box.came[path]), f"{path} is told")  # type: ignore[misc]
+        until(lambda path=path: "Runners aren't starting" in str(theatre.box.came[path]), f"{path} is notified")  # type: ignore[misc]
 
 
 def returned(theatre: Theatre) -> None:
-    """What failed is well, and people are told that it can be failed back."""
+    """Wait for the failed region to recover, and for the notice that it can be failed back."""
     theatre.over("ArcMonitorMemberFailed")
     theatre.fires("ArcMonitorFinding")
 
@@ -184,7 +186,7 @@ STEPS: Mapping[str, Callable[[Theatre], None]] = {
     f"{HOME} stays disabled until an operator fails back": returned,
     "All pools are healthy": lambda theatre: theatre.over("ArcMonitorFinding", "ArcMonitorSwitchRunning"),
 }
-"""What is waited for at steps of the demo's story, by the words that it is told with."""
+"""What to wait for at steps of the demo's story, by the step's text."""
 
 
 async def incident(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
@@ -200,9 +202,11 @@ async def incident(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
     theatre.seen[GITHUB] = (theatre.both.heard(), theatre.both.heard(severity="ticket"), theatre.both.inhibited())
     faults.clear_all()
     await asyncio.to_thread(theatre.over, *OF_THE_INCIDENT)
-    # A blind observer inhibits the rest, and of an inhibited alert Alertmanager does not tell the end either.
+    # A blind observer inhibits the rest, and of an inhibited alert Alertmanager does not send the end either.
     ended = ("ArcMonitorGitHubUnwell", "resolved")
-    await asyncio.to_thread(until, lambda: ended in theatre.notified("/both/ticket"), "the end is told", theatre.told)
+    await asyncio.to_thread(
+        until, lambda: ended in theatre.notified("/both/ticket"), "the end is sent", theatre.diagnostics
+    )
     theatre.seen["pages until its end"] = theatre.box.came["/both/page"][before:]
 
 
@@ -211,7 +215,9 @@ async def blind(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
     narrator.act(BLIND)
     before = len(theatre.box.came["/both/page"])
     stage.world.faults.start("api_slow", cluster=HOME, seconds=2.5)
-    await asyncio.to_thread(until, lambda: theatre.prometheus.query(LEFT_OUT), "a poll is left out", theatre.told)
+    await asyncio.to_thread(
+        until, lambda: theatre.prometheus.query(LEFT_OUT), "a poll is left out", theatre.diagnostics
+    )
     stage.world.faults.start("api_unreachable", cluster="all")
     await asyncio.to_thread(theatre.fires, "ArcMonitorObserverBlind")
     await asyncio.to_thread(theatre.fires, "ArcMonitorClusterUnreachable")
@@ -221,18 +227,18 @@ async def blind(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
     await asyncio.to_thread(theatre.over, "ArcMonitorObserverBlind", "ArcMonitorClusterUnreachable")
     for path in ("/slack", "/webhook"):
         ended = functools.partial(_ended, theatre.box.came[path])
-        await asyncio.to_thread(until, ended, f"{path} is told the end", theatre.told)
+        await asyncio.to_thread(until, ended, f"{path} gets the end", theatre.diagnostics)
 
 
 def _ended(bodies: list[Any]) -> bool:
-    """Whether the newest notification tells the end of an alert or incident."""
+    """Whether the newest notification resolves an alert or incident."""
     last = bodies[-1] if bodies else {}
     over = str(last.get("text", "")).startswith(":white_check_mark: Resolved: ")
     return over or last.get("status") == "resolved"
 
 
 async def asked(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
-    """All is well again, and people pause, plan, rehearse and drain; GitHub tells of a job that is cancelled."""
+    """On a healthy fleet, pause, schedule, drill and drain; GitHub reports a cancelled job."""
     narrator.act(REST)
     created = time.time()
     await asyncio.to_thread(_deliver, theatre, "queued", created)
@@ -272,7 +278,7 @@ def _deliver(theatre: Theatre, status: str, created: float, **more: object) -> N
     with urllib.request.urlopen(request, timeout=10) as answer:  # noqa: S310 - loopback
         assert answer.status == 202
     newest = "arc_monitor_webhook_last_delivery_timestamp_seconds"
-    until(lambda: theatre.prometheus.query(newest), "the delivery is counted", theatre.told)
+    until(lambda: theatre.prometheus.query(newest), "the delivery is counted", theatre.diagnostics)
 
 
 async def _play(theatre: Theatre) -> None:
@@ -285,12 +291,12 @@ async def _play(theatre: Theatre) -> None:
         await incident(stage, narrator, theatre)
         await blind(stage, narrator, theatre)
         narrator.act(GONE)
-    until(lambda: "ArcMonitorDown" in theatre.both.firing(), "somebody misses the daemon", theatre.told)
+    until(lambda: "ArcMonitorDown" in theatre.both.firing(), "ArcMonitorDown fires", theatre.diagnostics)
     narrator.act(END)
 
 
 def _configuration(theatre: Theatre) -> dict[str, Any]:
-    """Everything that can be asked is asked, and everybody is told; one peer hangs for ever."""
+    """Return a configuration with every source and every receiver; one peer hangs forever."""
     # Drills are due at another time of the day: this one is asked for.
     later = (time.gmtime(time.time() + 12 * 3600).tm_hour, time.gmtime(time.time() + 13 * 3600).tm_hour)
     (theatre.folder / "hook").write_text(SECRET)

@@ -23,12 +23,12 @@ Alert: TypeAlias = dict[str, Any]
 
 
 def held_address() -> str:
-    """A host:port on loopback that nobody else gets."""
+    """Return a reserved host:port on loopback."""
     return f"{HOST}:{held_port()}"
 
 
-def until(condition: Callable[[], object], what: str, told: Callable[[], str] = str) -> None:
-    """Look again and again until the condition holds; a test that never sees it fails with what ``told`` says."""
+def until(condition: Callable[[], object], what: str, diagnostics: Callable[[], str] = str) -> None:
+    """Poll until the condition holds; on timeout, fail with the output of ``diagnostics``."""
     deadline = time.monotonic() + TIMEOUT
     while time.monotonic() < deadline:
         try:
@@ -37,7 +37,7 @@ def until(condition: Callable[[], object], what: str, told: Callable[[], str] = 
         except OSError:
             pass  # it has not begun to listen, or is being started again
         time.sleep(0.1)
-    pytest.fail(f"not within {TIMEOUT:.0f}s: {what}\n{told()}")
+    pytest.fail(f"not within {TIMEOUT:.0f}s: {what}\n{diagnostics()}")
 
 
 def get(url: str) -> Any:
@@ -77,7 +77,7 @@ class Server:
         """Start it and wait until it says that it is ready."""
         with self._log.open("ab") as log:
             self._process = subprocess.Popen(self._command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        until(lambda: _answers(self.url + self.ready), f"{self.names[0]} is ready", self.told)
+        until(lambda: _answers(self.url + self.ready), f"{self.names[0]} is ready", self.diagnostics)
 
     def stop(self) -> None:
         """End it."""
@@ -86,7 +86,7 @@ class Server:
             self._process.wait()
             self._process = None
 
-    def told(self) -> str:
+    def diagnostics(self) -> str:
         """The end of its log."""
         return self._log.read_text("utf-8", "replace")[-2000:]
 
@@ -141,7 +141,7 @@ class Alertmanager(Server):
         return {one["labels"]["alertname"] for one in self.alerts()}
 
     def heard(self, *, severity: str = "page") -> set[str]:
-        """The names of the alerts of a severity of which people are told: those that nothing inhibits."""
+        """Return the names of the uninhibited alerts of a severity."""
         return {
             one["labels"]["alertname"]
             for one in self.alerts()

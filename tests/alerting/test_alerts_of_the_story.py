@@ -38,7 +38,7 @@ def test_the_story_is_played_to_its_end(theatre: Theatre) -> None:
 
 @pytest.mark.parametrize("name", FIRED_BY_BOTH)
 def test_an_alert_of_both_paths_is_one_alert(theatre: Theatre, name: str) -> None:
-    """Same labels by rule and by push: one fingerprint for each subject, and nobody is told twice."""
+    """Same labels by rule and by push: one fingerprint for each subject, and no duplicate notification."""
     alerts = theatre.seen[name]
     subjects = [(one["labels"].get("code"), one["labels"].get("subject"), one["labels"]["severity"]) for one in alerts]
     assert subjects
@@ -53,7 +53,7 @@ def test_the_rules_fire_for_switches(theatre: Theatre) -> None:
     assert kinds <= {"failover", "failback", "drill"}
 
 
-def test_nothing_pages_for_a_switch_that_goes_well(theatre: Theatre) -> None:
+def test_successful_switch_does_not_page(theatre: Theatre) -> None:
     """From the beginning to the failback at most one page: the member that failed, where its switch was held up."""
     start, end = theatre.moments["Normal operation"][0], theatre.moments["Planned failback"][1]
     fired = theatre.prometheus.between('ALERTS{alertstate="firing", severity="page"}', start, end)
@@ -62,22 +62,22 @@ def test_nothing_pages_for_a_switch_that_goes_well(theatre: Theatre) -> None:
     assert "ArcMonitorSwitchBlocked" not in names
 
 
-def test_a_fault_of_github_pages_nobody(theatre: Theatre) -> None:
+def test_github_outage_does_not_page(theatre: Theatre) -> None:
     pages, tickets, inhibited = theatre.seen[GITHUB]
     assert pages == set()
     assert "ArcMonitorGitHubUnwell" in tickets
     assert "ArcMonitorSameFaultEverywhere" in inhibited
-    assert told(theatre.seen["pages until its end"]) == set()
+    assert alert_names(theatre.seen["pages until its end"]) == set()
 
 
-def test_a_blind_observer_is_one_ticket_while_jobs_run(theatre: Theatre) -> None:
+def test_lost_visibility_is_one_ticket_while_jobs_run(theatre: Theatre) -> None:
     heard, inhibited = theatre.seen[BLIND]
     assert heard == {"ArcMonitorObserverBlind"}
     assert "ArcMonitorClusterUnreachable" in inhibited
-    assert told(theatre.seen["pages of the blindness"]) == set()
+    assert alert_names(theatre.seen["pages of the blindness"]) == set()
 
 
-def told(pages: list[Any]) -> set[str]:
+def alert_names(pages: list[Any]) -> set[str]:
     """The names of the alerts that began in some notifications."""
     return {one["labels"]["alertname"] for page in pages for one in page["alerts"] if one["status"] == "firing"}
 
@@ -88,7 +88,7 @@ def test_the_end_of_an_alert_is_sent(theatre: Theatre) -> None:
     def ended() -> set[str]:
         return {name for name, state in theatre.notified("/both/ticket") if state == "resolved"}
 
-    until(lambda: ended() >= begun, "the ends are told")
+    until(lambda: ended() >= begun, "all alerts are resolved")
 
 
 def test_the_watchdog_alert_is_sent_all_the_time(theatre: Theatre) -> None:
@@ -97,10 +97,10 @@ def test_the_watchdog_alert_is_sent_all_the_time(theatre: Theatre) -> None:
 
 @pytest.mark.parametrize("path", RECEIVERS)
 def test_a_receiver_that_hung_or_failed_loses_nothing(theatre: Theatre, path: str) -> None:
-    """Until after the failover it took nothing; what went on then is told, and everything that began is told to end."""
+    """The receiver accepts nothing until after the failover. It then gets all active alerts, and later their ends."""
     assert theatre.seen[path] == 0
     begun, ended = edges(theatre.box.came[path])
-    assert any("Runners do not start" in one or "ArcMonitorMemberFailed" in one for one in begun)
+    assert any("Runners aren't starting" in one or "ArcMonitorMemberFailed" in one for one in begun)
     if path == "/slack":  # an incident ends once, whatever its faults were called
         assert theatre.box.came[path][-1]["text"].startswith(":white_check_mark: Over: ")
     elif path == "/v2/enqueue":  # the failover's incident may outlast the daemon
@@ -110,7 +110,7 @@ def test_a_receiver_that_hung_or_failed_loses_nothing(theatre: Theatre, path: st
 
 
 def edges(bodies: list[Any]) -> tuple[list[str], list[str]]:
-    """What was told to begin and what was told to end, in the words of each receiver."""
+    """Return the alerts that fired and those that resolved, in each receiver's own format."""
     begun: list[str] = []
     ended: list[str] = []
     for body in bodies:

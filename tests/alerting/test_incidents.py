@@ -140,7 +140,7 @@ class Outage:
     Attributes:
         says: parts of the messages, in their order.
         stages: those on the page, in their order.
-        pages: whether it may wake somebody.
+        pages: whether it may page the on-call engineer.
     """
 
     play: Callable[[NotifyingRig], Awaitable[None]]
@@ -191,17 +191,17 @@ OUTAGES = {
 
 
 @pytest.mark.parametrize("name", OUTAGES)
-async def test_an_outage_is_one_incident_that_ends_when_it_is_over(name: str, tmp_path: Path) -> None:
+async def test_outage_is_one_incident_until_resolved(name: str, tmp_path: Path) -> None:
     outage = OUTAGES[name]
     rig = NotifyingRig(tmp_path, pools=("linux", "gpu"), interval=60.0)
     await rig.run(5 * MINUTE)
     assert (rig.inbox.slack, rig.inbox.pagerduty) == ([], [])
     await outage.play(rig)
-    told = "\n\n".join(text for _, text in rig.inbox.slack)
-    assert in_order(outage.says, told), told
-    assert ("needs attention now" in told.lower()) == outage.pages
-    incidents = set(re.findall(rf"<{PAGE}/incidents/([^|>]+)\|Incident>", told))
-    assert len(incidents) == 1, told
+    messages = "\n\n".join(text for _, text in rig.inbox.slack)
+    assert in_order(outage.says, messages), messages
+    assert ("needs attention now" in messages.lower()) == outage.pages
+    incidents = set(re.findall(rf"<{PAGE}/incidents/([^|>]+)\|Incident>", messages))
+    assert len(incidents) == 1, messages
     [incident] = incidents
     text = await page_of(rig, incident)
     assert in_order([f"<td>{stage}</td>" for stage in outage.stages], text), text

@@ -181,14 +181,14 @@ class Receiver:
 
 
 @pytest.mark.parametrize("name", STORIES)
-async def test_what_a_person_has_received(name: str, tmp_path: Path) -> None:
+async def test_notifications_match_the_transcript(name: str, tmp_path: Path) -> None:
     story = STORIES[name]
     policy = {"mode": "auto", "verify_within": "5m"}
     stage = Stage(Rig(tmp_path, pools=("linux", "gpu"), interval=60.0, changes={"timing": TIMING, "defaults": policy}))
     await stage.rig.run(4 * MINUTE)
     transcript = Transcript(stage.rig.clock.now())
     await story(stage)
-    await tell(stage, transcript, tmp_path)
+    await notify(stage, transcript, tmp_path)
     text = RANDOM.sub("ID", "\n".join([f"# {story.__doc__}", "", *transcript.lines]))
     path = TEXTS / f"{name}.md"
     if not path.exists() or path.read_text("utf-8") != text:
@@ -197,7 +197,7 @@ async def test_what_a_person_has_received(name: str, tmp_path: Path) -> None:
     assert text == path.read_text("utf-8"), f"compare {CHANGED / path.name} with {path}"
 
 
-async def tell(stage: Stage, transcript: Transcript, folder: Path) -> None:
+async def notify(stage: Stage, transcript: Transcript, folder: Path) -> None:
     """Hand every status to all kinds of receivers."""
     (folder / "slack").write_text("https://slack.example/services/T0")
     (folder / "key").write_text("R0123456789")

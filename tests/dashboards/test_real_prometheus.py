@@ -80,7 +80,7 @@ def prometheus(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]
             ],
         }
         with servers.prometheus(tmp_path_factory.mktemp("prometheus"), config) as found:
-            until(lambda: found.query("up == 1"), "a scrape", found.told)
+            until(lambda: found.query("up == 1"), "a scrape", found.diagnostics)
             yield found
 
 

@@ -66,7 +66,7 @@ class Paged(Rig):
     @property
     def link(self) -> str:
         """The newest link that was sent; empty if there is none."""
-        found = re.findall(rf"{re.escape(PAGE)}/act\?token=[\w.-]+", str(self.pager.told))
+        found = re.findall(rf"{re.escape(PAGE)}/act\?token=[\w.-]+", str(self.pager.received))
         return found[-1] if found else ""
 
 

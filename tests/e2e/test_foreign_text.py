@@ -67,7 +67,7 @@ async def test_reason_is_no_command_in_slack_and_gets_no_link(tmp_path: Path, ve
     await rig.run(30)
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(900)
-    text = "\n".join(message["text"] for message in rig.pager.told)
+    text = "\n".join(message["text"] for message in rig.pager.received)
     assert "arc-monitor approve p-1" in text
     assert not [command for command in re.findall(r"`([^`]*)`", text) if "p-1" in command]
     links = Links(lambda: (TOKEN.encode(),), PAGE, rig.clock)

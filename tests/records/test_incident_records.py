@@ -117,14 +117,14 @@ async def test_the_headline_names_jobs_that_do_not_start_before_any_cause_is_con
     assert document(rig.status).headline.title == f"Jobs aren't starting: linux in {HOME}"
 
 
-async def test_a_dead_cluster_is_never_said_to_start_jobs(tmp_path):
+async def test_down_cluster_is_never_reported_as_starting_jobs(tmp_path):
     rig = RecordingRig(tmp_path, changes=OBSERVE)
     await rig.run(3 * MINUTE)
     rig.world.faults.start("region_dark", cluster=HOME)
-    said = set()
-    await rig.run(3 * MINUTE, watch=lambda status: said.update(one.sentence for one in status.assessment.findings))
-    assert said
-    assert not [sentence for sentence in said if "keep starting" in sentence]
+    sentences = set()
+    await rig.run(3 * MINUTE, watch=lambda status: sentences.update(one.sentence for one in status.assessment.findings))
+    assert sentences
+    assert not [sentence for sentence in sentences if "A job started there" in sentence]
 
 
 async def test_queue_time_is_marked_as_estimated_without_githubs_times(tmp_path):

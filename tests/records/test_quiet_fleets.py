@@ -54,7 +54,7 @@ async def test_a_healthy_week_sends_no_page_and_at_most_three_tickets(tmp_path):
     assert rig.sent[PAGERDUTY] == []
     assert not [text for text in rig.slack if ":rotating_light:" in text]
     assert len(tickets(rig)) <= 3, tickets(rig)
-    assert sum("never tested" in text for text in tickets(rig)) == 1, rig.slack
+    assert sum("Standby is untested" in text for text in tickets(rig)) == 1, rig.slack
 
 
 async def test_a_chore_neither_joins_nor_prolongs_githubs_outage_and_is_not_resolved_by_it(tmp_path):
@@ -67,7 +67,7 @@ async def test_a_chore_neither_joins_nor_prolongs_githubs_outage_and_is_not_reso
     assert lines == {untested}
     rig.world.faults.start("region_dark", cluster=AWAY)
     await rig.run(8 * MINUTE)
-    [chore] = [text for text in rig.slack if "never tested" in text]
+    [chore] = [text for text in rig.slack if "Standby is untested" in text]
     assert "/incidents/" not in chore
     assert [text for text in rig.slack if "Resolved: GitHub" in text]
     history = await rig.store.history(limit=1000)

@@ -1,4 +1,4 @@
-"""Those who are told, as the tests play them: they write down what came, fail, hang or refuse."""
+"""Test receivers that record requests, and can fail, hang or reject them."""
 
 import asyncio
 from collections.abc import Mapping
@@ -37,9 +37,9 @@ class Answer:
 
 @dataclass
 class Peer:
-    """An HTTP receiver that writes down what it was told; ``fail`` makes it refuse, ``hang`` makes it wait."""
+    """An HTTP receiver that records its requests; ``fail`` makes it refuse, ``hang`` makes it wait."""
 
-    told: list[Any] = field(default_factory=list)
+    received: list[Any] = field(default_factory=list)
     asked: list[tuple[str, str]] = field(default_factory=list)
     headers: list[Mapping[str, str]] = field(default_factory=list)
     requests: int = 0
@@ -58,7 +58,7 @@ class Peer:
         self.asked.append((method, path))
         self.headers.append(headers)
         if self.status // 100 == 2:
-            self.told += json if isinstance(json, list) else [json]
+            self.received += json if isinstance(json, list) else [json]
         return Answer(self.status, self.body)
 
     async def close(self) -> None:
@@ -66,8 +66,8 @@ class Peer:
 
 
 @dataclass
-class Told:
-    """Some receivers, told cycle by cycle as the daemon would."""
+class Sender:
+    """Sends alerts to some receivers cycle by cycle, as the daemon does."""
 
     receivers: tuple[Receiver, ...]
     labels: Mapping[str, str] = field(default_factory=dict)
@@ -80,9 +80,9 @@ class Told:
         """One cycle, at ``now`` where that is not the status' own time."""
         at = status.at if now is None else now
         alerts = alerts_of(status, self.labels, at)
-        told = self._ledger.update(alerts, at)
+        updates = self._ledger.update(alerts, at)
         for receiver in self.receivers:
-            receiver.push(told, sends=self.leads)
+            receiver.push(updates, sends=self.leads)
         if settle:
             await self.settle()
 

@@ -97,7 +97,7 @@ def test_a_denied_or_expired_proposal_is_not_offered() -> None:
     assert offers(replace(status, at=proposal.expires_at)) == ()
 
 
-async def told(folder: Path, status: Status, links: Links | None) -> dict[str, Any]:
+async def sent(folder: Path, status: Status, links: Links | None) -> dict[str, Any]:
     """What each receiver is sent about this status."""
     for name in ("key", "url"):
         (folder / name).write_text(f"https://{name}.example/secret")
@@ -115,14 +115,14 @@ async def told(folder: Path, status: Status, links: Links | None) -> dict[str, A
     await notifications.notify(at_once(without_patience(status)))
     await notifications.settle()
     await notifications.close()
-    return {name: peer.told for name, peer in peers.items()}
+    return {name: peer.received for name, peer in peers.items()}
 
 
 @pytest.mark.anyio
 async def test_each_receiver_gets_the_link_and_everything_as_before(tmp_path: Path) -> None:
     clock = FakeClock(NOW)
     links = Links(lambda: (KEY,), f"{PAGE}/", clock)
-    before, after = [await told(tmp_path, samples.proposed(), one) for one in (None, links)]
+    before, after = [await sent(tmp_path, samples.proposed(), one) for one in (None, links)]
     assert "/act" not in str(before)
     (alert,) = [one for one in after["alertmanager"] if one["labels"]["alertname"] == "ArcMonitorSwitchProposed"]
     url = alert["annotations"].pop("action_url")
@@ -139,8 +139,11 @@ async def test_each_receiver_gets_the_link_and_everything_as_before(tmp_path: Pa
 
 
 def test_a_fault_that_becomes_urgent_has_the_link_in_slack_too() -> None:
-    told = {"summary": "Runners do not start", "remedy": "us-east can run the jobs: `arc-monitor failover linux`"}
-    alert = Alert({"alertname": "ArcMonitorMemberFailed", "severity": "page"}, told, NOW)
+    annotations = {
+        "summary": "Runners do not start",
+        "remedy": "us-east can run the jobs: `arc-monitor failover linux`",
+    }
+    alert = Alert({"alertname": "ArcMonitorMemberFailed", "severity": "page"}, annotations, NOW)
     alert = replace(alert, action=OfferedCommand("failover linux", "linux "))
     update = AlertUpdate(alert, NOW, again=True, was=Severity.TICKET)
     linked = with_action_link(update, Links(lambda: (KEY,), PAGE, FakeClock(NOW)))
@@ -154,6 +157,6 @@ async def test_without_the_tokens_or_an_address_alerts_are_sent_without_a_link(t
     def unreadable() -> tuple[bytes, ...]:
         raise Unauthorised("it can't be read")
 
-    before = await told(tmp_path, samples.proposed(), None)
+    before = await sent(tmp_path, samples.proposed(), None)
     for links in (Links(unreadable, PAGE, FakeClock(NOW)), Links(lambda: (KEY,), "", FakeClock(NOW))):
-        assert await told(tmp_path, samples.proposed(), links) == before
+        assert await sent(tmp_path, samples.proposed(), links) == before

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from report import samples
-from report.receivers import NOW, Peer, Told, without_patience
+from report.receivers import NOW, Peer, Sender, without_patience
 
 from monitor.model.settings import AlertmanagerAccess
 from monitor.model.status import Delivery, Status
@@ -19,14 +19,14 @@ from monitor.report.notify.collect import alerts_of
 from monitor.report.notify.receivers import ALERTS_PATH, ENDS_AFTER, RESEND, Alertmanager
 
 
-def notifier(*peers: Peer, labels: Mapping[str, str] | None = None, **access: Any) -> Told:
+def notifier(*peers: Peer, labels: Mapping[str, str] | None = None, **access: Any) -> Sender:
     settings = AlertmanagerAccess(**access)
     found = [Alertmanager(settings, f"http://127.0.0.1:{number}", peer) for number, peer in enumerate(peers)]
-    return Told(tuple(found), labels or {})
+    return Sender(tuple(found), labels or {})
 
 
-async def tell(told: Told, status: Status, now: float) -> None:
-    await told.cycle(status, now)
+async def send(sender: Sender, status: Status, now: float) -> None:
+    await sender.cycle(status, now)
 
 
 def instant(text: str) -> float:
@@ -36,11 +36,11 @@ def instant(text: str) -> float:
 @pytest.mark.anyio
 async def test_every_peer_gets_new_alerts() -> None:
     one, other = Peer(), Peer()
-    await tell(
+    await send(
         notifier(one, other, labels={"env": "prod"}, page_url="https://monitor.example.com"), samples.conflict(), NOW
     )
-    (alert,) = one.told
-    assert other.told == one.told
+    (alert,) = one.received
+    assert other.received == one.received
     assert one.asked == [("POST", ALERTS_PATH)]
     assert alert["labels"] == {
         "alertname": "ArcMonitorSessionConflict",
@@ -62,10 +62,10 @@ async def test_every_peer_gets_new_alerts() -> None:
 @pytest.mark.anyio
 async def test_an_active_alert_is_sent_again_with_a_later_end() -> None:
     peer = Peer()
-    told = notifier(peer)
+    sent = notifier(peer)
     for now in (NOW, NOW + 5.0, NOW + RESEND):
-        await tell(told, samples.conflict(now), now)
-    first, second = peer.told
+        await send(sent, samples.conflict(now), now)
+    first, second = peer.received
     assert second["startsAt"] == first["startsAt"]
     assert instant(second["endsAt"]) == NOW + RESEND + ENDS_AFTER
 
@@ -73,37 +73,37 @@ async def test_an_active_alert_is_sent_again_with_a_later_end() -> None:
 @pytest.mark.anyio
 async def test_the_end_of_an_alert_is_sent_once() -> None:
     peer = Peer()
-    told = notifier(peer)
-    await tell(told, samples.conflict(), NOW)
-    await tell(told, samples.well(NOW + 5.0), NOW + 5.0)
-    await tell(told, samples.well(NOW + 10.0), NOW + 10.0)
-    assert [instant(alert["endsAt"]) for alert in peer.told] == [NOW + ENDS_AFTER, NOW + 5.0]
+    sent = notifier(peer)
+    await send(sent, samples.conflict(), NOW)
+    await send(sent, samples.well(NOW + 5.0), NOW + 5.0)
+    await send(sent, samples.well(NOW + 10.0), NOW + 10.0)
+    assert [instant(alert["endsAt"]) for alert in peer.received] == [NOW + ENDS_AFTER, NOW + 5.0]
 
 
 @pytest.mark.anyio
 async def test_a_peer_gets_missed_ends_of_alerts_once_it_is_back() -> None:
     peer = Peer(fail=True)
-    told = notifier(peer)
-    await tell(told, samples.conflict(), NOW)
-    await tell(told, samples.well(NOW + 5.0), NOW + 5.0)
+    sent = notifier(peer)
+    await send(sent, samples.conflict(), NOW)
+    await send(sent, samples.well(NOW + 5.0), NOW + 5.0)
     peer.fail = False
-    await tell(told, samples.well(NOW + 10.0), NOW + 10.0)
-    (alert,) = peer.told
+    await send(sent, samples.well(NOW + 10.0), NOW + 10.0)
+    (alert,) = peer.received
     assert instant(alert["endsAt"]) == NOW + 5.0
 
 
 @pytest.mark.anyio
 async def test_a_peer_that_hangs_blocks_neither_the_cycle_nor_the_other_peer() -> None:
     slow, quick = Peer(hang=asyncio.Event()), Peer()
-    told = notifier(slow, quick)
+    sender = notifier(slow, quick)
     for cycle in range(3):
-        await told.cycle(samples.conflict(NOW + cycle), NOW + cycle, settle=False)
+        await sender.cycle(samples.conflict(NOW + cycle), NOW + cycle, settle=False)
     await asyncio.sleep(0)
     await asyncio.sleep(0)
-    assert len(quick.told) == 1
+    assert len(quick.received) == 1
     assert slow.requests == 1
-    assert slow.told == []
-    await told.close()
+    assert slow.received == []
+    await sender.close()
     assert slow.closed
     assert quick.closed
 
@@ -111,11 +111,11 @@ async def test_a_peer_that_hangs_blocks_neither_the_cycle_nor_the_other_peer() -
 @pytest.mark.anyio
 async def test_alerts_that_are_refused_do_not_hold_up_the_rest() -> None:
     peer = Peer(status=400)
-    told = notifier(peer)
-    await tell(told, samples.conflict(), NOW)
+    sent = notifier(peer)
+    await send(sent, samples.conflict(), NOW)
     peer.status = 200
-    await tell(told, without_patience(samples.github_down(NOW + 1.0)), NOW + 1.0)
-    assert {alert["labels"]["alertname"] for alert in peer.told} == {
+    await send(sent, without_patience(samples.github_down(NOW + 1.0)), NOW + 1.0)
+    assert {alert["labels"]["alertname"] for alert in peer.received} == {
         "ArcMonitorGitHubUnwell",
         "ArcMonitorSessionConflict",
     }
@@ -126,13 +126,13 @@ async def test_the_token_is_read_anew_each_time(tmp_path: Path) -> None:
     file = tmp_path / "token"
     file.write_text("one\n", encoding="utf-8")
     peer = Peer()
-    told = notifier(peer, token_file=str(file))
-    await tell(told, samples.conflict(), NOW)
+    sent = notifier(peer, token_file=str(file))
+    await send(sent, samples.conflict(), NOW)
     file.write_text("two\n", encoding="utf-8")
-    await tell(told, samples.well(NOW + 1.0), NOW + 1.0)
+    await send(sent, samples.well(NOW + 1.0), NOW + 1.0)
     assert [headers["Authorization"] for headers in peer.headers] == ["Bearer one", "Bearer two"]
     file.unlink()
-    await tell(told, samples.conflict(NOW + 2.0), NOW + 2.0)
+    await send(sent, samples.conflict(NOW + 2.0), NOW + 2.0)
     assert len(peer.headers) == 2
 
 
@@ -145,7 +145,7 @@ def test_a_short_fault_sends_no_alert() -> None:
 
 
 def severities(code: str, health: Health) -> list[str]:
-    """How loud a finding of east that asks for a switch is told; ``health`` is what is held of it."""
+    """Return the severity of a finding in east that calls for a switch; ``health`` is its confirmed health."""
     status = samples.suspect()
     subject = Subject(SubjectKind.MEMBER, "linux-x64@east-1")
     verdict = status.assessment.verdicts[subject]
@@ -170,8 +170,8 @@ def test_hints_are_commands_or_sentences() -> None:
     found = tuple(replace(finding, hints=hints) for finding in verdict.findings)
     verdicts = {**status.assessment.verdicts, subject: replace(verdict, findings=found)}
     changed = replace(status, assessment=replace(status.assessment, verdicts=verdicts))
-    told = next(alert for alert in alerts_of(changed, {}, status.at) if "code" in alert.labels)
-    assert told.annotations["description"].splitlines()[-2:] == ["$ kubectl get pods", "- Wait a minute."]
+    sent = next(alert for alert in alerts_of(changed, {}, status.at) if "code" in alert.labels)
+    assert sent.annotations["description"].splitlines()[-2:] == ["$ kubectl get pods", "- Wait a minute."]
 
 
 def test_a_blocked_switch_and_a_proposal_send_alerts() -> None:
@@ -181,11 +181,11 @@ def test_a_blocked_switch_and_a_proposal_send_alerts() -> None:
 
 def test_an_alert_for_a_proposal_has_its_effect_expiry_and_commands() -> None:
     alerts = alerts_of(samples.proposed(), {}, samples.NOW)
-    told = next(alert for alert in alerts if alert.labels["alertname"] == "ArcMonitorSwitchProposed")
-    lines = told.annotations["description"].splitlines()
+    sent = next(alert for alert in alerts if alert.labels["alertname"] == "ArcMonitorSwitchProposed")
+    lines = sent.annotations["description"].splitlines()
     assert "Approving opens west-1 and closes north-1. The proposal expires at 2026-09-21 14:42:20Z." in lines
     assert {"$ arc-monitor approve p-01", "$ arc-monitor deny p-01"} <= {*lines}
-    assert any("arc-monitor undo ID" in line for line in lines)
+    assert any("arc-monitor undo with the ID" in line for line in lines)
 
 
 @pytest.mark.parametrize("code", [BlockCode.NOT_CONFIRMED, BlockCode.NO_USER_IMPACT])
@@ -201,50 +201,50 @@ def test_blocks_send_no_alert_while_the_fault_is_not_confirmed_or_no_user_waits(
 @pytest.mark.anyio
 async def test_a_block_alerts_once_it_has_lasted_for_the_confirmation_time() -> None:
     peer = Peer()
-    told = notifier(peer)
+    sent = notifier(peer)
     confirm_after = samples.fleet().pools["linux-x64"].policy.confirm_after
 
     def pages() -> list[str]:
-        return [alert["labels"]["alertname"] for alert in peer.told]
+        return [alert["labels"]["alertname"] for alert in peer.received]
 
-    await tell(told, samples.blocked(NOW), NOW)
-    await tell(told, samples.blocked(NOW + confirm_after - 1.0), NOW + confirm_after - 1.0)
+    await send(sent, samples.blocked(NOW), NOW)
+    await send(sent, samples.blocked(NOW + confirm_after - 1.0), NOW + confirm_after - 1.0)
     assert "ArcMonitorSwitchBlocked" not in pages()
-    await tell(told, samples.well(NOW + confirm_after), NOW + confirm_after)
-    await tell(told, samples.blocked(NOW + confirm_after + 1.0), NOW + confirm_after + 1.0)
+    await send(sent, samples.well(NOW + confirm_after), NOW + confirm_after)
+    await send(sent, samples.blocked(NOW + confirm_after + 1.0), NOW + confirm_after + 1.0)
     assert "ArcMonitorSwitchBlocked" not in pages()
-    await tell(told, samples.blocked(NOW + 2 * confirm_after + 1.0), NOW + 2 * confirm_after + 1.0)
+    await send(sent, samples.blocked(NOW + 2 * confirm_after + 1.0), NOW + 2 * confirm_after + 1.0)
     assert pages().count("ArcMonitorSwitchBlocked") == 1
 
 
 @pytest.mark.anyio
-async def test_what_explains_others_ends_after_they_had_time_to_come_back() -> None:
+async def test_inhibiting_alert_outlasts_the_alerts_it_inhibits() -> None:
     peer = Peer()
-    told = notifier(peer)
+    sent = notifier(peer)
     clear_after = samples.fleet().pools["linux-x64"].policy.clear_after
 
     def ends() -> list[float]:
-        return [instant(alert["endsAt"]) for alert in peer.told]
+        return [instant(alert["endsAt"]) for alert in peer.received]
 
-    await tell(told, without_patience(samples.github_down(NOW)), NOW)
-    await tell(told, samples.well(NOW + 5.0), NOW + 5.0)
-    await tell(told, without_patience(samples.github_down(NOW + 10.0)), NOW + 10.0)
-    await tell(told, samples.well(NOW + 9.0 + clear_after), NOW + 9.0 + clear_after)
+    await send(sent, without_patience(samples.github_down(NOW)), NOW)
+    await send(sent, samples.well(NOW + 5.0), NOW + 5.0)
+    await send(sent, without_patience(samples.github_down(NOW + 10.0)), NOW + 10.0)
+    await send(sent, samples.well(NOW + 9.0 + clear_after), NOW + 9.0 + clear_after)
     assert ends()[-1] > NOW + 10.0 + clear_after
-    await tell(told, samples.well(NOW + 10.0 + clear_after), NOW + 10.0 + clear_after)
+    await send(sent, samples.well(NOW + 10.0 + clear_after), NOW + 10.0 + clear_after)
     assert ends()[-1] == NOW + 10.0 + clear_after
 
 
 @pytest.mark.anyio
-async def test_what_could_not_be_delivered_is_counted() -> None:
+async def test_failed_deliveries_are_counted() -> None:
     peer = Peer(fail=True)
-    told = notifier(peer)
-    await tell(told, samples.conflict(), NOW)
-    await tell(told, samples.conflict(NOW + 5.0), NOW + 5.0)
-    (receiver,) = told.receivers
+    sent = notifier(peer)
+    await send(sent, samples.conflict(), NOW)
+    await send(sent, samples.conflict(NOW + 5.0), NOW + 5.0)
+    (receiver,) = sent.receivers
     assert receiver.delivery == Delivery("http://127.0.0.1:0", pending=1, failures=2, last_success_at=None)
     peer.fail = False
-    await tell(told, samples.well(NOW + 10.0), NOW + 10.0)
+    await send(sent, samples.well(NOW + 10.0), NOW + 10.0)
     assert receiver.delivery == Delivery("http://127.0.0.1:0", pending=0, failures=2, last_success_at=NOW + 10.0)
 
 
@@ -258,7 +258,7 @@ def test_findings_without_a_reaction_send_no_alert() -> None:
 
 
 @pytest.mark.anyio
-async def test_it_speaks_through_the_real_http_client() -> None:
+async def test_delivery_works_with_the_real_http_client() -> None:
     bodies = []
 
     async def alertmanager(scope: Any, receive: Any, send: Any) -> None:
@@ -268,9 +268,9 @@ async def test_it_speaks_through_the_real_http_client() -> None:
         await send({"type": "http.response.body", "body": b""})
 
     url = "http://alertmanager.example.com/prefix"
-    told = Told((Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0, app=alertmanager)),))
-    await tell(told, samples.conflict(), NOW)
-    await told.close()
+    sender = Sender((Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0, app=alertmanager)),))
+    await send(sender, samples.conflict(), NOW)
+    await sender.close()
     ((path, body),) = bodies
     assert path == "/prefix/api/v2/alerts"
     assert b"ArcMonitorSessionConflict" in body

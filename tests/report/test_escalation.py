@@ -66,7 +66,7 @@ class WithPagerDuty(Paged):
     def incidents(self) -> tuple[list[dict[str, str]], int]:
         """Return the payloads that notified the on-call engineer, and the number of open incidents."""
         notified, open_keys = [], set()
-        for event in self.pager.told:
+        for event in self.pager.received:
             if event["event_action"] == "resolve":
                 open_keys.discard(event["dedup_key"])
             elif event["dedup_key"] not in open_keys:
@@ -137,6 +137,6 @@ async def test_planned_switch_of_an_idle_pool_does_not_page(tmp_path: Path, verb
     rig.world.workloads["linux"].stop()
     await rig.run(600)
     await rig.store.submit(Request("r-1", verb, "ann", rig.clock.now(), "linux", {"to": AWAY}))
-    await rig.run(1200, lambda _: rig.pager.told)
+    await rig.run(1200, lambda _: rig.pager.received)
     (payload,), _ = rig.incidents()
     assert (payload["severity"], payload["class"]) == ("warning", "ArcMonitorSwitchIncomplete")

@@ -1,4 +1,4 @@
-"""Explanations: what is told of each kind of subject, at the widths that terminals have, and as data."""
+"""Explanations: the content for each kind of subject, terminal widths, and JSON output."""
 
 from dataclasses import replace
 
@@ -16,7 +16,7 @@ from monitor.report.explain import Line, answer, data, page, text
 SITUATIONS = ("well", "conflict", "suspect", "blocked", "proposed", "switching", "blind", "github_down", "drained")
 
 
-def told(status: Status, subject: str, width: int | None = None) -> str:
+def explanation(status: Status, subject: str, width: int | None = None) -> str:
     return page(text(answer(document(status), subject)), width).plain
 
 
@@ -28,7 +28,7 @@ def subjects(made: StatusDocument) -> list[str]:
 
 
 def drifting(**checks: bool | None) -> Status:
-    """All is well, but these drift checks of east-1."""
+    """Return a healthy fleet with these drift checks in east-1."""
     status = samples.well()
     made = tuple(Check(name, passed, f"{name} looked at", samples.NOW - 6.0) for name, passed in checks.items())
     return replace(status, assessment=replace(status.assessment, drift={"east-1": made}))
@@ -37,7 +37,7 @@ def drifting(**checks: bool | None) -> Status:
 @pytest.mark.parametrize(
     ("subject", "words"),
     [
-        ("linux-x64", ["open in east-1", "Blocked by not-confirmed", "Clears in 1m 10s", "3 of 4 readings"]),
+        ("linux-x64", ["open in east-1", "Blocked by not-confirmed", "Clears in 1m 10s", "3 of 4 checks"]),
         (
             "linux-x64@east-1",
             [
@@ -56,9 +56,9 @@ def drifting(**checks: bool | None) -> Status:
     ],
 )
 def test_everything_can_be_explained(subject: str, words: list[str]) -> None:
-    said = told(samples.suspect(), subject)
+    output = explanation(samples.suspect(), subject)
     for word in words:
-        assert word in said
+        assert word in output
 
 
 @pytest.mark.parametrize(
@@ -71,19 +71,19 @@ def test_everything_can_be_explained(subject: str, words: list[str]) -> None:
         (samples.suspect(), "State: stalled; 14 queued, oldest 5m; 2 running"),
     ],
 )
-def test_a_member_says_whether_its_jobs_run(status, line) -> None:
-    assert f"  {line}" in told(status, "linux-x64@east-1")
+def test_member_shows_its_job_flow(status, line) -> None:
+    assert f"  {line}" in explanation(status, "linux-x64@east-1")
 
 
-def test_it_names_what_was_ruled_out_and_puts_what_needs_a_look_first() -> None:
-    said = told(samples.conflict(), "linux-x64@west-1")
-    assert "Ruled out as the root cause: ListenerCrashLoop, StaleSession" in said
-    checks = [line.split()[:2] for line in said.partition("Ready for failover: no")[2].splitlines()[1:4]]
+def test_ruled_out_causes_are_named_and_failed_checks_come_first() -> None:
+    output = explanation(samples.conflict(), "linux-x64@west-1")
+    assert "Ruled out as the root cause: ListenerCrashLoop, StaleSession" in output
+    checks = [line.split()[:2] for line in output.partition("Ready for failover: no")[2].splitlines()[1:4]]
     assert checks == [["NO", "listener"], ["?", "canary"], ["ok", "access"]]
 
 
-def test_a_proposal_says_what_it_does_how_to_answer_it_how_to_undo_it_and_when_it_ends() -> None:
-    said = told(samples.proposed(), "gpu-a100")
+def test_proposal_shows_plan_commands_and_expiry() -> None:
+    output = explanation(samples.proposed(), "gpu-a100")
     for words in (
         "Plan: open west-1, then close north-1",
         "$ arc-monitor approve p-01",
@@ -91,7 +91,7 @@ def test_a_proposal_says_what_it_does_how_to_answer_it_how_to_undo_it_and_when_i
         "To undo: run arc-monitor undo with the ID",
         "in 29m",
     ):
-        assert words in said
+        assert words in output
 
 
 @pytest.mark.parametrize(
@@ -107,7 +107,7 @@ def test_a_proposal_describes_its_effect_in_the_order_of_the_policy(order: str, 
 
 @pytest.mark.parametrize("width", [80, 120])
 @pytest.mark.parametrize("situation", SITUATIONS)
-def test_it_fits_the_terminal_but_for_what_is_copied_and_loses_no_word(situation: str, width: int) -> None:
+def test_everything_but_commands_wraps_without_losing_words(situation: str, width: int) -> None:
     made = document(getattr(samples, situation)())
     for subject in subjects(made):
         whole, broken = (page(text(answer(made, subject)), room).plain for room in (None, width))
@@ -117,13 +117,13 @@ def test_it_fits_the_terminal_but_for_what_is_copied_and_loses_no_word(situation
 
 
 def test_an_unknown_state_is_never_shown_as_healthy() -> None:
-    said = told(samples.blind(), "west-1")
-    assert said.startswith("Cluster west-1  UNKNOWN")
-    assert "kubernetes unreachable" in said
-    assert "listener_pods: connect timed out" in said
+    output = explanation(samples.blind(), "west-1")
+    assert output.startswith("Cluster west-1  UNKNOWN")
+    assert "kubernetes unreachable" in output
+    assert "listener_pods: connect timed out" in output
 
 
-def test_what_does_not_exist_is_refused_with_what_does() -> None:
+def test_unknown_name_is_rejected_with_the_valid_names() -> None:
     with pytest.raises(Permanent, match="linux-x64, linux-arm64"):
         answer(document(samples.well()), "nonsense")
 
@@ -141,63 +141,63 @@ def test_a_finding_that_members_share_is_printed_once() -> None:
         verdicts[subject] = replace(
             verdicts[subject], health=Health.FAILED, findings=(shared, mine), outranked=("ListenerCrashLoop",)
         )
-    said = told(replace(status, assessment=replace(status.assessment, verdicts=verdicts)), "linux-x64")
-    assert said.count("Both crash alike.") == 1
-    assert said.count("Cause: SameFaultEverywhere (see above)") == 2
-    assert said.count("Also ListenerCrashLoop: It starts again and again.") == 2
+    output = explanation(replace(status, assessment=replace(status.assessment, verdicts=verdicts)), "linux-x64")
+    assert output.count("Both crash alike.") == 1
+    assert output.count("Cause: SameFaultEverywhere (see above)") == 2
+    assert output.count("Also ListenerCrashLoop: It starts again and again.") == 2
 
 
 @pytest.mark.parametrize(
     ("lead", "shown"), [("Failing over linux-x64.", "Failing over linux-x64."), ("would move it:", "would move it")]
 )
-def test_what_a_decision_rests_on_is_not_said_twice(lead: str, shown: str) -> None:
+def test_finding_is_not_repeated_in_the_decision(lead: str, shown: str) -> None:
     status = samples.suspect()
     reason = status.assessment.verdicts[Subject(SubjectKind.MEMBER, "linux-x64@east-1")].findings[0].sentence
     decision = replace(status.decisions["linux-x64"], sentence=f"{lead} {reason}")
     changed = replace(status, decisions={**status.decisions, "linux-x64": decision})
     for subject in ("linux-x64", "linux-x64@east-1", "east-1"):
-        said = told(changed, subject)
-        assert said.count(reason) == 1
-        assert f"{shown}\n" in said
-    assert reason in told(changed, "west-1")
+        output = explanation(changed, subject)
+        assert output.count(reason) == 1
+        assert f"{shown}\n" in output
+    assert reason in explanation(changed, "west-1")
 
 
-def test_a_pool_that_can_go_nowhere_is_not_said_to_be_shut() -> None:
+def test_pool_without_a_target_shows_no_plan() -> None:
     status = samples.blocked()
     decision = replace(status.decisions["linux-x64"], target=())
-    said = told(replace(status, decisions={**status.decisions, "linux-x64": decision}), "linux-x64")
-    assert "Plan:" not in said
-    assert "Failover away from east-1 is blocked. west-1: no listener pod for 12m." in said
+    output = explanation(replace(status, decisions={**status.decisions, "linux-x64": decision}), "linux-x64")
+    assert "Plan:" not in output
+    assert "Failover away from east-1 is blocked. west-1: no listener pod for 12m." in output
 
 
 @pytest.mark.parametrize(("late", "line"), [(0.002, "2d 7h ago.\n"), (12.0, "The last cycle started 12s late.")])
 def test_late_cycle_is_shown_only_if_noticeable(late: float, line: str) -> None:
     status = samples.well()
     snapshot = replace(status.snapshot, observer=replace(status.snapshot.observer, cycle_late=late))
-    assert line in told(replace(status, snapshot=snapshot), "arc-monitor")
+    assert line in explanation(replace(status, snapshot=snapshot), "arc-monitor")
 
 
 class TestDrift:
     def test_drift_checks_are_listed_with_their_age_failures_first(self) -> None:
-        said = told(drifting(controller=True, annotation=False, listener=None), "east-1")
-        lines = said.partition("Drift in cluster east-1: 1 passed, 1 failed, 1 unknown\n")[2].splitlines()[:3]
+        output = explanation(drifting(controller=True, annotation=False, listener=None), "east-1")
+        lines = output.partition("Drift in cluster east-1: 1 passed, 1 failed, 1 unknown\n")[2].splitlines()[:3]
         assert [line.split()[:2] for line in lines] == [["NO", "annotation"], ["?", "listener"], ["ok", "controller"]]
         assert all(line.endswith("(6s ago)") for line in lines)
 
-    def test_many_that_are_not_known_are_one_line(self) -> None:
-        said = told(drifting(controller=None, annotation=None, listener=None, credential=None), "east-1")
+    def test_many_unknown_checks_share_one_line(self) -> None:
+        output = explanation(drifting(controller=None, annotation=None, listener=None, credential=None), "east-1")
         assert "? 4 checks have no data: controller, annotation, listener, credential (6s ago)" in " ".join(
-            said.split()
+            output.split()
         )
 
     def test_a_pool_shows_only_failed_drift_checks(self) -> None:
-        assert "Drift" not in told(drifting(controller=True), "linux-x64")
-        said = told(drifting(controller=True, annotation=False), "linux-x64")
-        assert "NO annotation" in said
-        assert "ok controller" not in said
+        assert "Drift" not in explanation(drifting(controller=True), "linux-x64")
+        output = explanation(drifting(controller=True, annotation=False), "linux-x64")
+        assert "NO annotation" in output
+        assert "ok controller" not in output
 
     @pytest.mark.parametrize(("passed", "drifted"), [(True, 0), (None, 0), (False, 1)])
-    def test_only_what_failed_is_drift(self, passed: bool | None, drifted: int) -> None:
+    def test_only_failed_checks_count_as_drift(self, passed: bool | None, drifted: int) -> None:
         found = answer(document(drifting(annotation=passed)), "linux-x64")
         assert found.healthy
         assert len(found.drifted) == drifted
@@ -220,11 +220,11 @@ class TestData:
         assert [check["passed"] for check in parts["readiness"]["linux-x64@west-1"]["checks"]] == [False, True, None]
         assert set(parts["drift"]) == {"east-1", "west-1", "north-1"}
 
-    def test_one_sick_member_makes_a_cluster_unhealthy(self) -> None:
+    def test_one_degraded_member_makes_a_cluster_unhealthy(self) -> None:
         status = samples.well()
         subject = Subject(SubjectKind.MEMBER, "linux-x64@east-1")
-        sick = replace(status.assessment.verdicts[subject], health=Health.DEGRADED)
-        verdicts = {**status.assessment.verdicts, subject: sick}
+        degraded = replace(status.assessment.verdicts[subject], health=Health.DEGRADED)
+        verdicts = {**status.assessment.verdicts, subject: degraded}
         made = document(replace(status, assessment=replace(status.assessment, verdicts=verdicts)))
         assert not answer(made, "east-1").healthy
         assert answer(made, "west-1").healthy
@@ -244,5 +244,5 @@ class TestPage:
 
     def test_a_number_stays_with_its_unit(self) -> None:
         for width in range(40, 80):
-            said = page([Line("it has lasted for 12m and will be held for another 45s or so, " * 3)], width).plain
-            assert not any(line.split()[-1].isdigit() for line in said.splitlines())
+            output = page([Line("it has lasted for 12m and will be held for another 45s or so, " * 3)], width).plain
+            assert not any(line.split()[-1].isdigit() for line in output.splitlines())

@@ -1,4 +1,4 @@
-"""The headline says whose trouble it is, how urgent it is, and which command helps."""
+"""The headline shows where the problem is, how urgent it is, and which command helps."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -33,7 +33,7 @@ from monitor.report.status_table import status_table
         (samples.drifted, "warn", "observer", "configuration was rejected"),
     ],
 )
-def test_the_headline_says_whose_trouble_it_is(sample: Callable[[], Status], level: str, whose: str, word: str) -> None:
+def test_headline_locates_the_problem(sample: Callable[[], Status], level: str, whose: str, word: str) -> None:
     headline = document(sample()).headline
     assert (headline.level, headline.whose) == (level, whose)
     assert word in headline.title
@@ -51,7 +51,7 @@ def test_the_headline_says_whose_trouble_it_is(sample: Callable[[], Status], lev
         (samples.github_down, "working hours"),  # like its alert: no operator can repair it
     ],
 )
-def test_the_headline_says_when_a_person_is_needed(sample: Callable[[], Status], attention: str) -> None:
+def test_headline_shows_urgency(sample: Callable[[], Status], attention: str) -> None:
     assert document(sample()).headline.attention == attention
 
 
@@ -113,9 +113,7 @@ PAUSE = Pause("linux-x64", "kim", "upgrade", samples.NOW - 60.0, samples.NOW + 4
     ],
     ids=["paused", "mode observe", "mode propose", "second region", "both regions"],
 )
-def test_while_jobs_wait_everything_leads_with_the_command_that_helps(
-    status: Callable[[], Status], remedy: str, next_: str
-) -> None:
+def test_remedy_comes_first_while_jobs_are_queued(status: Callable[[], Status], remedy: str, next_: str) -> None:
     made = document(status())
     pool = next(one for one in made.pools if one.name == "linux-x64")
     assert (made.headline.remedy, made.headline.attention) == (remedy, "now")
@@ -130,8 +128,8 @@ def test_while_jobs_wait_everything_leads_with_the_command_that_helps(
     assert lead == remedy
 
 
-def unwell(health: Health, seen: Health, *subjects: Subject, history: tuple[HistoryEntry, ...] = ()) -> Status:
-    """All is well but for the verdict of these subjects, which no finding explains."""
+def with_verdict(health: Health, seen: Health, *subjects: Subject, history: tuple[HistoryEntry, ...] = ()) -> Status:
+    """Return a healthy fleet in which these subjects have a verdict without a finding."""
     status = samples.well()
     verdicts = dict(status.assessment.verdicts)
     for subject in subjects:
@@ -147,14 +145,14 @@ MEMBERS = tuple(Subject(SubjectKind.MEMBER, f"linux-x64@{cluster}") for cluster 
 GITHUB = Subject(SubjectKind.GITHUB, "acme")
 
 
-LASTED = "Stable for 43s; recovery is confirmed after 5m."
+STABLE = "Stable for 43s; recovery is confirmed after 5m."
 
 
 @pytest.mark.parametrize(
     ("status", "title", "sentence"),
     [
         (
-            lambda: unwell(
+            lambda: with_verdict(
                 Health.DEGRADED,
                 Health.HEALTHY,
                 *MEMBERS,
@@ -164,10 +162,10 @@ LASTED = "Stable for 43s; recovery is confirmed after 5m."
                 ),
             ),
             "Recovering: east-1, west-1; jobs are running",
-            f"Earlier problem: GitHub is degraded. {LASTED}",
+            f"Earlier problem: GitHub is degraded. {STABLE}",
         ),
         (
-            lambda: unwell(
+            lambda: with_verdict(
                 Health.DEGRADED,
                 Health.HEALTHY,
                 MEMBERS[1],
@@ -178,22 +176,22 @@ LASTED = "Stable for 43s; recovery is confirmed after 5m."
                 ),
             ),
             "Recovering: west-1; jobs are running",
-            f"Earlier problem: Listener has a session conflict. {LASTED}",
+            f"Earlier problem: Listener has a session conflict. {STABLE}",
         ),
         (
-            lambda: unwell(Health.FAILED, Health.HEALTHY, GITHUB),
+            lambda: with_verdict(Health.FAILED, Health.HEALTHY, GITHUB),
             "GitHub is recovering; jobs are running",
-            f"{LASTED} Automatic failover is on hold",
+            f"{STABLE} Automatic failover is on hold",
         ),
         (
-            lambda: unwell(Health.DEGRADED, Health.BLIND, MEMBERS[1]),
+            lambda: with_verdict(Health.DEGRADED, Health.BLIND, MEMBERS[1]),
             "Recovery not confirmed: west-1; jobs are running",
             "some data is still missing",
         ),
     ],
     ids=["after GitHub's fault", "after a fault of ours", "GitHub itself", "unread since"],
 )
-def test_after_a_fault_the_headline_says_what_it_was_and_what_is_missing(
+def test_recovery_headline_names_the_earlier_problem_and_progress(
     status: Callable[[], Status], title: str, sentence: str
 ) -> None:
     headline = document(status()).headline
@@ -202,21 +200,21 @@ def test_after_a_fault_the_headline_says_what_it_was_and_what_is_missing(
     assert headline.attention == ("working hours" if "not confirmed" in title else "none")
 
 
-def test_a_standby_that_can_not_be_read_is_named_as_one() -> None:
-    status = unwell(Health.BLIND, Health.BLIND, MEMBERS[1], Subject(SubjectKind.CLUSTER, "west-1"))
+def test_unreadable_standby_is_named_as_a_standby() -> None:
+    status = with_verdict(Health.BLIND, Health.BLIND, MEMBERS[1], Subject(SubjectKind.CLUSTER, "west-1"))
     assert (
         document(status).headline.title == "No data from the standby: linux-x64 in west-1; jobs are running in east-1"
     )
-    serving = unwell(Health.BLIND, Health.BLIND, *MEMBERS)
+    serving = with_verdict(Health.BLIND, Health.BLIND, *MEMBERS)
     assert document(serving).headline.title == "No data from linux-x64@east-1, linux-x64@west-1"
 
 
 def test_unreadable_cluster_is_named_without_its_scale_sets() -> None:
-    status = unwell(Health.BLIND, Health.BLIND, MEMBERS[0], Subject(SubjectKind.CLUSTER, "east-1"))
+    status = with_verdict(Health.BLIND, Health.BLIND, MEMBERS[0], Subject(SubjectKind.CLUSTER, "east-1"))
     assert document(status).headline.title == "No data from east-1"
 
 
-def test_with_the_kill_switch_the_headline_is_not_all_well() -> None:
+def test_kill_switch_replaces_the_healthy_headline() -> None:
     assert document(samples.killed()).stopped == "network maintenance until noon, ask sam"
     quiet = document(replace(samples.well(), stopped="maintenance"))
     assert (quiet.headline.level, quiet.headline.title) == ("warn", "The kill switch is on")
@@ -230,7 +228,7 @@ def test_with_the_kill_switch_the_headline_is_not_all_well() -> None:
         (Health.HEALTHY, "Health checks are passing again in east-1. No new jobs"),
     ],
 )
-def test_after_a_failover_the_headline_says_whether_the_source_is_well(seen: Health, why: str) -> None:
+def test_headline_after_failover_shows_the_health_of_the_source(seen: Health, why: str) -> None:
     status = samples.switching()
     subject = Subject(SubjectKind.MEMBER, "linux-x64@east-1")
     verdicts = dict(status.assessment.verdicts)

@@ -40,7 +40,7 @@ def with_jobs(status, *jobs, **more):
         ((), {"undecided": 2}, "Checking for stranded jobs", "none"),
     ],
 )
-def test_stranded_jobs_replace_all_is_well(jobs, more, title, attention) -> None:
+def test_stranded_jobs_replace_the_healthy_headline(jobs, more, title, attention) -> None:
     found = with_jobs(samples.well(), *jobs, **more)
     assert (found.title, found.attention) == (title, attention)
 

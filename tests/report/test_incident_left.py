@@ -117,7 +117,7 @@ CASES = {
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_what_is_left_fits_the_kind_and_the_end(case: str) -> None:
+def test_next_steps_match_kind_and_outcome(case: str) -> None:
     intent, sentences, commands = CASES[case]
     text = left(intent)
     assert [sentence for sentence in sentences if sentence not in text] == [], text
@@ -125,13 +125,13 @@ def test_what_is_left_fits_the_kind_and_the_end(case: str) -> None:
     assert "verified" not in text, "what is done is not left to do"
 
 
-def test_a_drain_does_not_lead_to_nowhere() -> None:
+def test_drain_report_has_no_target() -> None:
     text = incident(switch(SwitchKind.DRAIN, **OUT))
     assert "| From | east-1 |" in text
     assert "nowhere" not in text
 
 
-def test_lines_of_several_pools_say_whose_they_are() -> None:
+def test_timeline_of_several_pools_names_the_pool() -> None:
     intent = replace(switch(SwitchKind.FAILOVER, **BOTH), pools=("linux-x64", "gpu-a100"), created_at=T - 60.0)
     entries = [HistoryEntry(T - 9.0, pool, "continued", "gates are kept") for pool in intent.pools]
     entries.append(HistoryEntry(T - 9.0, "gpu-a100", "decided alert", "a decision is no act"))
@@ -143,7 +143,7 @@ def test_lines_of_several_pools_say_whose_they_are() -> None:
     assert "| gpu-a100: Paused (by kim). hands off |" in text
 
 
-def test_what_has_been_done_since_is_not_left_to_do() -> None:
+def test_completed_follow_ups_are_not_listed() -> None:
     """It was failed back, and its jobs run again."""
     failover = switch(SwitchKind.FAILOVER, **BOTH)
     fenced = PoolState("linux-x64", 8, ("west-1",), (Fence("east-1", "s-1", T, "it was dark"),))

@@ -54,7 +54,7 @@ def test_a_change_of_state_is_two_strips_that_touch() -> None:
     assert "linux@eu-west: open from" in text
 
 
-def test_what_is_not_known_breaks_the_line_and_is_never_zero() -> None:
+def test_missing_data_breaks_the_line_instead_of_showing_zero() -> None:
     text = drawn(sample(0, waiting=60.0), sample(10, waiting=None), sample(20, waiting=120.0))
     lines = re.findall(r'<polyline class="line" points="([^"]+)"', text)
     assert len(lines) == 2
@@ -76,7 +76,7 @@ def test_without_a_recording_there_are_no_plots(seen: tuple[Sample, ...]) -> Non
     assert drawn(*seen) == ""
 
 
-def test_one_region_stops_to_start_jobs_and_the_other_begins() -> None:
+def test_job_starts_are_plotted_by_region() -> None:
     regions = {"linux@eu-west": "eu", "linux@us-east": "us"}
     starts = (*((T + n, "linux@eu-west") for n in (0, 5, 10)), (T + 70, "linux@us-east"), (T + 95, "linux@us-east"))
     course = RecordedTimeline((sample(0), sample(100)), tuple(regions), None, regions, starts)
@@ -86,7 +86,7 @@ def test_one_region_stops_to_start_jobs_and_the_other_begins() -> None:
     assert (eu, us) == (3, 2)
 
 
-def test_the_first_screen_is_the_summary_and_what_is_left_and_the_rest_is_folded() -> None:
+def test_only_summary_and_next_steps_are_expanded() -> None:
     intent = samples.ended(T)
     course = RecordedTimeline((sample(0), sample(10)), ("linux@eu-west",))
     first, *folded = page(intent, incident(intent, (), course), course).split("<details>")

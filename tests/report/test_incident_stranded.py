@@ -18,20 +18,20 @@ def section(intent: Intent) -> str:
     return incident(intent).partition("## Stranded jobs\n\n")[2].partition("\n\n## ")[0]
 
 
-def test_each_job_is_listed_and_one_command_has_the_lines_that_free_them() -> None:
+def test_stranded_jobs_are_listed_with_one_command() -> None:
     intent = replace(FAILOVER, stranded=replace(samples.left_behind(T), more=39))
     assert "- 40 jobs are stranded in east-1. For re-run commands, see `arc-monitor stranded east-1`" in incident(
         intent
     )
-    told = section(intent)
+    text = section(intent)
     assert (
         "| acme/web | 900 | [build \\| test](<https://github.com/acme/web/actions/runs/900/job/9001>) | linux-x64@"
-        in told
+        in text
     )
-    assert "| acme/web | 901 | [lint](<" in told
-    assert told.count("| yes |") == told.count("| no (as of ") == 1
-    assert "- `arc-monitor stranded linux-x64@east-1`" in told
-    assert "The list may be incomplete:\n\n- jobs that wait in any other repository" in told
+    assert "| acme/web | 901 | [lint](<" in text
+    assert text.count("| yes |") == text.count("| no (as of ") == 1
+    assert "- `arc-monitor stranded linux-x64@east-1`" in text
+    assert "The list may be incomplete:\n\n- jobs that wait in any other repository" in text
 
 
 def test_the_html_page_has_them_too() -> None:
@@ -49,7 +49,7 @@ def test_no_stranded_jobs_differs_from_not_searched() -> None:
     assert "`arc-monitor stranded linux-x64@east-1`" in unknown
 
 
-def test_what_is_not_listed_is_counted() -> None:
+def test_unlisted_jobs_are_counted() -> None:
     behind = replace(samples.left_behind(T), more=12)
     assert "12 more not shown." in section(replace(FAILOVER, stranded=behind))
 
@@ -63,5 +63,5 @@ def test_what_is_not_listed_is_counted() -> None:
         switch(SwitchKind.RESUME, source=(), target=("west-1",), steps=(PROOF,), course=Course.OPEN_ONLY),
     ],
 )
-def test_a_switch_that_leaves_no_job_behind_says_nothing_of_it(intent: Intent) -> None:
+def test_switch_that_cannot_strand_jobs_has_no_such_section(intent: Intent) -> None:
     assert "## Stranded jobs" not in incident(intent)

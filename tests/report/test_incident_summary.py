@@ -20,7 +20,7 @@ BEGAN = "at 2026-09-21 14:12:50Z"
 
 
 @pytest.mark.parametrize(
-    ("intent", "course", "told"),
+    ("intent", "course", "expected"),
     [
         (
             replace(LEFT, stranded=samples.left_behind(T)),
@@ -63,7 +63,7 @@ BEGAN = "at 2026-09-21 14:12:50Z"
     ],
     ids=["failover", "without a recording", "no job came", "drain", "a drill that runs"],
 )
-def test_it_says_what_happened_and_how_long_jobs_waited(
-    intent: Intent, course: RecordedTimeline | None, told: str
+def test_summary_shows_the_switch_and_the_longest_queue_time(
+    intent: Intent, course: RecordedTimeline | None, expected: str
 ) -> None:
-    assert summary(intent, course) == told
+    assert summary(intent, course) == expected

@@ -1,4 +1,4 @@
-"""What another alert explains is not told to Slack, PagerDuty and webhooks, as Alertmanager's example would have it."""
+"""Inhibited alerts are not sent to Slack, PagerDuty or webhooks, as in the Alertmanager example."""
 
 import re
 from dataclasses import replace
@@ -51,8 +51,8 @@ def inhibitions() -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
     return [one for one in rules if one not in own], own
 
 
-def test_an_incident_stands_for_all_alerts_that_are_pushed_but_a_blind_observers() -> None:
-    """A blind observer's alert inhibits all others; if both inhibited each other, nobody would be told."""
+def test_incident_inhibits_all_pushed_alerts_except_observer_blind() -> None:
+    """A blind observer's alert inhibits all others; if both inhibited each other, neither would be sent."""
     pushed = {*OF_FINDINGS, OTHER, SWITCH_BLOCKED, SWITCH_PROPOSED, SWITCH_INCOMPLETE, NEEDS_HUMAN} - {OBSERVER_BLIND}
     _, rules = inhibitions()
     assert [names(patterns(one["target_matchers"])["=~"]) for one in rules] == 2 * [pushed | {"ArcMonitorSwitchWanted"}]
@@ -74,7 +74,7 @@ def test_the_rules_are_those_of_the_example() -> None:
         assert ours.equal == "".join(theirs.get("equal", []))
 
 
-def test_the_example_groups_as_we_do() -> None:
+def test_example_groups_by_the_same_labels() -> None:
     route = yaml.safe_load(EXAMPLE.read_text())["route"]
     assert tuple(route["group_by"]) == (*GROUP_BY, "incident")
     own = [one["group_by"] for one in route["routes"] if "group_by" in one]
@@ -88,7 +88,7 @@ def alert(name: str, **labels: str) -> Alert:
 
 
 @pytest.mark.parametrize(
-    ("active", "told"),
+    ("active", "sent"),
     [
         (
             (
@@ -115,8 +115,8 @@ def alert(name: str, **labels: str) -> Alert:
         ((alert("SwitchBlocked", pool="a"), alert("MemberFailed", pool="a")), {"SwitchBlocked", "MemberFailed"}),
     ],
 )
-def test_an_alert_that_another_one_explains_is_not_sent(active: tuple[Alert, ...], told: set[str]) -> None:
-    assert {one.labels["alertname"].removeprefix("ArcMonitor") for one in unexplained(active)} == told
+def test_an_alert_that_another_one_explains_is_not_sent(active: tuple[Alert, ...], sent: set[str]) -> None:
+    assert {one.labels["alertname"].removeprefix("ArcMonitor") for one in unexplained(active)} == sent
 
 
 def a_store() -> SqliteStore:
@@ -143,6 +143,11 @@ async def test_alertmanager_gets_all_alerts_and_a_webhook_the_unexplained() -> N
         for subject, verdict in github.assessment.verdicts.items()
     }
     await cycle(replace(github, assessment=replace(github.assessment, verdicts=verdicts)))
-    assert {one["labels"]["alertname"] for one in peer.told} == {"ArcMonitorGitHubUnwell", "ArcMonitorSessionConflict"}
-    assert {one["labels"]["alertname"] for body in hook.told for one in body["alerts"]} == {"ArcMonitorGitHubUnwell"}
+    assert {one["labels"]["alertname"] for one in peer.received} == {
+        "ArcMonitorGitHubUnwell",
+        "ArcMonitorSessionConflict",
+    }
+    assert {one["labels"]["alertname"] for body in hook.received for one in body["alerts"]} == {
+        "ArcMonitorGitHubUnwell"
+    }
     await notifications.close()

@@ -51,7 +51,7 @@ def test_a_pool_is_served_as_its_open_clusters_are(east: Health, west: Health, s
         (FlowState.IDLE, Health.FAILED, Service.DOWN),
     ],
 )
-def test_what_comes_of_jobs_says_more_than_what_is_held(flow: FlowState, health: Health, state: Service) -> None:
+def test_job_flow_takes_precedence_over_health(flow: FlowState, health: Health, state: Service) -> None:
     name = "linux-x64@east-1"
     subject = Subject(SubjectKind.MEMBER, name)
     verdicts = {subject: replace(WELL.assessment.verdicts[subject], health=health)}
@@ -84,7 +84,7 @@ def stored(day: LastDay) -> bytes:
     return packed(status)
 
 
-def test_the_next_process_goes_on_from_the_newest_document_in_the_store() -> None:
+def test_next_process_resumes_from_the_stored_document() -> None:
     day = seen(T - 60.0, {}, {"east-1": Health.FAILED})
     assert read_back(stored(day), T + 10.0).last_day == day
     gap = Stretch(T, Service.UNKNOWN)

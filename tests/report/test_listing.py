@@ -9,7 +9,7 @@ from rich.text import Text
 from monitor.report.layout import Listing
 
 WHEN, SWITCH = "2026-09-21 14:02:11Z", "s-1797536053-0316"
-TOLD = "linux@eu-west takes jobs but starts no runners: 12 jobs assigned, 12 runners wanted, 0 running, 12 pending"
+DETAILS = "linux@eu-west takes jobs but starts no runners: 12 jobs assigned, 12 runners wanted, 0 running, 12 pending"
 
 
 def lines(width: int, *cells: str) -> list[str]:
@@ -23,21 +23,21 @@ def lines(width: int, *cells: str) -> list[str]:
 
 @pytest.mark.parametrize("width", [80, 100, 200])
 def test_it_fits_the_terminal_and_breaks_no_name(width: int) -> None:
-    told = lines(width, WHEN, "member linux@eu-west failed", "", SWITCH, TOLD)
-    assert max(map(len, told)) <= width
-    [row] = [line for line in told if WHEN in line]
+    sent = lines(width, WHEN, "member linux@eu-west failed", "", SWITCH, DETAILS)
+    assert max(map(len, sent)) <= width
+    [row] = [line for line in sent if WHEN in line]
     assert "member linux@eu-west failed" in row
     assert SWITCH in row
-    assert set(TOLD.split()) <= {word for line in told for word in line.split()}
+    assert set(DETAILS.split()) <= {word for line in sent for word in line.split()}
 
 
 def test_without_room_beside_them_the_sentence_stands_beneath_the_cells() -> None:
-    head, _, row, *beneath = lines(80, WHEN, "failover done", "", SWITCH, TOLD)
+    head, _, row, *beneath = lines(80, WHEN, "failover done", "", SWITCH, DETAILS)
     assert head.split() == ["When", "What", "By", "Switch"]
     assert row == f"{WHEN}  failover done  {SWITCH}"
-    assert " ".join(line.strip() for line in beneath) == TOLD
+    assert " ".join(line.strip() for line in beneath) == DETAILS
     assert all(line.startswith("    ") for line in beneath)
 
 
 def test_with_room_every_sentence_stands_in_its_row() -> None:
-    assert any(WHEN in line and TOLD in line for line in lines(250, WHEN, "failover done", "kim", SWITCH, TOLD))
+    assert any(WHEN in line and DETAILS in line for line in lines(250, WHEN, "failover done", "kim", SWITCH, DETAILS))

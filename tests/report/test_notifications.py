@@ -1,4 +1,4 @@
-"""Who tells people what: the leader, whoever can't tell who leads, and a process that takes over from another."""
+"""Which process sends notifications: the leader, a replica with no known leader, and one that takes over."""
 
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -25,7 +25,7 @@ TIMEOUT = POLICY.confirm_after + POLICY.clear_after
 
 @dataclass
 class Installation:
-    """An Alertmanager, a PagerDuty and a store, and one process after another that tells them."""
+    """An Alertmanager, a PagerDuty and a store, and the successive processes that use them."""
 
     folder: Path
     alertmanager: Peer = field(default_factory=Peer)
@@ -44,13 +44,13 @@ class Installation:
 
     @property
     def pushed(self) -> list[tuple[str, str]]:
-        return [(one["labels"]["alertname"], one["labels"]["severity"]) for one in self.alertmanager.told]
+        return [(one["labels"]["alertname"], one["labels"]["severity"]) for one in self.alertmanager.received]
 
     @property
     def incidents(self) -> list[str]:
         """Those that are open."""
         found: dict[str, str] = {}
-        for event in self.pagerduty.told:
+        for event in self.pagerduty.received:
             found[event["dedup_key"]] = event["event_action"]
         return [key for key, action in found.items() if action == "trigger"]
 
@@ -60,7 +60,7 @@ def installation(tmp_path: Path) -> Installation:
     return Installation(tmp_path)
 
 
-async def tell(process: Notifications, *cycles: Status) -> None:
+async def notify(process: Notifications, *cycles: Status) -> None:
     for status in cycles:
         await process.notify(at_once(status))
         await process.settle()
@@ -75,64 +75,64 @@ def unled(status: Status) -> Status:
 
 
 async def test_a_follower_sends_no_alerts(installation: Installation) -> None:
-    await tell(installation.process(), following(samples.conflict()))
+    await notify(installation.process(), following(samples.conflict()))
     assert installation.pushed == []
     assert installation.incidents == []
 
 
-async def test_who_follows_and_is_blind_says_so_in_a_ticket_that_explains_nothing(installation: Installation) -> None:
-    await tell(installation.process(), following(without_patience(samples.blind())))
+async def test_follower_without_data_sends_a_ticket_that_inhibits_nothing(installation: Installation) -> None:
+    await notify(installation.process(), following(without_patience(samples.blind())))
     assert installation.pushed == [("ArcMonitorFollowerBlind", "ticket")]
     assert installation.incidents == []
 
 
 async def test_without_a_leader_every_replica_sends_alerts(installation: Installation) -> None:
-    await tell(installation.process(), unled(samples.conflict()))
+    await notify(installation.process(), unled(samples.conflict()))
     assert installation.pushed == [("ArcMonitorSessionConflict", "page")]
     assert len(installation.incidents) == 1
 
 
-async def test_a_blind_replica_without_a_known_leader_inhibits_nothing(installation: Installation) -> None:
-    await tell(installation.process(), unled(without_patience(samples.blind())))
+async def test_replica_without_data_or_leader_inhibits_nothing(installation: Installation) -> None:
+    await notify(installation.process(), unled(without_patience(samples.blind())))
     assert installation.pushed == [("ArcMonitorFollowerBlind", "ticket")]
 
 
-async def test_what_was_left_by_a_leader_that_follows_now_is_not_sent(installation: Installation) -> None:
+async def test_former_leader_drops_its_pending_alerts(installation: Installation) -> None:
     installation.alertmanager.fail = installation.pagerduty.fail = True
     process = installation.process()
-    await tell(process, samples.conflict())
+    await notify(process, samples.conflict())
     assert [one.pending for one in process.deliveries] == [1, 1]
-    await tell(process, following(samples.conflict(NOW + 5.0)))
+    await notify(process, following(samples.conflict(NOW + 5.0)))
     assert [one.pending for one in process.deliveries] == [0, 0]
 
 
 async def test_the_end_of_an_alert_from_before_a_restart_is_sent(installation: Installation) -> None:
-    await tell(installation.process(), samples.conflict())
+    await notify(installation.process(), samples.conflict())
     assert len(installation.incidents) == 1
     after = installation.process()
-    await tell(after, samples.well(NOW + 10.0), samples.well(NOW + 9.0 + TIMEOUT))
+    await notify(after, samples.well(NOW + 10.0), samples.well(NOW + 9.0 + TIMEOUT))
     assert len(installation.incidents) == 1
-    await tell(after, samples.well(NOW + 10.0 + TIMEOUT))
+    await notify(after, samples.well(NOW + 10.0 + TIMEOUT))
     assert installation.incidents == []
-    await tell(after, samples.well(NOW + 15.0 + TIMEOUT))
+    await notify(after, samples.well(NOW + 15.0 + TIMEOUT))
     assert await installation.store.notices() == ()
 
 
-async def test_what_goes_on_after_a_restart_stays_one_incident_and_ends_once(installation: Installation) -> None:
-    await tell(installation.process(), samples.conflict())
+async def test_incident_survives_a_restart_and_resolves_once(installation: Installation) -> None:
+    await notify(installation.process(), samples.conflict())
     after = installation.process()
-    await tell(after, *(samples.conflict(NOW + at) for at in (10.0, 20.0 + TIMEOUT)))
+    await notify(after, *(samples.conflict(NOW + at) for at in (10.0, 20.0 + TIMEOUT)))
     assert len(installation.incidents) == 1
-    await tell(after, samples.well(NOW + 30.0 + TIMEOUT), samples.well(NOW + 30.0 + 3 * TIMEOUT))
-    assert [one["event_action"] for one in installation.pagerduty.told] == ["trigger", "trigger", "resolve"]
+    await notify(after, samples.well(NOW + 30.0 + TIMEOUT), samples.well(NOW + 30.0 + 3 * TIMEOUT))
+    assert [one["event_action"] for one in installation.pagerduty.received] == ["trigger", "trigger", "resolve"]
 
 
 async def test_an_incident_has_one_id_for_every_process(installation: Installation) -> None:
     """A restarted leader, and one that takes over, go on with the incident that they find in the store."""
-    await tell(installation.process(), samples.conflict())
+    await notify(installation.process(), samples.conflict())
     other = installation.process()
-    await tell(other, following(samples.conflict(NOW + 5.0)), samples.conflict(NOW + 60.0))
-    await tell(installation.process(), samples.conflict(NOW + 70.0))
+    await notify(other, following(samples.conflict(NOW + 5.0)), samples.conflict(NOW + 60.0))
+    await notify(installation.process(), samples.conflict(NOW + 70.0))
     entries = await installation.store.history()
     assert [entry.what for entry in entries if entry.incident] == [IncidentEvent.BEGAN]
     assert len(installation.incidents) == 1
@@ -142,33 +142,35 @@ async def test_an_incident_has_one_id_for_every_process(installation: Installati
 
 async def test_an_undelivered_end_of_an_alert_is_sent_after_the_next_restart(installation: Installation) -> None:
     before = installation.process()
-    await tell(before, samples.conflict())
+    await notify(before, samples.conflict())
     installation.pagerduty.fail = True
-    await tell(before, samples.well(NOW + 5.0), samples.well(NOW + 10.0))
+    await notify(before, samples.well(NOW + 5.0), samples.well(NOW + 10.0))
     installation.pagerduty.fail = False
-    await tell(installation.process(), samples.well(NOW + 20.0), samples.well(NOW + 20.0 + TIMEOUT))
+    await notify(installation.process(), samples.well(NOW + 20.0), samples.well(NOW + 20.0 + TIMEOUT))
     assert installation.incidents == []
 
 
-async def test_a_follower_that_takes_over_ends_what_only_the_leader_saw(installation: Installation) -> None:
-    await tell(installation.process(), samples.conflict())
+async def test_new_leader_resolves_alerts_of_the_old_one(installation: Installation) -> None:
+    await notify(installation.process(), samples.conflict())
     other = installation.process()
-    await tell(other, following(samples.well(NOW + 5.0)), samples.well(NOW + 70.0), samples.well(NOW + 70.0 + TIMEOUT))
+    await notify(
+        other, following(samples.well(NOW + 5.0)), samples.well(NOW + 70.0), samples.well(NOW + 70.0 + TIMEOUT)
+    )
     assert installation.incidents == []
 
 
-async def test_what_began_while_a_dead_leader_was_still_believed_in_is_told_by_who_takes_over(
+async def test_new_leader_sends_alerts_that_began_before_the_takeover(
     installation: Installation,
 ) -> None:
     other = installation.process()
-    await tell(other, following(samples.conflict()), samples.conflict(NOW + 60.0), samples.conflict(NOW + 65.0))
-    assert [one["event_action"] for one in installation.pagerduty.told] == ["trigger"]
+    await notify(other, following(samples.conflict()), samples.conflict(NOW + 60.0), samples.conflict(NOW + 65.0))
+    assert [one["event_action"] for one in installation.pagerduty.received] == ["trigger"]
 
 
 async def test_a_new_leader_does_not_repeat_sent_alerts(installation: Installation) -> None:
-    await tell(installation.process(), samples.conflict())
-    await tell(installation.process(), following(samples.conflict(NOW + 5.0)), samples.conflict(NOW + 60.0))
-    assert [one["event_action"] for one in installation.pagerduty.told] == ["trigger"]
+    await notify(installation.process(), samples.conflict())
+    await notify(installation.process(), following(samples.conflict(NOW + 5.0)), samples.conflict(NOW + 60.0))
+    assert [one["event_action"] for one in installation.pagerduty.received] == ["trigger"]
 
 
 async def test_a_failing_store_does_not_prevent_alerts(
@@ -178,5 +180,5 @@ async def test_a_failing_store_does_not_prevent_alerts(
         raise Transient("the disk is full")
 
     monkeypatch.setattr(SqliteStore, "notices", full)
-    await tell(installation.process(), samples.conflict())
+    await notify(installation.process(), samples.conflict())
     assert len(installation.incidents) == 1

@@ -11,7 +11,7 @@ import structlog
 from hypothesis import given
 from hypothesis import strategies as st
 from report import samples
-from report.receivers import NOW, Peer, Told, without_patience
+from report.receivers import NOW, Peer, Sender, without_patience
 
 from monitor.model.errors import Transient
 from monitor.model.settings import PagerDutyAccess, SlackAccess, WebhookAccess
@@ -84,18 +84,18 @@ def kind(request: pytest.FixtureRequest) -> Kind:
 
 
 def states(kind: Kind, peer: Peer) -> list[str]:
-    return [state for body in peer.told for state in kind.states(body)]
+    return [state for body in peer.received for state in kind.states(body)]
 
 
 async def test_the_begin_and_end_of_an_alert_are_sent(kind: Kind, tmp_path: Path) -> None:
     peer = Peer()
-    told = Told((kind.make(tmp_path, peer, Severity.INFO),))
+    sender = Sender((kind.make(tmp_path, peer, Severity.INFO),))
     for now in (NOW, NOW + 5.0, NOW + RESEND):
-        await told.cycle(samples.conflict(now))
+        await sender.cycle(samples.conflict(now))
     assert states(kind, peer) == ["on"]
-    await told.cycle(samples.well(NOW + 90.0))
+    await sender.cycle(samples.well(NOW + 90.0))
     assert states(kind, peer) == ["on", "over"]
-    await told.close()
+    await sender.close()
     assert peer.closed
 
 
@@ -109,46 +109,46 @@ async def test_alerts_below_the_severity_are_not_sent(kind: Kind, tmp_path: Path
     quieter = replace(status, assessment=replace(status.assessment, verdicts=verdicts))
     for severity, count in ((Severity.PAGE, 0), (Severity.TICKET, 1)):
         peer = Peer()
-        told = Told((kind.make(tmp_path, peer, severity),))
-        await told.cycle(quieter)
+        sender = Sender((kind.make(tmp_path, peer, severity),))
+        await sender.cycle(quieter)
         assert len(states(kind, peer)) == count
 
 
 async def test_a_receiver_gets_missed_alerts_once_it_is_back(kind: Kind, tmp_path: Path) -> None:
     peer = Peer(fail=True)
-    told = Told((kind.make(tmp_path, peer, Severity.INFO),))
-    await told.cycle(samples.conflict(NOW))
+    sender = Sender((kind.make(tmp_path, peer, Severity.INFO),))
+    await sender.cycle(samples.conflict(NOW))
     peer.fail = False
-    await told.cycle(samples.conflict(NOW + 5.0))
+    await sender.cycle(samples.conflict(NOW + 5.0))
     assert states(kind, peer) == ["on"]
 
 
-async def test_what_began_and_ended_while_it_was_away_is_no_news(kind: Kind, tmp_path: Path) -> None:
+async def test_alert_that_resolved_during_a_receiver_outage_is_not_sent(kind: Kind, tmp_path: Path) -> None:
     peer = Peer(fail=True)
-    told = Told((kind.make(tmp_path, peer, Severity.INFO),))
-    await told.cycle(samples.conflict(NOW))
-    await told.cycle(samples.well(NOW + 5.0))
+    sender = Sender((kind.make(tmp_path, peer, Severity.INFO),))
+    await sender.cycle(samples.conflict(NOW))
+    await sender.cycle(samples.well(NOW + 5.0))
     peer.fail = False
-    await told.cycle(samples.well(NOW + 10.0))
+    await sender.cycle(samples.well(NOW + 10.0))
     assert states(kind, peer) == []
 
 
 @pytest.mark.parametrize("status", [401, 404, 429, 500, 503])
-async def test_an_answer_that_may_pass_is_tried_again(kind: Kind, tmp_path: Path, status: int) -> None:
+async def test_transient_error_is_retried(kind: Kind, tmp_path: Path, status: int) -> None:
     peer = Peer(status=status)
-    told = Told((kind.make(tmp_path, peer, Severity.INFO),))
-    await told.cycle(samples.conflict(NOW))
+    sender = Sender((kind.make(tmp_path, peer, Severity.INFO),))
+    await sender.cycle(samples.conflict(NOW))
     peer.status = 202
-    await told.cycle(samples.conflict(NOW + 5.0))
+    await sender.cycle(samples.conflict(NOW + 5.0))
     assert states(kind, peer) == ["on"]
 
 
 async def test_a_refusal_does_not_hold_up_the_rest(kind: Kind, tmp_path: Path) -> None:
     peer = Peer(status=400)
-    told = Told((kind.make(tmp_path, peer, Severity.INFO),))
-    await told.cycle(samples.conflict(NOW))
+    sender = Sender((kind.make(tmp_path, peer, Severity.INFO),))
+    await sender.cycle(samples.conflict(NOW))
     peer.status = 200
-    await told.cycle(without_patience(samples.github_down(NOW + 5.0)))
+    await sender.cycle(without_patience(samples.github_down(NOW + 5.0)))
     assert "on" in states(kind, peer)
 
 
@@ -165,53 +165,53 @@ async def test_a_pool_without_a_standby_is_reported_daily(kind: Kind, tmp_path: 
     assert requests == [1, 1, 1, 2, 2, 3]
 
 
-async def test_a_follower_is_silent_and_ends_what_the_leader_before_it_began(kind: Kind, tmp_path: Path) -> None:
+async def test_follower_is_silent_and_resolves_alerts_after_takeover(kind: Kind, tmp_path: Path) -> None:
     peer = Peer()
-    told = Told((kind.make(tmp_path, peer, Severity.INFO),), leads=False)
-    await told.cycle(samples.conflict(NOW))
+    sender = Sender((kind.make(tmp_path, peer, Severity.INFO),), leads=False)
+    await sender.cycle(samples.conflict(NOW))
     assert peer.requests == 0
-    told.leads = True
-    await told.cycle(samples.conflict(NOW + 5.0))
+    sender.leads = True
+    await sender.cycle(samples.conflict(NOW + 5.0))
     assert peer.requests == 0
-    await told.cycle(samples.well(NOW + 10.0))
+    await sender.cycle(samples.well(NOW + 10.0))
     assert states(kind, peer) == ["over"]
 
 
 async def test_an_unreadable_secret_is_reported_in_one_line_without_secrets(kind: Kind, tmp_path: Path) -> None:
     peer = Peer()
-    told = Told((kind.make(tmp_path, peer, Severity.INFO),))
+    sender = Sender((kind.make(tmp_path, peer, Severity.INFO),))
     file = tmp_path / "secret"
     text = file.read_text()
     file.unlink()
     with structlog.testing.capture_logs() as logged:
         for cycle in range(3):
-            await told.cycle(samples.conflict(NOW + cycle))
+            await sender.cycle(samples.conflict(NOW + cycle))
         file.write_text(text)
-        await told.cycle(samples.conflict(NOW + 5.0))
+        await sender.cycle(samples.conflict(NOW + 5.0))
     assert states(kind, peer) == ["on"]
     assert ["failed to reach" in line["event"] for line in logged] == [True, False]
     assert text.strip() not in str(logged)
 
 
 async def test_an_alert_that_fails_in_an_unforeseen_way_holds_up_no_other() -> None:
-    told: list[str] = []
+    sent: list[str] = []
 
     async def deliver(batch: Sequence[AlertUpdate]) -> None:
         (one,) = batch
         if one.alert.labels["pool"] == "odd":
             raise ValueError("out of range float values are not JSON compliant")
-        told.append(one.alert.labels["pool"])
+        sent.append(one.alert.labels["pool"])
 
-    outbox = Outbox("somebody", deliver, lambda waiting: waiting[:1])
+    outbox = Outbox("receiver", deliver, lambda waiting: waiting[:1])
     with structlog.testing.capture_logs() as logged:
         outbox.push([AlertUpdate(failed(pool, "east"), NOW) for pool in ("odd", "linux")])
         await outbox.settle()
-    assert told == ["linux"]
+    assert sent == ["linux"]
     assert (outbox.delivery.pending, outbox.delivery.failures) == (0, 1)
     assert [line["event"] for line in logged] == ["failed to deliver alerts"]
 
 
-async def test_a_secret_that_no_header_takes_is_one_line_too(tmp_path: Path) -> None:
+async def test_secret_that_is_invalid_in_a_header_is_rejected(tmp_path: Path) -> None:
     """A client would refuse it with an error that quotes it."""
     (tmp_path / "key").write_text("s\N{LATIN SMALL LETTER E WITH ACUTE}same")
     with pytest.raises(Transient, match="must contain a single token"):
@@ -232,32 +232,32 @@ def test_pagerduty_keeps_one_incident_for_one_alert() -> None:
 async def test_a_cluster_that_fails_is_one_incident_however_many_pools_it_has(tmp_path: Path) -> None:
     peer = Peer()
     receiver = pagerduty(tmp_path, peer, Severity.PAGE)
-    sick = [failed(f"pool-{number}", "east") for number in range(3)]
+    failing = [failed(f"pool-{number}", "east") for number in range(3)]
 
-    async def tell(*told: AlertUpdate) -> list[str]:
-        before = len(peer.told)
-        receiver.push(told, sends=True)
+    async def send(*sent: AlertUpdate) -> list[str]:
+        before = len(peer.received)
+        receiver.push(sent, sends=True)
         await receiver.settle()
-        return [body["event_action"] for body in peer.told[before:]]
+        return [body["event_action"] for body in peer.received[before:]]
 
-    assert await tell(*(AlertUpdate(one, NOW) for one in (*sick, failed("pool-0", "west")))) == ["trigger"] * 2
-    assert len({body["dedup_key"] for body in peer.told}) == 2
-    assert await tell(*(AlertUpdate(one, NOW + 9.0, over=True) for one in sick[:2])) == []
-    assert await tell(AlertUpdate(sick[2], NOW + 9.0, over=True)) == ["resolve"]
+    assert await send(*(AlertUpdate(one, NOW) for one in (*failing, failed("pool-0", "west")))) == ["trigger"] * 2
+    assert len({body["dedup_key"] for body in peer.received}) == 2
+    assert await send(*(AlertUpdate(one, NOW + 9.0, over=True) for one in failing[:2])) == []
+    assert await send(AlertUpdate(failing[2], NOW + 9.0, over=True)) == ["resolve"]
 
 
-def test_slack_reads_of_one_fault_once_however_many_pools_it_has() -> None:
-    told = message([AlertUpdate(failed(f"pool-{number}", "east"), NOW) for number in range(50)], "")
-    assert told.count("its evidence") == 1
-    assert "Runners hang: pool-0, pool-1, pool-10, pool-11, pool-12 and 45 more in east" in told
+def test_slack_describes_one_problem_once_for_many_pools() -> None:
+    text = message([AlertUpdate(failed(f"pool-{number}", "east"), NOW) for number in range(50)], "")
+    assert text.count("its evidence") == 1
+    assert "Runners hang: pool-0, pool-1, pool-10, pool-11, pool-12 and 45 more in east" in text
 
 
 def failed(pool: str, cluster: str) -> Alert:
     labels = {"alertname": "ArcMonitorMemberFailed", "severity": "page", "pool": pool, "cluster": cluster}
     labels |= {"subject": f"{pool}@{cluster}"}
     summary = headline("Runners hang", [labels])
-    told = {"summary": summary, "description": "its evidence", "runbook_url": "https://x"}
-    return Alert(labels, told, NOW, title="Runners hang")
+    annotations = {"summary": summary, "description": "its evidence", "runbook_url": "https://x"}
+    return Alert(labels, annotations, NOW, title="Runners hang")
 
 
 @given(st.text())
@@ -265,9 +265,9 @@ def test_foreign_text_neither_mentions_nor_links_in_slack(text: str) -> None:
     alert = Alert(
         {"alertname": text, "severity": "page"}, {"summary": text, "description": text, "runbook_url": "https://x"}, NOW
     )
-    told = message([AlertUpdate(alert, NOW)], "")
-    assert told.count("<") == 1
-    assert "<https://x|Runbook>" in told
+    text = message([AlertUpdate(alert, NOW)], "")
+    assert text.count("<") == 1
+    assert "<https://x|Runbook>" in text
 
 
 def linked(grafana_url: str) -> Alert:
@@ -276,14 +276,14 @@ def linked(grafana_url: str) -> Alert:
     return alert
 
 
-def test_people_are_led_to_runbook_dashboard_and_page() -> None:
-    told = AlertUpdate(linked("https://grafana.example/team"), NOW)
+def test_messages_link_to_runbook_dashboard_and_page() -> None:
+    update = AlertUpdate(linked("https://grafana.example/team"), NOW)
     dashboard = "https://grafana.example/team/d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=west-1"
     shown = dashboard.replace("&", "&amp;")
-    assert message([told], "https://monitor.example").endswith(
+    assert message([update], "https://monitor.example").endswith(
         f"|Runbook> · <{shown}|Dashboard> · <https://monitor.example#pool/linux-x64|Status page>"
     )
-    assert {"href": dashboard, "text": "Dashboard"} in event([told], KEY, "")["links"]
+    assert {"href": dashboard, "text": "Dashboard"} in event([update], KEY, "")["links"]
 
 
 @pytest.mark.parametrize(
@@ -296,37 +296,37 @@ def test_people_are_led_to_runbook_dashboard_and_page() -> None:
 def test_the_dashboard_of_a_fault_shows_every_pool_that_has_it(pools: list[str], query: str) -> None:
     alerts = [failed(pool, "west") for pool in pools]
     path = "https://grafana.example/d/arc-monitor-fleet"
-    told = [
+    sent = [
         replace(
             one, annotations={**one.annotations, "dashboard": f"{path}?var-pool={one.labels['pool']}&var-cluster=west"}
         )
         for one in alerts
     ]
-    assert links(told)["Dashboard"] == f"{path}?{query}"
+    assert links(sent)["Dashboard"] == f"{path}?{query}"
 
 
 def test_a_dashboard_on_an_unknown_grafana_is_no_link() -> None:
-    told = AlertUpdate(linked(""), NOW)
-    assert told.alert.annotations["dashboard"].startswith("/d/arc-monitor-fleet?")
-    assert message([told], "").endswith("|Runbook>")
-    assert [link["text"] for link in event([told], KEY, "")["links"]] == ["Runbook"]
+    update = AlertUpdate(linked(""), NOW)
+    assert update.alert.annotations["dashboard"].startswith("/d/arc-monitor-fleet?")
+    assert message([update], "").endswith("|Runbook>")
+    assert [link["text"] for link in event([update], KEY, "")["links"]] == ["Runbook"]
 
 
-async def test_a_message_has_everything_that_goes_on_in_its_group(tmp_path):
+async def test_webhook_message_has_all_active_alerts_of_its_group(tmp_path):
     """Readers of Alertmanager's webhooks close an incident when its group is resolved."""
     peer = Peer()
     receiver = webhook(tmp_path, peer, Severity.INFO)
     east, west, second = failed("pool-0", "east"), failed("pool-0", "west"), failed("pool-1", "east")
-    for told in (
+    for update in (
         AlertUpdate(east, NOW),
         AlertUpdate(west, NOW),
         AlertUpdate(second, NOW),
         AlertUpdate(second, NOW, over=True),
         AlertUpdate(west, NOW, over=True),
     ):
-        receiver.push([told], sends=True)
+        receiver.push([update], sends=True)
         await receiver.settle()
-    last = {body["groupLabels"]["cluster"]: body for body in peer.told}
+    last = {body["groupLabels"]["cluster"]: body for body in peer.received}
     assert {cluster: body["status"] for cluster, body in last.items()} == {"east": "firing", "west": "resolved"}
     assert [one["status"] for one in last["east"]["alerts"]] == ["firing", "resolved"]
     assert len({one["fingerprint"] for one in last["east"]["alerts"]}) == 2
@@ -347,11 +347,11 @@ async def test_a_refusal_is_a_failure_and_tried_again(tmp_path, make, status):
     receiver.push([], sends=True)
     await receiver.settle()
     assert receiver.delivery.pending == 0
-    assert len(peer.told) == 1
+    assert len(peer.received) == 1
 
 
 @pytest.mark.parametrize("make", [pagerduty, webhook])
-async def test_one_refused_message_holds_up_no_other_and_is_repeated_ever_more_rarely(tmp_path, make):
+async def test_rejected_message_backs_off_without_blocking_others(tmp_path, make):
     class Picky(Peer):
         async def request(self, method, path, /, *, headers, json):
             about = str(json["payload"]["source"] if "payload" in json else json["groupLabels"]["cluster"])
@@ -362,14 +362,14 @@ async def test_one_refused_message_holds_up_no_other_and_is_repeated_ever_more_r
     receiver = make(tmp_path, peer, Severity.INFO)
     receiver.push([AlertUpdate(failed("pool-0", cluster), NOW) for cluster in "abc"], sends=True)
     await receiver.settle()
-    assert (len(peer.told), peer.requests, receiver.delivery.pending) == (2, 3, 1)
+    assert (len(peer.received), peer.requests, receiver.delivery.pending) == (2, 3, 1)
     for _ in range(60):
         receiver.push([], sends=True)
         await receiver.settle()
-    assert (len(peer.told), peer.requests) == (2, 3 + 5)
+    assert (len(peer.received), peer.requests) == (2, 3 + 5)
 
 
-async def test_a_receiver_that_asks_for_patience_gets_it(tmp_path):
+async def test_rate_limited_receiver_is_paused(tmp_path):
     peer = Peer(status=429)
     receiver = pagerduty(tmp_path, peer, Severity.INFO)
     for number in range(30):
@@ -380,7 +380,7 @@ async def test_a_receiver_that_asks_for_patience_gets_it(tmp_path):
     for _ in range(2):
         receiver.push([], sends=True)
         await receiver.settle()
-    assert (len(peer.told), receiver.delivery.pending) == (30, 0)
+    assert (len(peer.received), receiver.delivery.pending) == (30, 0)
 
 
 async def test_a_message_of_a_large_group_is_cut(tmp_path):
@@ -388,7 +388,7 @@ async def test_a_message_of_a_large_group_is_cut(tmp_path):
     receiver = webhook(tmp_path, peer, Severity.INFO)
     receiver.push([AlertUpdate(failed(f"pool-{number}", "east"), NOW) for number in range(BATCH + 7)], sends=True)
     await receiver.settle()
-    (message,) = peer.told
+    (message,) = peer.received
     assert (len(message["alerts"]), message["truncatedAlerts"]) == (BATCH, 7)
 
 
@@ -402,7 +402,7 @@ def test_pools_that_fail_within_two_cycles_come_together():
     assert len(ledger.update([first, second, later], NOW + 25.0, gather=10.0)) == 1
 
 
-def test_a_change_of_severity_is_no_end():
+def test_severity_change_does_not_resolve_the_alert():
     ledger = Ledger(RESEND, thread_of)
     ticket = failed("pool-0", "east")
     ticket = replace(ticket, labels=ticket.labels | {"severity": "ticket"})
@@ -414,28 +414,28 @@ def test_a_change_of_severity_is_no_end():
     assert (quieter.over, quieter.was) == (False, Severity.PAGE)
 
 
-async def test_an_incident_ends_when_its_alert_is_no_page_any_more(tmp_path):
+async def test_pagerduty_incident_resolves_on_downgrade(tmp_path):
     peer = Peer()
     receiver = pagerduty(tmp_path, peer, Severity.PAGE)
     page = failed("pool-0", "east")
     ticket = replace(page, labels=page.labels | {"severity": "ticket"})
-    for told in (
+    for update in (
         AlertUpdate(page, NOW),
         AlertUpdate(ticket, NOW, again=True, was=Severity.PAGE),
         AlertUpdate(ticket, NOW, over=True),
     ):
-        receiver.push([told], sends=True)
+        receiver.push([update], sends=True)
         await receiver.settle()
-    assert [body["event_action"] for body in peer.told] == ["trigger", "resolve"]
+    assert [body["event_action"] for body in peer.received] == ["trigger", "resolve"]
 
 
 def test_slack_takes_a_long_message_whole():
     """Slack cuts a text after 40,000 characters."""
-    told = message(
+    text = message(
         [AlertUpdate(failed(f"{'p' * 900}-{number}", f"cluster-{number}"), NOW) for number in range(100)], ""
     )
-    assert len(told) < 13_000
-    assert "more. Run `arc-monitor status` for the full list" in told
+    assert len(text) < 13_000
+    assert "more. Run `arc-monitor status` for the full list" in text
 
 
 def test_a_failover_that_worked_is_one_message_without_an_end():
@@ -444,8 +444,8 @@ def test_a_failover_that_worked_is_one_message_without_an_end():
     end = SwitchEnd(intent.id, SwitchKind.FAILOVER, Outcome.DONE, intent.pools, status.at, 9.0)
     ended = replace(status, switches=(intent,), ends=SwitchTotals((end,)))
     (alert,) = successful_switches(ended, {})
-    told = message([AlertUpdate(alert, NOW)], "")
-    assert f"failed over from {intent.source[0]} to {intent.target[0]}; jobs are running there" in told
+    text = message([AlertUpdate(alert, NOW)], "")
+    assert f"failed over from {intent.source[0]} to {intent.target[0]}; jobs are running there" in text
     assert message([AlertUpdate(alert, NOW, over=True)], "") == ""
     assert successful_switches(replace(ended, at=ended.at + 120.0), {}) == ()
 
@@ -455,9 +455,9 @@ def test_switches_and_pools_that_need_an_operator_send_alerts():
     state = replace(status.pools["linux-x64"], phase=Phase.NEEDS_HUMAN)
     end = SwitchEnd("s-1", SwitchKind.FAILOVER, Outcome.INCOMPLETE, ("linux-x64",), status.at - 60.0, 9.0)
     stuck = replace(status, pools={**status.pools, "linux-x64": state}, ends=SwitchTotals((end,), {"linux-x64": end}))
-    told = {alert.labels["alertname"]: alert for alert in alerts_of(stuck, {}, stuck.at)}
-    assert told["ArcMonitorNeedsHuman"].severity is Severity.PAGE
-    assert told["ArcMonitorSwitchIncomplete"].labels["outcome"] == "incomplete"
+    sent = {alert.labels["alertname"]: alert for alert in alerts_of(stuck, {}, stuck.at)}
+    assert sent["ArcMonitorNeedsHuman"].severity is Severity.PAGE
+    assert sent["ArcMonitorSwitchIncomplete"].labels["outcome"] == "incomplete"
 
 
 @pytest.mark.parametrize(
@@ -469,7 +469,7 @@ def test_switches_and_pools_that_need_an_operator_send_alerts():
         ((BlockCode.NO_READY_TARGET,), Severity.PAGE),
     ],
 )
-def test_a_fault_that_a_switch_is_about_to_end_is_no_page(blocks, severity):
+def test_problem_does_not_page_while_failover_is_imminent(blocks, severity):
     member = Subject(SubjectKind.MEMBER, "linux@east")
     finding = replace(
         samples.conflict().assessment.findings[0],

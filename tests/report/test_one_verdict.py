@@ -92,15 +92,15 @@ def answers(found: Found) -> dict[str, list[str]]:
 @pytest.mark.parametrize("name", FAULTS)
 def test_every_place_names_it_in_the_same_words(name: str) -> None:
     observed, words, silent = FAULTS[name]
-    said = answers(Found(observed={CLUSTER: observed}))
-    named = {place for place, texts in said.items() if any(words in text for text in texts)}
-    assert named == {place.__name__ for place in PLACES if place not in silent}, said
+    reported = answers(Found(observed={CLUSTER: observed}))
+    named = {place for place, texts in reported.items() if any(words in text for text in texts)}
+    assert named == {place.__name__ for place in PLACES if place not in silent}, reported
 
 
-def test_a_gate_that_can_not_be_changed_is_told_by_all() -> None:
+def test_missing_runner_group_is_reported_everywhere() -> None:
     gone = answers(Found(github={"groups": {one.name: one for one in (group("east"),)}}))
     assert {place for place, texts in gone.items() if any("runner group" in text for text in texts)} == set(gone)
 
 
-def test_nobody_finds_a_fault_where_none_is() -> None:
+def test_healthy_fleet_has_no_problem_anywhere() -> None:
     assert {name: texts for name, texts in answers(Found()).items() if texts} == {}

@@ -12,12 +12,12 @@ from monitor.report.document.pools import pool_flow_doc
 from monitor.report.history import read_back
 
 T = samples.NOW
-WELL = samples.well(T)
+HEALTHY = samples.well(T)
 NAME = "linux-x64@east-1"
 
 
-def tally(lately: JobCounts, usual: JobCounts) -> Tally:
-    return Tally(usual, usual, ((T - 600.0, usual - lately),), int(T) - 86400, usual)
+def tally(recent: JobCounts, usual: JobCounts) -> Tally:
+    return Tally(usual, usual, ((T - 600.0, usual - recent),), int(T) - 86400, usual)
 
 
 QUICK = JobCounts(100, 90, 4, 40.0, (10, 50, 35, 5))
@@ -70,9 +70,9 @@ COUNTED = {
         "nothing",
     ],
 )
-def test_what_is_known_of_a_pools_jobs_is_one_sentence(flow: dict[str, object], sentence: str) -> None:
-    assessment = replace(WELL.assessment, flows={NAME: Flow(FlowState.SERVES, **flow)}, starts={})  # type: ignore[arg-type]
-    made = pool_flow_doc(assessment, WELL.fleet.pools["linux-x64"], PoolState("linux-x64", 1, ("east-1",)))
+def test_job_summary_has_only_known_values(flow: dict[str, object], sentence: str) -> None:
+    assessment = replace(HEALTHY.assessment, flows={NAME: Flow(FlowState.SERVES, **flow)}, starts={})  # type: ignore[arg-type]
+    made = pool_flow_doc(assessment, HEALTHY.fleet.pools["linux-x64"], PoolState("linux-x64", 1, ("east-1",)))
     assert made is not None
     assert made.sentence == sentence
 
@@ -85,10 +85,10 @@ def test_what_is_known_of_a_pools_jobs_is_one_sentence(flow: dict[str, object], 
     ],
     ids=["today", "long ago"],
 )
-def test_runners_tell_how_soon_jobs_start_if_nothing_else_does(quarter: int, sentence: str) -> None:
+def test_runner_startup_time_is_the_fallback_for_queue_time(quarter: int, sentence: str) -> None:
     flows, starts = {NAME: Flow(FlowState.SERVES, waiting=0)}, {NAME: StartTimes(quarter, (30, 20, 50))}
-    assessment = replace(WELL.assessment, flows=flows, starts=starts)
-    made = pool_flow_doc(assessment, WELL.fleet.pools["linux-x64"], PoolState("linux-x64", 1, ("east-1",)))
+    assessment = replace(HEALTHY.assessment, flows=flows, starts=starts)
+    made = pool_flow_doc(assessment, HEALTHY.fleet.pools["linux-x64"], PoolState("linux-x64", 1, ("east-1",)))
     assert made is not None
     assert (made.starts, made.sentence) == ("runners", sentence)
 
@@ -100,7 +100,7 @@ def test_jobs_that_a_switch_left_behind_count_once_although_both_members_may_lis
     }
     fence = Fence("east-1", "s-1", T - 20.0, "runners do not start")
     state = PoolState("linux-x64", 2, ("west-1",), fences=(fence,))
-    made = pool_flow_doc(replace(WELL.assessment, flows=flows), WELL.fleet.pools["linux-x64"], state)
+    made = pool_flow_doc(replace(HEALTHY.assessment, flows=flows), HEALTHY.fleet.pools["linux-x64"], state)
     assert made is not None
     assert made.sentence.startswith(
         "Usual queue time: 20s. At least 13 jobs queued, oldest 5m. No job has started in 5m. "
@@ -113,7 +113,9 @@ def test_a_later_process_knows_the_last_minutes_and_weeks() -> None:
         more = JobCounts(2, 1, 1, 7.0, waited(15.0 + minute))
         counted = counted.add((counted.read or JobCounts()) + more, T - 3600.0 + 60.0 * minute)
     flows = {NAME: Flow(FlowState.SERVES, started_at=T - 9.0, jobs=counted, listed=counted)}
-    found = read_back(packed(replace(WELL, assessment=replace(WELL.assessment, flows=flows))), T + 30.0).ledgers[NAME]
+    found = read_back(packed(replace(HEALTHY, assessment=replace(HEALTHY.assessment, flows=flows))), T + 30.0).ledgers[
+        NAME
+    ]
     resumed = Tally.resumed(found.jobs)
     assert (found.started_at, resumed.total, resumed.usual) == (T - 9.0, JobCounts(), counted.usual)
     before, after = counted.recent(T), resumed.recent(T)

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from alerting import servers
 from report import samples
-from report.receivers import Told, at_once
+from report.receivers import Sender, at_once
 from sim_clock import FakeClock
 
 from monitor.model.settings import AlertmanagerAccess, NotifySettings
@@ -32,41 +32,41 @@ def peer(tmp_path: Path) -> Iterator[servers.Alertmanager]:
         yield found
 
 
-def pushing(*urls: str) -> Told:
-    return Told(tuple(Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0)) for url in urls))
+def pushing(*urls: str) -> Sender:
+    return Sender(tuple(Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0)) for url in urls))
 
 
-async def test_it_takes_what_is_pushed_and_lets_go_of_what_is_over(peer: servers.Alertmanager) -> None:
-    told = pushing(peer.url)
+async def test_alertmanager_accepts_and_resolves_pushed_alerts(peer: servers.Alertmanager) -> None:
+    sender = pushing(peer.url)
     now = time.time()
-    await told.cycle(samples.conflict(now), now)
+    await sender.cycle(samples.conflict(now), now)
     (alert,) = peer.alerts()
     assert alert["status"]["state"] == "active"
     assert alert["labels"]["alertname"] == "ArcMonitorSessionConflict"
     await scraped(peer.url, alert["labels"])
     (same,) = peer.alerts()
     assert same["fingerprint"] == alert["fingerprint"]
-    await told.cycle(samples.well(now), now)
+    await sender.cycle(samples.well(now), now)
     assert peer.alerts() == []
-    await told.close()
+    await sender.close()
 
 
-async def test_one_that_was_restarted_learns_anew_what_goes_on(peer: servers.Alertmanager) -> None:
-    """Alertmanager keeps no alert over a restart. What goes on is told again within a minute, and its end as well."""
-    told = pushing(peer.url)
+async def test_restarted_alertmanager_gets_active_alerts_again(peer: servers.Alertmanager) -> None:
+    """Alertmanager keeps no alert over a restart. Active alerts are resent within a minute, and its end as well."""
+    sender = pushing(peer.url)
     # Alertmanager keeps the later of two ends, unless the new one has come to pass.
     now = time.time() - RESEND - 5.0
-    await told.cycle(samples.conflict(now), now)
+    await sender.cycle(samples.conflict(now), now)
     (alert,) = peer.alerts()
     peer.stop()
     peer.start()
     assert peer.alerts() == []
-    await told.cycle(samples.conflict(now + RESEND), now + RESEND)
+    await sender.cycle(samples.conflict(now + RESEND), now + RESEND)
     (again,) = peer.alerts()
     assert (again["fingerprint"], again["startsAt"]) == (alert["fingerprint"], alert["startsAt"])
-    await told.cycle(samples.well(now + RESEND + 5.0), now + RESEND + 5.0)
+    await sender.cycle(samples.well(now + RESEND + 5.0), now + RESEND + 5.0)
     assert peer.alerts() == []
-    await told.close()
+    await sender.close()
 
 
 async def test_an_incident_stands_for_the_alerts_that_rules_fire(tmp_path: Path) -> None:
@@ -74,10 +74,10 @@ async def test_an_incident_stands_for_the_alerts_that_rules_fire(tmp_path: Path)
     with servers.alertmanager(tmp_path, EXAMPLE.replace("https://hooks.example.com", "http://127.0.0.1:9")) as peer:
         settings: Any = SimpleNamespace(alertmanager=replace(access, urls=(peer.url,)), notify=NotifySettings())
         store = SqliteStore.in_memory(FakeClock())
-        told = Notifications(settings, lambda url, _: HttpClient(url, timeout=5.0), store)
+        sender = Notifications(settings, lambda url, _: HttpClient(url, timeout=5.0), store)
         status = at_once(samples.conflict(time.time()))
-        await told.notify(status)
-        await told.settle()
+        await sender.notify(status)
+        await sender.settle()
         (incident,) = peer.alerts()
         assert incident["labels"]["alertname"] == INCIDENT
         assert "linux-x64" in incident["annotations"]["summary"]
@@ -85,7 +85,7 @@ async def test_an_incident_stands_for_the_alerts_that_rules_fire(tmp_path: Path)
             await scraped(peer.url, {**alert.labels})
         states = {one["labels"]["alertname"]: one["status"]["state"] for one in peer.alerts()}
         assert states == {INCIDENT: "active", "ArcMonitorSessionConflict": "suppressed"}
-        await told.close()
+        await sender.close()
 
 
 async def scraped(url: str, labels: dict[str, str]) -> None:

@@ -1,4 +1,4 @@
-"""A bot of Slack keeps one message for each incident up to date, and tells the news in its thread."""
+"""The Slack bot keeps one message for each incident up to date, and posts updates in its thread."""
 
 import json as jsonlib
 from collections.abc import Mapping
@@ -56,37 +56,37 @@ def in_incident(alert: Alert, severity: str, thread: str = "") -> Alert:
     return replace(alert, labels={**alert.labels, "severity": severity}, incident=Incident("i-1", first, thread))
 
 
-async def tell(receiver: EventReceiver, *updates: AlertUpdate) -> None:
+async def push(receiver: EventReceiver, *updates: AlertUpdate) -> None:
     receiver.push(updates, sends=True)
     await receiver.settle()
 
 
-async def test_one_message_shows_the_present_and_its_thread_the_news(tmp_path: Path) -> None:
+async def test_message_shows_current_state_and_thread_has_updates(tmp_path: Path) -> None:
     workspace = Workspace()
     receiver = slack(tmp_path, workspace)
     ticket, page = in_incident(failed("pool-0", "east"), "ticket"), in_incident(failed("pool-0", "west"), "page")
-    await tell(receiver, AlertUpdate(ticket, NOW))
+    await push(receiver, AlertUpdate(ticket, NOW))
     [(method, first)] = workspace.taken()
     assert (method, first["channel"], "thread_ts" in first) == ("chat.postMessage", "ci-alerts", False)
     assert receiver.channel.threads == {"i-1": "C1/17.1"}
 
-    await tell(receiver, AlertUpdate(page, NOW + 60.0))
+    await push(receiver, AlertUpdate(page, NOW + 60.0))
     [(changed, state), (replied, news)] = workspace.taken()
     assert (changed, state["channel"], state["ts"]) == ("chat.update", "C1", "17.1")
     assert state["text"].index("in west") < state["text"].index("in east"), "the most urgent one comes first"
     assert (replied, news["thread_ts"], news["reply_broadcast"]) == ("chat.postMessage", "17.1", True)
     assert "in east" not in news["text"]
 
-    await tell(receiver, *(AlertUpdate(one, NOW + 90.0, over=True) for one in (ticket, page)))
+    await push(receiver, *(AlertUpdate(one, NOW + 90.0, over=True) for one in (ticket, page)))
     [(_, state), (_, news)] = workspace.taken()
     assert state["text"].startswith(":white_check_mark: Resolved:")
     assert not news["reply_broadcast"]
 
 
-async def test_the_next_process_goes_on_with_the_message(tmp_path: Path) -> None:
+async def test_next_process_reuses_the_message(tmp_path: Path) -> None:
     workspace = Workspace()
     known = in_incident(failed("pool-0", "east"), "page", thread="C1/16.5")
-    await tell(slack(tmp_path, workspace), AlertUpdate(known, NOW, over=True, again=True))
+    await push(slack(tmp_path, workspace), AlertUpdate(known, NOW, over=True, again=True))
     assert [(method, body.get("ts") or body["thread_ts"]) for method, body in workspace.taken()] == [
         ("chat.update", "16.5"),
         ("chat.postMessage", "16.5"),
@@ -102,11 +102,13 @@ async def test_the_next_process_goes_on_with_the_message(tmp_path: Path) -> None
     ],
     ids=["a deleted message is sent anew", "a revoked token leaves the webhook", "a limit is waited for"],
 )
-async def test_news_arrive_whatever_slack_refuses(tmp_path: Path, errors: dict[str, str], used: list[str]) -> None:
+async def test_updates_arrive_when_slack_rejects_a_call(
+    tmp_path: Path, errors: dict[str, str], used: list[str]
+) -> None:
     workspace = Workspace(errors=errors)
     receiver = slack(tmp_path, workspace)
     with structlog.testing.capture_logs() as logged:
-        await tell(receiver, AlertUpdate(in_incident(failed("pool-0", "east"), "page", thread="C1/16.5"), NOW))
+        await push(receiver, AlertUpdate(in_incident(failed("pool-0", "east"), "page", thread="C1/16.5"), NOW))
     assert [method for method, _ in workspace.taken()] == used
     assert receiver.delivery.pending == (errors.get("chat.postMessage") == "ratelimited")
     assert TOKEN not in str(logged)
@@ -116,7 +118,7 @@ async def test_edit_and_reply_fit_and_keep_their_links(tmp_path: Path) -> None:
     """Above 4,000 bytes after escaping, ``chat.update`` refuses a text and ``chat.postMessage`` splits it."""
     workspace = Workspace()
     long = in_incident(failed("&\N{GREEK SMALL LETTER ALPHA}" * 300, "east"), "page", thread="C1/16.5")
-    await tell(slack(tmp_path, workspace), AlertUpdate(long, NOW))
+    await push(slack(tmp_path, workspace), AlertUpdate(long, NOW))
     [(_, state), (_, news)] = workspace.taken()
     assert state["parse"] == "none"
     for text in (state["text"], news["text"]):
@@ -128,9 +130,14 @@ async def test_edit_and_reply_fit_and_keep_their_links(tmp_path: Path) -> None:
 @pytest.mark.parametrize("clusters", [1, 60])
 def test_long_message_is_shortened_but_keeps_commands_and_links(filler: str, clusters: int) -> None:
     remedy = f"west can run the jobs, though {filler * 2000}: `arc-monitor failover linux`"
-    told = {"description": f"{remedy}\n{filler * 3000}\n$ arc-monitor explain linux", "action_url": "https://x/act"}
+    annotations = {
+        "description": f"{remedy}\n{filler * 3000}\n$ arc-monitor explain linux",
+        "action_url": "https://x/act",
+    }
     alerts = [failed("linux", f"east-{number}") for number in range(clusters)]
-    text = message([AlertUpdate(replace(one, annotations={**one.annotations, **told}), NOW) for one in alerts], "")
+    text = message(
+        [AlertUpdate(replace(one, annotations={**one.annotations, **annotations}), NOW) for one in alerts], ""
+    )
     assert len(text.encode()) <= 4000
     for part in ("`arc-monitor failover linux`\n", "\n`arc-monitor explain linux`", "<https://x/act|Take action>"):
         assert part in text

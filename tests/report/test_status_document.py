@@ -1,4 +1,4 @@
-"""The status document says what the Status says, and nothing that is not known looks like a zero."""
+"""The status document matches the Status, and never shows an unknown value as zero."""
 
 import gzip
 import json
@@ -58,7 +58,7 @@ def test_a_fleet_without_pools_has_a_document_too() -> None:
 
 
 @pytest.mark.parametrize("damage", [lambda data: data[:-9], lambda data: data[:40], lambda data: data[:2] + b"x" * 40])
-def test_a_damaged_packing_is_no_document(damage: Callable[[bytes], bytes]) -> None:
+def test_corrupt_gzip_is_rejected(damage: Callable[[bytes], bytes]) -> None:
     with pytest.raises(msgspec.DecodeError):
         decode(damage(packed(samples.well())))
 
@@ -74,7 +74,7 @@ def test_a_damaged_packing_is_no_document(damage: Callable[[bytes], bytes]) -> N
         (samples.github_down, "linux-x64", "Automatic failover is on hold", None),
     ],
 )
-def test_what_comes_next_is_said_with_its_time(
+def test_outlook_has_sentence_and_time(
     sample: Callable[[], Status], pool: str, words: str, after: float | None
 ) -> None:
     outlook = pool_of(document(sample()), pool).outlook
@@ -89,7 +89,7 @@ def test_a_suspect_shows_how_many_readings_are_still_needed() -> None:
     assert run.due_at == samples.NOW - 50.0 + 120.0
 
 
-def test_roles_tell_active_standby_fenced_and_never() -> None:
+def test_roles_distinguish_active_fenced_and_never() -> None:
     made = document(samples.switching())
     roles = {member.cluster: member.role for member in pool_of(made, "linux-x64").members}
     assert roles == {"east-1": "fenced", "west-1": "active", "north-1": "never"}
@@ -105,7 +105,7 @@ def test_steps_are_done_current_and_to_do() -> None:
     assert [step.state for step in running.steps] == ["done", "done", "current", "to do"]
 
 
-def test_what_was_not_read_is_null_and_never_zero() -> None:
+def test_missing_data_is_null_not_zero() -> None:
     status = samples.well()
     connection = replace(status.snapshot.github["acme"], runners=None, queue=None, groups=None, budget=None, skew=None)
     snapshot = replace(status.snapshot, github={"acme": connection}, clusters={}, status=None)
@@ -142,7 +142,7 @@ GONE = Check("listener", passed=False, text="0 listeners instead of one", at=sam
     ("checks", "ready"),
     [((READY,), True), ((READY, YOUNG), None), ((YOUNG, GONE), False), ((), None)],
 )
-def test_what_is_not_known_of_a_standby_is_no_refusal(checks: tuple[Check, ...], ready: bool | None) -> None:
+def test_unknown_check_makes_readiness_null_not_false(checks: tuple[Check, ...], ready: bool | None) -> None:
     status = samples.well()
     name = "linux-x64@west-1"
     readiness = {**status.assessment.readiness, name: Readiness(name, checks)}
@@ -150,7 +150,7 @@ def test_what_is_not_known_of_a_standby_is_no_refusal(checks: tuple[Check, ...],
     assert member_of(made, name).ready is ready
 
 
-def test_all_is_well_does_not_promise_a_standby_that_is_not_proven() -> None:
+def test_healthy_headline_mentions_an_unconfirmed_standby() -> None:
     status = samples.well()
     assert "not confirmed" not in document(status).headline.sentence
     name = "linux-x64@west-1"
@@ -177,13 +177,13 @@ def read_back(step: str, after: float) -> Status:
     status = samples.switching()
     (intent,) = status.running
     polled = status.snapshot.github["acme"].at
-    told = StepRecord(step, polled + after, "read back as desired")
-    intent = replace(intent, records=(*(record for record in intent.records if record.step != step), told))
+    read = StepRecord(step, polled + after, "read back as desired")
+    intent = replace(intent, records=(*(record for record in intent.records if record.step != step), read))
     return replace(status, running=(intent,), switches=(intent,))
 
 
 @pytest.mark.parametrize(("after", "actual", "differs"), [(1.0, "shut", False), (-1.0, "open", True)])
-def test_a_gate_is_as_the_newest_look_found_it(after: float, actual: str, differs: bool) -> None:
+def test_gate_state_comes_from_the_latest_read(after: float, actual: str, differs: bool) -> None:
     """The switch reads back what it wrote; the next poll may be seconds away."""
     made = document(read_back("shut acme/east-1", after))
     east = member_of(made, "linux-x64@east-1")
@@ -284,7 +284,7 @@ def test_runner_counts_come_from_each_source() -> None:
         ),
     ],
 )
-def test_a_member_says_which_control_its_gate_is(gate: GateRef, control: str) -> None:
+def test_member_shows_the_control_of_its_gate(gate: GateRef, control: str) -> None:
     status = samples.well()
     pool = status.fleet.pools["linux-x64"]
     member = replace(pool.members[0], gate=gate)
@@ -299,7 +299,7 @@ FIRST_DOCUMENTS = Path(__file__).with_name("first_documents.jsonl").read_text("u
 
 
 @pytest.mark.parametrize("line", FIRST_DOCUMENTS, ids=range(len(FIRST_DOCUMENTS)))
-def test_what_the_first_daemon_wrote_can_be_read_and_shown(line: str) -> None:
+def test_first_release_documents_can_be_read_and_shown(line: str) -> None:
     found = decode(line.encode())
     assert json.loads(line)["pools"][0]["name"] == found.pools[0].name
     assert found.scheduled == []
@@ -308,7 +308,7 @@ def test_what_the_first_daemon_wrote_can_be_read_and_shown(line: str) -> None:
     assert status_table(found)
 
 
-def test_what_can_not_be_read_still_says_who_wrote_it() -> None:
+def test_unreadable_document_still_yields_its_version() -> None:
     broken = json.dumps({**json.loads(FIRST_DOCUMENTS[0]), "pools": 3, "version": "9.1"}).encode()
     with pytest.raises(msgspec.DecodeError):
         decode(broken)

@@ -18,12 +18,12 @@ def test_no_cell_is_lost_or_broken(width, situation):
     console.print(status_table(document(situation())))
     lines = console.file.getvalue().splitlines()
     assert max(map(len, lines)) <= width
-    told = [line for line in lines if "2, 14s" in line]
-    assert len(told) == 3
+    queues = [line for line in lines if "2, 14s" in line]
+    assert len(queues) == 3
     assert sum("12s ago" in line or "90m ago" in line for line in lines) >= 6
 
 
-def test_seven_pools_fit_one_screen_and_what_needs_attention_leads():
+def test_seven_pools_fit_one_screen_worst_first():
     made = document(samples.half_dead())
     failed, *well = made.pools
     pools = [msgspec.structs.replace(well[0], name=f"pool-{number}") for number in range(6)]
@@ -33,7 +33,8 @@ def test_seven_pools_fit_one_screen_and_what_needs_attention_leads():
     assert len(lines) <= 24
     assert max(map(len, lines)) <= 80
     first = next(number for number, line in enumerate(lines) if line.startswith("Pool ")) + 2
-    assert lines[first + 1].startswith("  At least 14 jobs queued, oldest 5m")
+    assert lines[first + 1] == "  proposed: RunnersPending"
+    assert lines[first + 2].startswith("  At least 14 jobs queued, oldest 5m")
     rows = [line.split()[:2] for line in lines[first:] if line.startswith((failed.name, "pool-"))]
     assert rows == [[failed.name, "unhealthy"], *([pool.name, "healthy"] for pool in pools)]
 

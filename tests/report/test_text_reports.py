@@ -47,7 +47,7 @@ def test_findings_beside_the_one_that_is_decided_on_are_shown() -> None:
     assert " Also DuplicateScaleSet: Scale set 17 is installed" in text
 
 
-def test_what_is_not_known_is_marked_and_never_zero() -> None:
+def test_unknown_values_are_marked_not_zero() -> None:
     status = samples.well()
     github = replace(status.snapshot.github["acme"], queue=None)
     assessment = replace(status.assessment, gates={}, last_job_at={}, readiness={})
@@ -97,7 +97,7 @@ def test_the_local_time_stands_beside_utc(monkeypatch, zone, shown) -> None:
         time.tzset()
 
 
-def test_history_is_a_table_or_says_that_there_is_none() -> None:
+def test_history_is_a_table_or_an_empty_notice() -> None:
     assert "Failback complete" in printed(history_table(document(samples.well()).history))
     assert "No events yet" in printed(history_table([]))
 
@@ -117,7 +117,7 @@ OUTCOMES = {"done": "complete", "incomplete": "unverified", "rolled-back": "roll
 
 
 @pytest.mark.parametrize("outcome", list(Outcome))
-def test_every_outcome_says_what_is_left(outcome: Outcome) -> None:
+def test_report_shows_outcome_and_unfinished_steps(outcome: Outcome) -> None:
     text = incident(replace(samples.running(samples.NOW), outcome=outcome, finished_at=samples.NOW))
     assert f"| Outcome | {OUTCOMES[outcome]} |" in text
     assert ": not done" in text

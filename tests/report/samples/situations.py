@@ -79,7 +79,7 @@ def conflict(at: float = NOW) -> Status:
 
 
 def starved(at: float = NOW) -> Status:
-    """East takes jobs, and its runners don't come up; nobody has judged that yet."""
+    """East accepts jobs, but its runners aren't starting; this is not confirmed yet."""
     status = well(at)
     east = status.snapshot.clusters["east-1"]
     sets = tuple(
@@ -155,7 +155,7 @@ def half_dead(at: float = NOW) -> Status:
 
 
 def blocked(at: float = NOW) -> Status:
-    """East has failed and west is not ready: a switch is wanted, blocked, and somebody paused the other pool."""
+    """East has failed and west is not ready: a switch is wanted, blocked, and the other pool is paused."""
     found = runners_pending(at)
     status = with_finding(starved(at), found, since=at - 400.0)
     readiness = {
@@ -276,7 +276,7 @@ def github_down(at: float = NOW) -> Status:
         ("Delays starting jobs",),
     )
     decisions = {
-        name: Decision(name, DecisionKind.HOLD, found.code, "Holds while GitHub is unwell.", at)
+        name: Decision(name, DecisionKind.HOLD, found.code, "Failover is on hold while GitHub is degraded.", at)
         for name in status.fleet.pools
     }
     return replace(status, snapshot=replace(status.snapshot, status=page), decisions=decisions)
@@ -294,7 +294,7 @@ def killed(at: float = NOW) -> Status:
 
 
 def drifted(at: float = NOW) -> Status:
-    """All is well but for what stands in a cluster, and for a configuration that is not in force."""
+    """A healthy fleet with drift in one cluster and a rejected configuration."""
     status = well(at)
     drift = (
         Check("versions", False, "controller 0.12.1, scale set linux-x64 0.11.0", at),
