@@ -5,19 +5,13 @@ from typing import NamedTuple
 
 from monitor.model.fleet import GateRef, Pool
 from monitor.model.switch import Fence, Intent, Outcome, Pause, StepAction, SwitchKind
-from monitor.model.text import listed
+from monitor.model.text import full_stop, kind_name, listed
 from monitor.model.verdict import Block, Decision, DecisionKind, Health
 
 UNDONE = ", undone by somebody"
 """Stored suffix of a step's name in its record if the step has to be repeated; ``step_label`` rewords it."""
 
 UNRELIABLE_DATA = "arc-monitor's monitoring data is unreliable right now."
-
-_KINDS: dict[str, str] = {
-    SwitchKind.OVERFLOW_END: "End of overflow",
-    SwitchKind.SHED: "Load shedding",
-    SwitchKind.SHED_END: "End of load shedding",
-}
 
 _OUTCOMES = {
     None: "is still running",
@@ -35,12 +29,6 @@ _HEALTH = {
 }
 
 
-def full_stop(text: object) -> str:
-    """Return text from another source, such as an error or an operator's reason, ending as a sentence."""
-    words = str(text).rstrip()
-    return words if not words or words.endswith((".", "!", "?")) else f"{words}."
-
-
 def with_reason(sentence: str, reason: str) -> str:
     """Return a sentence followed by the reason that an operator gave, if there is one."""
     return f"{sentence} Reason: {full_stop(reason)}" if reason else sentence
@@ -49,11 +37,6 @@ def with_reason(sentence: str, reason: str) -> str:
 def agreeing(names: Sequence[str], singular: str, plural: str) -> str:
     """Return names with the verb that agrees with them: ``a is``, ``a and b are``."""
     return f"{listed([*names])} {singular if len(names) == 1 else plural}"
-
-
-def kind_name(kind: str) -> str:
-    """Return the kind of a switch as the start of a sentence."""
-    return _KINDS.get(kind, kind.capitalize())
 
 
 def switch_state(switch: Intent) -> str:

@@ -117,6 +117,20 @@ def plain(text: str) -> str:
     return "".join(sign if sign.isprintable() else "\N{REPLACEMENT CHARACTER}" for sign in text)
 
 
+def full_stop(text: object) -> str:
+    """Return text from another source, such as an error or an operator's reason, ending as a sentence."""
+    words = str(text).rstrip()
+    return words if not words or words.endswith((".", "!", "?")) else f"{words}."
+
+
+_KINDS = {"overflow-end": "End of overflow", "shed": "Load shedding", "shed-end": "End of load shedding"}
+
+
+def kind_name(kind: str) -> str:
+    """Return the kind of a switch as the start of a sentence."""
+    return _KINDS.get(kind, kind.capitalize())
+
+
 def one_line(text: str) -> str:
     """Return the text with a space in place of each line break."""
     return " ".join(text.splitlines())

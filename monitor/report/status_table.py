@@ -11,7 +11,6 @@ from rich.table import Table
 from rich.text import Text
 
 from monitor.model.text import ago, count, duration, name_list, plain, span
-from monitor.report.document.outlook import route, timed_outlook
 from monitor.report.document.schema import FindingDoc, HistoryDoc, MemberDoc, PoolDoc, StatusDocument, VerdictDoc
 from monitor.report.layout import GAP, ROOM, Line, Listing, clock, date, page, rule
 from monitor.report.problems import checklist_lines, incident_lines
@@ -25,6 +24,8 @@ from monitor.report.wording import (
     kind_name,
     policy_name,
     role_name,
+    route,
+    timed_outlook,
 )
 
 MORE = "All clusters: arc-monitor status --long   Evidence: arc-monitor explain POOL"
@@ -416,7 +417,7 @@ def _beneath(pool: PoolDoc, document: StatusDocument) -> list[Text]:
             name = f"{kind_name(switch.kind).capitalize()} {switch.id} {route(switch.source, switch.target)}"
             text = f" {name}: {done}/{len(switch.steps)} steps done. Started {by} at {clock(switch.created_at)}."
             lines.append(Text(plain(text), style="bold blue"))
-    lines.append(Text(plain(f" Next: {timed_outlook(pool.outlook, document.at)}")))
+    lines.append(Text(plain(f" Next: {timed_outlook(pool.outlook.sentence, pool.outlook.at, document.at)}")))
     if pool.takeover is not None and pool.takeover.sentence != pool.outlook.sentence:
         lines.append(Text(plain(f" {pool.takeover.sentence}"), style="bold" if pool.takeover.outcome == "none" else ""))
     if decision is not None:

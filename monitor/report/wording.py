@@ -1,9 +1,16 @@
-"""Display names for API and stored values. A value without one, such as a newer daemon's, is shown as it is."""
+"""Display text for API and stored values. A value without one, such as a newer daemon's, is shown as it is.
+
+``arc-monitor status`` loads this module, so it must not import ``assess`` or ``decide``.
+"""
 
 import re
+from collections.abc import Sequence
 
-from monitor.decide import wording as decisions
+from monitor.model import text
 from monitor.model.switch import IncidentEvent, SwitchKind
+from monitor.report.layout import clock
+
+IF_IT_CONTINUES = " if this continues"
 
 _HEALTH = {"failed": "unhealthy", "blind": "unknown"}
 _GATES = {"shut": "closed", "partial": "partly open"}
@@ -61,7 +68,7 @@ def role_name(role: str) -> str:
 
 def kind_name(kind: str) -> str:
     """Return the display name of a ``SwitchKind``, in lower case."""
-    return decisions.kind_name(kind).lower()
+    return text.kind_name(kind).lower()
 
 
 def outcome_name(outcome: str) -> str:
@@ -85,6 +92,22 @@ def event_name(what: str) -> str:
         return f"{_SUBJECTS[verdict[1]]}{verdict[2]} {health_name(verdict[3])}"
     kind, _, outcome = what.partition(" ")
     if kind in _SWITCH_KINDS:
-        return f"{decisions.kind_name(kind)} {outcome_name(outcome)}".rstrip()
+        return f"{text.kind_name(kind)} {outcome_name(outcome)}".rstrip()
     name = _EVENTS.get(what, what)
     return name[:1].upper() + name[1:]
+
+
+def timed_outlook(sentence: str, at: float | None, now: float) -> str:
+    """Return an outlook for a terminal, with its time in the sentence."""
+    if at is None:
+        return sentence
+    event, condition, rest = sentence.removesuffix(".").partition(IF_IT_CONTINUES)
+    when = text.ago(at, now) if at > now else "shortly"
+    return f"{event} {when} ({clock(at)}){condition}{rest}."
+
+
+def route(source: Sequence[str], target: Sequence[str]) -> str:
+    """Return the clusters that a switch leaves and opens, as part of a sentence."""
+    if not target:
+        return f"away from {text.name_list(source)}"
+    return f"from {text.name_list(source)} to {text.name_list(target)}" if source else f"to {text.name_list(target)}"

@@ -8,10 +8,11 @@ from decide.scene import NOW, Scene, decided, intent, pool
 from monitor.act.gate_writer import PARTIAL_VIEW, mentions_partial_view
 from monitor.decide.rescue import PastRescues
 from monitor.decide.stranded_jobs import TOO_SOON, too_soon
-from monitor.decide.wording import UNDONE, full_stop, reason_of, step_label, switch_state
+from monitor.decide.wording import UNDONE, reason_of, step_label, switch_state
 from monitor.model.fleet import HOSTED, Mode
 from monitor.model.rescue import RescuedRun, RescueStage
 from monitor.model.switch import Outcome, SwitchKind
+from monitor.model.text import full_stop
 
 
 @pytest.mark.parametrize(

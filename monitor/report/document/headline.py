@@ -9,13 +9,12 @@ from msgspec import structs
 from monitor.assess import RULES
 from monitor.decide.manual import joint_remedy
 from monitor.decide.moves import candidates
-from monitor.decide.wording import full_stop
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.flow import FlowState
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
-from monitor.model.text import count, name_list, span
+from monitor.model.text import count, full_stop, name_list, span
 from monitor.model.verdict import (
     Decision,
     DecisionKind,
@@ -209,8 +208,7 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
         saved = all(status.fleet.pools[name].last_resort and _leaves_by_itself(status, name) for name in pools)
         flows = (status.assessment.flows.get(f"{one.pool.name}@{one.cluster}") for one in serving)
         some = any(flow is not None and flow.running for flow in flows)
-        names = name_list(nowhere)
-        title = f"No cluster can keep up with {names} jobs" if some else f"No cluster can run {names} jobs"
+        title = f"No cluster can {'keep up with' if some else 'run'} jobs for {name_list(nowhere)}"
         return HeadlineDoc("bad", US, title, why, NO_ATTENTION if saved else "")
     leaving = all(_leaves_by_itself(status, name) for name in pools)
     jobs = jobs_of(status, pools, "new jobs will queue")

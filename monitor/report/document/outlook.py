@@ -6,17 +6,13 @@ Readers insert the time, as ``in 3m``, before ``IF_IT_CONTINUES`` or else before
 from collections.abc import Sequence
 
 from monitor.decide.drains import next_drill
-from monitor.decide.wording import full_stop
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Phase, PoolState, StepAction, SwitchKind
-from monitor.model.text import ago, name_list, quoted
+from monitor.model.text import full_stop, name_list, quoted
 from monitor.model.verdict import BlockCode, Decision, DecisionKind, GateState, Health
 from monitor.report.document.schema import MemberDoc, OutlookDoc
-from monitor.report.layout import clock
-from monitor.report.wording import health_name, kind_name
-
-IF_IT_CONTINUES = " if this continues"
+from monitor.report.wording import IF_IT_CONTINUES, health_name, kind_name, route
 
 _STEPS = {
     StepAction.OPEN: "opening {}",
@@ -52,15 +48,6 @@ def outlook(status: Status, pool: Pool, members: Sequence[MemberDoc]) -> Outlook
         or _after_failover(members)
         or OutlookDoc(_at_rest(status, pool, decision), None)
     )
-
-
-def timed_outlook(outlook: OutlookDoc, now: float) -> str:
-    """Return an outlook for a terminal, with its time in the sentence."""
-    if outlook.at is None:
-        return outlook.sentence
-    event, condition, rest = outlook.sentence.removesuffix(".").partition(IF_IT_CONTINUES)
-    when = ago(outlook.at, now) if outlook.at > now else "shortly"
-    return f"{event} {when} ({clock(outlook.at)}){condition}{rest}."
 
 
 def _of_closed(pool: Pool, members: Sequence[MemberDoc]) -> OutlookDoc | None:
@@ -229,10 +216,3 @@ def _at_rest(status: Status, pool: Pool, decision: Decision | None) -> str:
     if decision.kind is DecisionKind.HOLD:
         return "Automatic failover is on hold."
     return "This won't trigger a failover. It needs a manual fix."
-
-
-def route(source: Sequence[str], target: Sequence[str]) -> str:
-    """Return the clusters that a switch leaves and opens, as part of a sentence."""
-    if not target:
-        return f"away from {name_list(source)}"
-    return f"from {name_list(source)} to {name_list(target)}" if source else f"to {name_list(target)}"

@@ -2,9 +2,7 @@
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from monitor.decide.wording import full_stop
-from monitor.model.text import ago, count, duration, is_command, listed, reach
-from monitor.report.document.outlook import timed_outlook
+from monitor.model.text import ago, count, duration, full_stop, is_command, listed, reach
 from monitor.report.document.schema import (
     CheckDoc,
     DecisionDoc,
@@ -17,7 +15,7 @@ from monitor.report.document.schema import (
     VerdictDoc,
 )
 from monitor.report.layout import Line, clock
-from monitor.report.wording import answer_name, decision_name, health_name, policy_name
+from monitor.report.wording import answer_name, decision_name, health_name, policy_name, timed_outlook
 
 STYLES = {"healthy": "green", "degraded": "yellow", "failed": "bold red", "blind": "magenta"}
 QUIET = "dim"
@@ -76,8 +74,9 @@ def why(verdict: VerdictDoc, now: float, above: Collection[str] = (), *, brief: 
     if verdict.run is not None:
         run = verdict.run
         progress = f"{min(run.readings, run.needed)} of {count(run.needed, 'check')}"
+        state = health_name(run.towards).capitalize()
         due = ago(run.due_at, now) if run.due_at > now else "shortly"
-        text = f"Has looked {health_name(run.towards)} since {clock(run.since)} ({progress}). Confirmation due {due}."
+        text = f"{state} since {clock(run.since)} (unconfirmed, {progress}). Confirmation is due {due}."
         yield Line(text, indent=2, style=STYLES.get(run.towards, ""))
     for number, finding in enumerate(verdict.findings):
         chosen = number == 0
@@ -203,7 +202,7 @@ def _decision(decision: DecisionDoc, pool: PoolDoc, now: float, printed: Collect
 
 
 def _next(outlook: OutlookDoc, now: float) -> Iterator[Line]:
-    yield Line(timed_outlook(outlook, now), indent=2, lead="Next: ", lead_style=HEAD)
+    yield Line(timed_outlook(outlook.sentence, outlook.at, now), indent=2, lead="Next: ", lead_style=HEAD)
 
 
 def _drill(drill: DrillDoc, now: float) -> Iterator[Line]:

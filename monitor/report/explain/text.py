@@ -9,10 +9,9 @@ from typing import Any
 
 import msgspec
 
-from monitor.decide.wording import full_stop
 from monitor.model.errors import Permanent
 from monitor.model.job_place import JobPlace, JobReading, Option
-from monitor.model.text import ago, count, duration, inline, span
+from monitor.model.text import ago, count, duration, full_stop, inline, span
 from monitor.report.document.schema import (
     CheckDoc,
     ClusterDoc,
@@ -365,9 +364,10 @@ def _starts(usual: int, pending_after: float | None) -> str:
 
 
 def _fence(fence: FenceDoc, now: float) -> Line:
-    by = f" by {fence.by}" if fence.by else ""
-    ends = "until you resume it" if fence.until is None else f"until {date(fence.until)} ({ago(fence.until, now)})"
-    text = f"Disabled {ago(fence.since, now)} ({fence.kind} {fence.intent}{by}), {ends}."
+    by = f" ({fence.by})" if fence.by else ""
+    manually = "until failback" if fence.kind == "failover" else "until you resume it"
+    ends = manually if fence.until is None else f"until {date(fence.until)} ({ago(fence.until, now)})"
+    text = f"Disabled {ago(fence.since, now)} by {fence.kind or 'switch'} {fence.intent}{by}. It stays disabled {ends}."
     text += f" Reason: {fence.reason}" if fence.reason else ""
     return Line(text, indent=2, style="yellow")
 

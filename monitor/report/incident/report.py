@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 
 from monitor.decide.stranded_jobs import shut_members, strands
-from monitor.decide.wording import full_stop, step_label
+from monitor.decide.wording import step_label
 from monitor.model.fleet import HOSTED
 from monitor.model.switch import (
     Course,
@@ -21,7 +21,7 @@ from monitor.model.switch import (
     StepRecord,
     SwitchKind,
 )
-from monitor.model.text import clock, count, date, duration, listed, plain, quoted
+from monitor.model.text import clock, count, date, duration, full_stop, listed, plain, quoted
 from monitor.report.incident.timeline import (
     Milestone,
     RecordedTimeline,

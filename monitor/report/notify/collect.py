@@ -4,11 +4,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from monitor.decide.manual import joint_remedy
-from monitor.decide.wording import full_stop
 from monitor.model.fleet import HOSTED, Fleet, Policy
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
-from monitor.model.text import count, date, duration, inline, is_command, listed, one_line, quoted, reach
+from monitor.model.text import count, date, duration, full_stop, inline, is_command, listed, one_line, quoted, reach
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
 from monitor.report.actions import command_in, offered
 from monitor.report.alerts import (

@@ -134,12 +134,14 @@ def _runbook(code: str) -> str:
 
 
 def chore_doc(chore: Chore) -> ChoreDoc:
-    """Return one line of the checklist."""
+    """Return one line of the checklist. Its summary leaves out scale sets whose pool is named."""
+    subjects = set(chore.subjects)
+    named = [name for name in chore.subjects if name.rpartition("@")[0] not in subjects]
     return ChoreDoc(
         code=chore.code,
         severity=chore.severity,
         title=chore.title,
-        summary=f"{chore.title}: {_some(chore.subjects)}",
+        summary=f"{chore.title}: {_some(named)}",
         subjects=list(chore.subjects),
         detail=chore.detail,
         next_step=chore.next_step,
