@@ -4,7 +4,6 @@ import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
-from itertools import islice
 
 import structlog
 
@@ -56,8 +55,8 @@ EARLIER_WITHIN = 900.0
 SLOW_WRITES = 3
 """Number of recent slow writes, of the last dozen, after which the store is called slow."""
 
-ADOPTED_AT_ONCE = 200
-"""Most pools that one cycle adopts. Each needs a write of its own, which would delay the cycle of a large fleet."""
+ADOPTS_FOR = 2.0
+"""Seconds that one cycle spends on adopting pools. Each needs a write, so a large fleet may take several cycles."""
 
 
 @dataclass(slots=True)
@@ -181,6 +180,10 @@ class Cycle:
         self._waited_since(reporting_since)
         return status
 
+    def skip(self) -> None:
+        """Leave out the cycle that is due, so that the next one does not count as late."""
+        self._due_at = self._clock.now() + self._fleet.timing.cycle
+
     async def flush(self) -> None:
         """Write what the records have not stored yet, before the process stops."""
         if self._leads:
@@ -256,15 +259,18 @@ class Cycle:
 
     async def _adopt(self, assessment: Assessment) -> None:
         """Take the gates that are open on GitHub as the desired state of pools that have none yet."""
-        due = tuple(islice(adoptions(self._fleet, assessment, self._situation), ADOPTED_AT_ONCE))
+        due = tuple(adoptions(self._fleet, assessment, self._situation))
         if not due:
             return
         entries: list[HistoryEntry] = []
+        until = self._clock.now() + ADOPTS_FOR
         for found in due:
             if not await self._write(self._store.save_pool(found.state, expected_epoch=found.before)):
                 break  # the other writes may take as long to fail; the next cycle tries again
             entries.append(HistoryEntry(assessment.at, found.state.pool, "adopted", found.sentence))
             log.info("started monitoring pool", pool=found.state.pool, open=found.state.open)
+            if self._clock.now() >= until:
+                break
         if entries:
             await self._write(self._store.record(*entries))
         self._situation = await self._load_situation(assessment.at)

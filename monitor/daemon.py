@@ -23,9 +23,10 @@ from monitor.model.status import Status
 from monitor.model.verdict import Health, SubjectKind
 from monitor.observe.board import Board
 from monitor.observe.tracing import scope
-from monitor.report.document.build import RenderInterval, packed
+from monitor.report.document.build import packed
 from monitor.report.history import config_parts
 from monitor.report.metrics import Rendered, render
+from monitor.report.pace import Pace
 from monitor.schedule import JITTER
 from monitor.store.recording import Recorder
 from monitor.store.server_time import by_server_time
@@ -64,7 +65,7 @@ class Daemon:
         recorder: Recorder | None = None,
     ) -> None:
         self.publisher = Publisher()
-        self._pace = RenderInterval()
+        self._pace = Pace()
         self._clock = clock
         self._store = store = by_server_time(store, lambda: self._components.probes.clock_error or 0.0)
         self._lease = lease
@@ -187,9 +188,22 @@ class Daemon:
         return self._doubts | dict.fromkeys(self.board.unanswered, Need.URGENT)
 
     async def take_turn(self) -> None:
-        """Run one cycle, unless the process is stopping: a cycle may become due at the same moment."""
-        if not self._stopping:
+        """Run the cycle that is due, unless the process is stopping or a large, quiet fleet can skip it."""
+        if self._pace.may_skip(self.board.polls.values()) and not await self._operator_waits():
+            self._pace.skipped()
+            self._cycle.skip()
+        elif not self._stopping:
             await self.cycle()
+
+    async def _operator_waits(self) -> bool:
+        """Return whether a request or a new configuration is waiting for the next cycle."""
+        if self._wanted is not None:
+            return True
+        try:
+            requests = await self._store.open_requests()
+        except MonitorError:
+            return True
+        return any((request.due_at or 0.0) <= self._clock.now() for request in requests)
 
     async def cycle(self) -> Status:
         """Run a cycle, and repeat it at once as long as a switch makes progress.
@@ -205,12 +219,14 @@ class Daemon:
             return status
 
     async def _run_cycle(self) -> Status:
-        self._cycle_started_at = self._clock.now()
+        self._cycle_started_at, began = self._clock.now(), time.thread_time()
         try:
             with scope("cycle", "cycle", f"{self._run}.{next(self._cycles)}"):
-                return await self._cycle.run()
+                status = await self._cycle.run()
         finally:
             self._cycle_started_at = None
+        self._pace.cycle_ended(status, time.thread_time() - began)
+        return status
 
     async def follow_up(self) -> None:
         """Look for jobs that finished switches left behind, without delaying a cycle."""
@@ -264,7 +280,7 @@ class Daemon:
         status = replace(status, config_parts=self.settings.parts)
         self.jobs.update(status, self._components)
         await self._compare(status)
-        if self._pace.due(status):
+        if self._pace.should_render(status):
             await self._publish(status)
         await self._components.notifier.notify(status)
 
@@ -296,7 +312,7 @@ class Daemon:
 
     async def _publish(self, status: Status) -> None:
         rendered, data, status_summary, took = await asyncio.to_thread(_render, status)
-        self._pace.took(status.at, took)
+        self._pace.rendered(status.at, took)
         self.publisher.publish(status, data, rendered, self._clock.now(), status_summary)
         await self._store_document(status, data)
 

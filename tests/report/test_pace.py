@@ -1,11 +1,12 @@
-"""How often a status is rendered: at once when it says something new, and at a pace that its cost sets."""
+"""Expensive cycles and renderings are skipped, but only while nothing is urgent."""
 
 from dataclasses import replace
 
+import pytest
 from report import samples
 
-from monitor.model.status import Status
-from monitor.report.document.build import MOST_CYCLES, REST, RenderInterval
+from monitor.model.status import PollStats, Status
+from monitor.report.pace import CHEAP, MOST_CYCLES, REST, Pace
 
 CYCLE = 5.0
 
@@ -14,46 +15,86 @@ def later(status: Status, cycles: int) -> Status:
     return replace(status, at=status.at + cycles * CYCLE)
 
 
-def test_what_costs_next_to_nothing_is_rendered_in_every_cycle() -> None:
-    pace = RenderInterval()
+def test_cheap_status_is_rendered_in_every_cycle() -> None:
+    pace = Pace()
     for turn in range(4):
         status = later(samples.well(), turn)
-        assert pace.due(status)
-        pace.took(status.at, 0.02)
+        assert pace.should_render(status)
+        pace.rendered(status.at, 0.02)
 
 
-def test_what_costs_much_is_left_out_for_a_cycle_and_never_for_long() -> None:
-    pace = RenderInterval()
+def test_expensive_status_is_rendered_in_every_second_cycle() -> None:
+    pace = Pace()
     rendered = []
     for turn in range(7):
         status = later(samples.well(), turn)
-        rendered.append(pace.due(status))
+        rendered.append(pace.should_render(status))
         if rendered[-1]:
-            pace.took(status.at, 100 * CYCLE)
+            pace.rendered(status.at, 100 * CYCLE)
     assert rendered == [turn % MOST_CYCLES == 0 for turn in range(7)]
 
 
 def test_a_rendering_is_due_again_once_it_has_rested() -> None:
-    pace = RenderInterval()
+    pace = Pace()
     first = samples.well()
-    assert pace.due(first)
-    pace.took(first.at, 1.0)
-    assert not pace.due(replace(first, at=first.at + REST - 0.1))
+    assert pace.should_render(first)
+    pace.rendered(first.at, 1.0)
+    assert not pace.should_render(replace(first, at=first.at + REST - 0.1))
 
 
 def test_important_changes_are_rendered_at_once() -> None:
     well = samples.well()
     for news in (replace(well, leader=not well.leader), replace(samples.conflict(), at=well.at), samples.switching()):
-        pace = RenderInterval()
-        assert pace.due(well)
-        pace.took(well.at, 1000.0)
-        assert pace.due(news)
+        pace = Pace()
+        assert pace.should_render(well)
+        pace.rendered(well.at, 1000.0)
+        assert pace.should_render(news)
 
 
 def test_a_store_that_failed_is_tried_again_in_the_next_cycle() -> None:
     well = samples.well()
-    pace = RenderInterval()
-    assert pace.due(well)
-    pace.took(well.at, 1000.0)
+    pace = Pace()
+    assert pace.should_render(well)
+    pace.rendered(well.at, 1000.0)
     observer = replace(well.snapshot.observer, store_writable=False)
-    assert pace.due(replace(well, snapshot=replace(well.snapshot, observer=observer)))
+    assert pace.should_render(replace(well, snapshot=replace(well.snapshot, observer=observer)))
+
+
+def after_two_cycles(status, seconds):
+    pace = Pace()
+    for turn in range(2):
+        assert pace.should_render(later(status, turn))
+        pace.cycle_ended(status, seconds)
+    return pace
+
+
+def with_timing(**changes):
+    status = samples.well()
+    return replace(status, fleet=replace(status.fleet, timing=replace(status.fleet.timing, **changes)))
+
+
+@pytest.mark.parametrize(
+    ("status", "seconds", "may_skip"),
+    [
+        pytest.param(samples.well(), 2 * CHEAP, True, id="expensive and quiet"),
+        pytest.param(samples.well(), CHEAP, False, id="cheap"),
+        pytest.param(samples.switching(), 2 * CHEAP, False, id="switch running"),
+        pytest.param(with_timing(cycle=7.0, poll=15.0), 2 * CHEAP, False, id="a poll could be missed"),
+    ],
+)
+def test_cycle_may_be_skipped_only_if_expensive_and_quiet(status, seconds, may_skip):
+    assert after_two_cycles(status, seconds).may_skip(()) is may_skip
+
+
+def test_cycle_after_a_skipped_one_runs_and_is_rendered():
+    pace = after_two_cycles(samples.well(), 2 * CHEAP)
+    pace.rendered(samples.well().at, 1000.0)
+    pace.skipped()
+    assert not pace.may_skip(())
+    assert pace.should_render(later(samples.well(), 3))
+
+
+@pytest.mark.parametrize(("failing_for", "may_skip"), [(0.0, True), (15.0, False), (599.0, False), (600.0, True)])
+def test_no_cycle_is_skipped_early_in_an_outage(failing_for, may_skip):
+    poll = PollStats("cluster/eu-west", last_at=1000.0, last_success_at=1000.0 - failing_for)
+    assert after_two_cycles(samples.well(), 2 * CHEAP).may_skip([poll]) is may_skip
