@@ -60,6 +60,7 @@ class Pace:
         }
         policy: dict[str, str | int] = {
             "mode": "auto",
+            "overflow": "never",  # `outages` measures the overflow, which does not wait for confirmation
             "confirm_after": _text(self.confirm_after),
             "clear_after": "10s",
             "clear_readings": 2,

@@ -216,7 +216,7 @@ def _settings(case: Case, world: World, folder: Path) -> Settings:
             for region in ("eu", "us")
             for pair in range(case.pairs)
         },
-        "defaults": {"mode": "auto"},
+        "defaults": {"mode": "auto", "overflow": "never"},  # an overflow would open the gates before the failover
         "pools": {
             f"pool-{pair}-{pool}": {
                 "canary_repositories": [f"acme/{CANARY}"],
