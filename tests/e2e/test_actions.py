@@ -88,7 +88,7 @@ async def test_a_link_in_a_notification_ends_the_outage(tmp_path: Path, mode: st
     await rig.run(900, lambda status: not status.running and rig.serving() == {AWAY})
     status = await rig.run(300, lambda status: status.assessment.flows[f"linux@{AWAY}"].state is FlowState.SERVES)
     text = await phone.open(phone.url)
-    assert f"Done New jobs of linux run in {AWAY}." in text
+    assert f"Done New linux jobs now run in {AWAY}." in text
     assert "Confirmed by Ann" in text
     assert [(one.what, one.by) for one in status.history if one.intent] == [("failover done", "Ann (via link)")]
 

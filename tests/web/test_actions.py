@@ -94,12 +94,12 @@ async def test_a_link_shows_the_plan_and_then_acts_in_the_name_that_was_given(de
     phone = Phone(desk.app)
     assert "Your name" in await phone.open(await desk.link())
     plan = await phone.press(by="Ann")
-    assert f"failover of linux from {EU} to {US}" in plan
+    assert f"Failover of linux from {EU} to {US}" in plan
     assert "PUT /orgs/acme/actions/runner-groups/" in plan
     assert not desk.moved
     assert "Started" in await phone.press()
     done = await desk.ended(phone)
-    assert f"New jobs of linux run in {US}" in done
+    assert f"New linux jobs now run in {US}" in done
     assert "Confirmed by Ann" in done
     assert f"arc-monitor stranded {EU}" in done
     assert (desk.stage.groups.state(TARGET), desk.stage.groups.state(SOURCE)) == (GateState.OPEN, GateState.SHUT)
@@ -165,7 +165,7 @@ async def test_a_proposal_that_another_operator_approved_names_the_operator(desk
     await desk.process.store.submit(command)
     await desk.sleep(0)
     text = await phone.press(by="Ann")
-    assert "Nothing was changed: Bob has approved" in text
+    assert "Nothing was changed. Bob already approved" in text
     assert (phone.answer.status_code, len(await desk.process.store.intents(since=0.0))) == (409, 1)
 
 
@@ -174,7 +174,7 @@ async def test_a_proposal_that_has_expired_can_not_be_approved(desk: Desk) -> No
     (proposal,) = await desk.process.store.proposals()
     desk.stage.clock.advance(proposal.expires_at - desk.stage.clock.now())
     await phone.open(await desk.link())
-    assert "it may have expired" in await phone.press(by="Ann")
+    assert "It may have expired" in await phone.press(by="Ann")
     assert not desk.moved
 
 
@@ -186,7 +186,7 @@ async def test_a_plan_that_has_changed_is_shown_again_before_it_is_carried_out(d
     left = tuple(one for one in images[SOURCE].repositories if one != API)
     images[SOURCE] = replace(images[SOURCE], repositories=left)
     again = await phone.press()
-    assert "the plan is different now" in again
+    assert "The plan has changed" in again
     assert not desk.moved
     assert "Started" in await phone.press()
     assert WEB in images[TARGET].repositories
@@ -201,11 +201,11 @@ async def test_missing_leader_is_reported(desk: Desk) -> None:
     plan = await phone.press(by="Ann")
     desk.turn = no_leader
     assert "Steps and API calls" in plan
-    assert "hasn't started. No replica seems to be the leader" in await phone.press()
+    assert "hasn't started. There may be no leader" in await phone.press()
     assert phone.url.endswith(phone.content.links[0])
     other = Phone(desk.app)
     await other.open(await desk.link())
-    assert "No replica seems to be the leader" in await other.press(by="Bob")
+    assert "There may be no leader" in await other.press(by="Bob")
     desk.turn = None
     assert "Started" in await desk.ended(phone)
 
@@ -245,7 +245,7 @@ async def test_a_form_of_another_website_is_refused(desk: Desk, headers: dict[st
     async with httpx.AsyncClient(transport=httpx.ASGITransport(desk.app)) as http:
         answer = await http.post(phone.url, data={**phone.content.fields, "by": "Ann"}, headers=headers)
     assert answer.status_code == status
-    assert ("another website" in answer.text) == (status == 403)
+    assert ("cross-site form" in answer.text) == (status == 403)
 
 
 FORMS: Mapping[str, tuple[dict[str, str], int]] = {
@@ -271,7 +271,7 @@ async def test_the_plan_can_not_be_skipped(desk: Desk) -> None:
     phone = Phone(desk.app)
     await phone.open(await desk.link())
     text = await phone.press(by="Ann", plan="0" * 32)
-    assert "the plan is different now" in text
+    assert "The plan has changed" in text
     assert not desk.moved
 
 
@@ -307,7 +307,7 @@ async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: Desk) -> 
     anonymous, operator = Phone(desk.app), Phone(desk.app, {"Authorization": basic(f"ann:{TOKEN}")})
     await anonymous.open("/act")
     assert anonymous.answer.status_code == 401
-    assert "paused by bob: upgrade End the pause" in await operator.open("/act")
+    assert "paused by bob. Reason: upgrade. Unpause" in await operator.open("/act")
     await operator.open(operator.content.links[0])
     assert operator.content.fields["by"] == "ann"
     publish(desk.publisher, samples.well())
@@ -317,11 +317,11 @@ async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: Desk) -> 
 async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: Desk) -> None:
     status = samples.half_dead()
     decision = replace(
-        status.decisions["linux-x64"], proposal="", remedy="Repair west-1 first: `kubectl --context west-1 get pods`"
+        status.decisions["linux-x64"], proposal="", remedy="Fix west-1 first: `kubectl --context west-1 get pods`"
     )
     publish(desk.publisher, replace(status, proposals=(), decisions={"linux-x64": decision}))
     phone = Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
-    assert "Repair west-1 first: kubectl --context west-1 get pods" in await phone.open("/act")
+    assert "Fix west-1 first: kubectl --context west-1 get pods" in await phone.open("/act")
 
 
 async def test_the_status_page_leads_there_without_scripts_too(desk: Desk) -> None:
@@ -367,7 +367,7 @@ async def test_proposed_overflow_is_not_called_a_failover(desk: Desk) -> None:
     status = fleets.small(desk.stage.clock.now())
     publish(desk.publisher, replace(status, proposals=(replace(status.proposals[0], code=Routine.OVERFLOW),)))
     text = await Phone(desk.app).open(await desk.link(f"approve {status.proposals[0].id}"))
-    assert "Open west-1 as an overflow for linux-x64?" in text
+    assert "Open west-1 as overflow for linux-x64?" in text
 
 
 async def test_link_from_the_page_lasts_as_long_as_its_proposal(desk: Desk) -> None:
@@ -386,7 +386,7 @@ async def test_button_of_a_proposal_needs_a_token_and_a_waiting_proposal(desk: D
     anonymous, operator = Phone(desk.app), Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})
     await anonymous.open("/act?proposal=p-arm")
     assert anonymous.answer.status_code == 401
-    assert "no longer proposed" in await operator.open("/act?proposal=p-gone")
+    assert "no longer applies" in await operator.open("/act?proposal=p-gone")
     assert operator.answer.status_code == 410
 
 

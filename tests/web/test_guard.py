@@ -109,10 +109,10 @@ async def test_unreadable_tokens_refuse_every_reader_but_health_probes(file: Pat
         with capture_logs() as logged:
             for _ in range(3):
                 answer = await http.request("GET", "/", headers={"Authorization": f"Bearer {TOKEN}"})
-                assert (answer.status, answer.body) == (503, b"the tokens can't be read\n")
+                assert (answer.status, answer.body) == (503, b"can't read the token file; see the daemon's log\n")
         assert (await http.request("GET", "/healthz")).status == 200
     (line,) = logged
-    assert "can't be read: No such file" in line["reason"]
+    assert line["reason"] == f"can't read web token file {file}: No such file or directory"
 
 
 @pytest.mark.anyio
@@ -132,7 +132,7 @@ async def test_a_refusal_is_logged_once_a_minute_and_without_what_was_tried(file
             for _ in range(5):
                 await http.request("GET", "/", headers={"Authorization": f"Bearer {OTHER}"})
     (line,) = logged
-    assert (line["reason"], line["path"]) == ("the token is not known", "/")
+    assert (line["reason"], line["path"]) == ("invalid token", "/")
     assert OTHER not in str(logged)
     assert TOKEN not in str(logged)
 
@@ -143,7 +143,7 @@ UNUSABLE = {"empty": "", "short": "hunter2", "spaces": "a token with spaces in i
 @pytest.mark.parametrize("text", UNUSABLE.values(), ids=list(UNUSABLE))
 def test_invalid_token_file_is_reported(file: Path, text: str) -> None:
     file.write_text(text)
-    with pytest.raises(Unauthorised, match="expected one token a line, 1 to 8 of them, each of 16 or more"):
+    with pytest.raises(Unauthorised, match=r"expected 1 to 8 tokens, one per line\. Each must be at least 16"):
         tokens(str(file))()
 
 

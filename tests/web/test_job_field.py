@@ -19,4 +19,4 @@ def test_command_prints_the_daemons_answer_without_token_or_kubeconfig(tmp_path)
     with serving(lookup=answering()) as site:
         said = arc_monitor("explain", ADDRESS, "--url", site.url, cwd=tmp_path)
         assert said.code == Exit.ERROR
-        assert "job lookups are off" in " ".join(said.err.split())
+        assert "job lookups are disabled" in " ".join(said.err.split())

@@ -23,5 +23,5 @@ def test_field_shows_the_answer_as_text(browser):  # noqa: F811 - the fixture
         assert site.complaints == []
         field.fill("acme/web#8")
         field.press("Enter")
-        expect(answer).to_have_text("No answer: there is no such job.")
+        expect(answer).to_have_text("Lookup failed: there is no such job.")
         page.close()

@@ -131,7 +131,7 @@ def test_charts_have_three_ranges_with_overflows_and_failovers(browser: Browser,
         expect(queue_time.locator(".band-overflow").first).to_be_attached()
         expect(page.locator(".plot")).to_have_count(3)
     page.goto(f"{fleet.site.url}pools/{fleet.other}")
-    expect(page.get_by_text("Failures aren't counted")).to_be_visible()
+    expect(page.get_by_text("Job failures aren't being tracked")).to_be_visible()
     expect(page.locator(".plot")).to_have_count(2)
     page.close()
 
@@ -155,7 +155,7 @@ def test_past_incidents_show_their_impact_and_open_their_page(browser: Browser, 
     page = fleet.open(browser, "incidents")
     resolved = page.get_by_role("region", name="Resolved").get_by_role("listitem")
     expect(resolved).to_have_count(3)
-    expect(resolved.first).to_contain_text("Longest wait 27m · 378 job-minutes")
+    expect(resolved.first).to_contain_text("Longest queue time 27m · 378 job-minutes")
     page.get_by_role("link", name="Day", exact=True).click()
     expect(resolved).to_have_count(1)
     resolved.get_by_role("link").click()

@@ -23,6 +23,7 @@ from monitor.model.switch import HistoryEntry
 from monitor.model.text import COMMANDS
 from monitor.model.verdict import Subject, SubjectKind
 from monitor.report.alerts import runbook_url
+from monitor.report.document.outlook import IF_IT_CONTINUES
 from monitor.store.sqlite import SqliteStore
 from monitor.web.auth import AccessRules
 
@@ -85,7 +86,7 @@ def test_overview_updates_itself_and_announces_each_change_once(browser: Browser
 
 NOTICES = [
     (samples.switching, "Failover of linux-x64 from east-1 to west-1 Step 3 of 4: Close east-1"),
-    (samples.killed, "The kill switch is on. No switch can start. "),
+    (samples.killed, "The kill switch is on. All failovers and switchovers are blocked. "),
     (samples.drifted, "pools[0].members: at least one"),
     (samples.drained, "Switchover of gpu-a100 is scheduled. Starts in 1h"),
     (samples.drained, "Drained: west-1 (linux-x64, linux-arm64). kim: node upgrade. Ends in"),
@@ -153,7 +154,7 @@ def test_filter_and_order_are_in_the_address(browser: Browser, site: Site) -> No
     page.get_by_role("link", name="Needs attention (1)").click()
     expect(page).to_have_url(f"{site.url}?sort=-pool&filter=eu-north+gpu&look=1")
     page.reload()
-    expect(page.get_by_text("No pool matches.")).to_be_visible()
+    expect(page.get_by_text("No pools match this filter.")).to_be_visible()
     expect(search).to_have_value("eu-north gpu")
     page.go_back()
     expect(names).to_have_count(1)
@@ -265,15 +266,25 @@ def test_only_commands_can_be_copied_and_the_runbook_is_a_link(browser: Browser,
     assert page.evaluate("navigator.clipboard.readText()") == commands[1]
 
 
-def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser, site: Site) -> None:
+def test_outlook_puts_its_time_before_the_condition(browser: Browser, site: Site) -> None:
+    site.show(healthy())
+    render = """async (sentence) => {
+      const [{ outlook }, { h }, { now }] = await Promise.all(
+        ["parts", "dom", "time"].map((name) => import(`/static/${name}.js`)));
+      return h("p", {}, outlook({ sentence, at: now() + 210 })).textContent;
+    }"""
+    text = visit(browser, site).evaluate(render, f"Failover will start{IF_IT_CONTINUES}.")
+    assert text == f"Failover will start in 3m{IF_IT_CONTINUES}."
+
+
+@pytest.mark.parametrize("lead", ["Previously healthy. Xy:", "was healthy: Xy:"], ids=["current", "older version"])
+def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser, site: Site, lead: str) -> None:
     now, pools = time.time(), ("linux-x64", "gpu-a100")
     entries = [
         HistoryEntry(now - 5.0, "", "rescue begun", "kim re-runs acme/web#1", by="kim"),
         *(HistoryEntry(now - 20.0, name, "decided alert", f"{name}: no runner for 63s") for name in pools),
         *(
-            HistoryEntry(
-                now - 21.0, name, f"member {name}@east-1 failed", f"was healthy: Xy: {name}: no runner for 61s"
-            )
+            HistoryEntry(now - 21.0, name, f"member {name}@east-1 failed", f"{lead} {name}: no runner for 61s")
             for name in pools
         ),
         HistoryEntry(now - 60.0, "linux-x64", "decided none", "nothing to do"),
@@ -282,6 +293,7 @@ def test_activity_merges_repeated_events_and_keeps_the_full_log(browser: Browser
     page = visit(browser, site, "activity")
     events = page.get_by_role("list", name="Events").get_by_role("listitem")
     expect(events).to_have_count(2)
+    expect(events.first).to_contain_text("Re-run started")
     expect(events.nth(1)).to_contain_text("linux-x64, gpu-a100east-1: unhealthy linux-x64: no runner for 61s")
     page.get_by_text("Full log (6)").click()
     expect(page.get_by_role("list", name="Full log").get_by_role("listitem")).to_have_count(6)

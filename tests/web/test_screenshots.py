@@ -16,13 +16,21 @@ __all__ = ["browser"]
 pytestmark = pytest.mark.real("chromium")
 
 TRUTH = {
-    "paused": ("A cluster is down: linux, gpu in eu-west; new jobs wait", "arc-monitor failover linux", "now"),
-    "observe": ("Runners do not start: linux, gpu in eu-west; new jobs wait", "arc-monitor failover linux", "now"),
-    "second-region": ("linux, gpu in us-east; new jobs wait", "arc-monitor switchover --back s-", "now"),
-    "both-regions": ("linux, gpu: no cluster can run jobs", "Repair us-east first: `kubectl", "now"),
-    "github-down": ("The fault is at GitHub", "", "working hours"),
-    "dark-standby": ("Standby not known: gpu, linux in us-east; jobs run in eu-west", "", "working hours"),
-    "after-github": ("Recovering: eu-west, us-east; jobs run", "", "none"),
+    "paused": ("Cluster is down: linux, gpu in eu-west; new jobs are queuing", "arc-monitor failover linux", "now"),
+    "observe": (
+        "Runners aren't starting: linux, gpu in eu-west; new jobs are queuing",
+        "arc-monitor failover linux",
+        "now",
+    ),
+    "second-region": ("linux, gpu in us-east; new jobs are queuing", "arc-monitor switchover --back s-", "now"),
+    "both-regions": ("No cluster can run linux, gpu jobs", "Fix us-east first: `kubectl", "now"),
+    "github-down": ("GitHub is having problems", "", "working hours"),
+    "dark-standby": (
+        "No data from the standby: gpu, linux in us-east; jobs are running in eu-west",
+        "",
+        "working hours",
+    ),
+    "after-github": ("Recovering: eu-west, us-east; jobs are running", "", "none"),
 }
 """What a reader must understand within five seconds: title, command, and when to act."""
 

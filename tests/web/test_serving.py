@@ -191,7 +191,7 @@ async def test_a_health_check_is_answered_while_others_hold_every_connection(
                 if not number % 8:
                     assert await scene.well(context)
         (line,) = logged
-        assert line["event"] == "too many connections; older ones are closed"
+        assert line["event"] == "too many connections; closing older ones"
 
 
 async def test_a_client_that_is_being_answered_stays_while_others_only_connect() -> None:
@@ -301,7 +301,7 @@ async def test_a_certificate_that_does_not_fit_its_key_is_not_used(tmp_path: Pat
             assert await scene.well(trusted)
             files[1].unlink()
             assert await scene.well(trusted)
-        assert [line["event"] for line in logged] == ["the certificate was not renewed; the one before is used"] * 2
+        assert [line["event"] for line in logged] == ["certificate reload failed; keeping the previous certificate"] * 2
         pair.write(tmp_path)
         assert await scene.well(trusting(files[0]))
 
@@ -320,7 +320,7 @@ async def test_a_handshake_that_does_not_end_is_dropped(tmp_path: Path) -> None:
 
 def test_invalid_certificate_gives_a_one_line_error(tmp_path: Path) -> None:
     files = pair.write(tmp_path)
-    with pytest.raises(Permanent, match=r"can't be used: No such file or directory; set web\.tls"):
+    with pytest.raises(Permanent, match=r"can't load certificate .*: No such file or directory; set web\.tls"):
         Certificate(str(tmp_path / "nothing"), str(files[1]))
     files[0].write_text("no PEM")
     with pytest.raises(Permanent, match=r"can't be used: .*; set web.tls to a pair in PEM"):

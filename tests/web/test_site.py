@@ -91,7 +91,7 @@ def test_unreadable_file_aborts_startup_and_leaks_no_socket(source: str, missing
     place = listen("127.0.0.1", 0, "web.listen")
     port = place.getsockname()[1]
     place.close()
-    with pytest.raises(Permanent, match=r"can't be (read|used)"):
+    with pytest.raises(Permanent, match=r"can't (read|load) "):
         Site(parse(text.replace("127.0.0.1:0", f"127.0.0.1:{port}"), source))
     listen("127.0.0.1", port, "web.listen").close()
 

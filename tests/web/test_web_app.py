@@ -90,16 +90,16 @@ async def test_the_status_is_the_document() -> None:
 @pytest.mark.parametrize(
     ("status", "late", "title", "words"),
     [
-        (samples.well(), 0.0, "All is well", "<strong>gpu-a100</strong>: jobs run; active in north-1."),
-        (samples.well(), 60.0, "No updates for 60s", "Last status: All is well."),
-        (samples.half_dead(), 0.0, "new jobs wait", "<code>arc-monitor approve p-2ea862f8</code>"),
+        (samples.well(), 0.0, "All healthy", "<strong>gpu-a100</strong>: jobs are running; active in north-1."),
+        (samples.well(), 60.0, "No updates for 60s", "Last status: All healthy."),
+        (samples.half_dead(), 0.0, "new jobs are queuing", "<code>arc-monitor approve p-2ea862f8</code>"),
         (
             samples.hostile("<script>x</script>"),
             0.0,
             "&lt;script&gt;",
             "<strong>&lt;script&gt;x&lt;/script&gt;</strong>",
         ),
-        (samples.large(60, 4), 0.0, "All is well", "and 70 more"),
+        (samples.large(60, 4), 0.0, "All healthy", "+70 more"),
         (None, 0.0, "Waiting for the first cycle", "Reload this page"),
     ],
     ids=["well", "silent", "waiting jobs", "hostile", "many pools", "begins"],
@@ -197,7 +197,10 @@ async def test_unwritable_store_fails_readiness() -> None:
     status = samples.well()
     observer = replace(status.snapshot.observer, store_writable=False, store_reason="disk full")
     answer = await get(replace(status, snapshot=replace(status.snapshot, observer=observer)), "/readyz")
-    assert (answer.status, answer.body) == (503, b"the store takes no writes; see arc-monitor status or the log\n")
+    assert (answer.status, answer.body) == (
+        503,
+        b"the store is not writable; run arc-monitor status or see the daemon's log\n",
+    )
 
 
 @pytest.mark.anyio
@@ -355,7 +358,7 @@ async def test_an_incident_has_a_page_in_which_foreign_text_stays_text(path: str
     if status == 200:
         page = answer.body.decode()
         assert "<code>a &lt;b&gt;</code>" in page
-        assert "<strong>Over</strong>" in page
+        assert "<strong>Resolved.</strong>" in page
         assert not re.search(r"<script>|<a href=.javascript", page)
 
 

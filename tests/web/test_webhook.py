@@ -233,7 +233,9 @@ async def test_refusals_are_logged_once_in_a_while_and_without_secrets(scene: Sc
         for _ in range(5):
             await scene.send(signature=sign(BODY, "another"))
             scene.clock.at += 15
-    assert [one["reason"] for one in logged] == ["the signature does not fit; is it the secret of this webhook?"] * 2
+    assert [one["reason"] for one in logged] == [
+        "invalid signature; check that the webhook's secret matches webhook.secret_file"
+    ] * 2
     assert SECRET not in str(logged)
 
 

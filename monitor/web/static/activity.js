@@ -21,7 +21,7 @@ const EVENTS = {
 };
 
 /** The start of a logged sentence that its label already covers. The last two forms were stored by older versions. */
-const PREAMBLE = /^(?:Previously [a-z]+\. [A-Z]\w+: |proposed: move \S+ from \S+ to \S+: |was [a-z ]+: [A-Z]\w+: )/;
+const PREAMBLE = /^(?:Previously [a-z]+\. [A-Z]\w+: |Started monitoring\. |proposed: move \S+ from \S+ to \S+: |was [a-z ]+: [A-Z]\w+: )/;
 
 export function activity(status) {
   const switches = allSwitches(status);
