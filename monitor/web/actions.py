@@ -21,12 +21,11 @@ import structlog
 from starlette.requests import Request as HttpRequest
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
-from monitor.decide.wording import kind_name
 from monitor.model.errors import Conflict, MonitorError
 from monitor.model.ports import Clock, Store
 from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest
 from monitor.model.switch import Intent, Outcome
-from monitor.model.text import date, listed, quoted, span
+from monitor.model.text import date, kind_name, listed, quoted, span
 from monitor.observe.log import plain, redact
 from monitor.report.actions import Action, Link, Links, Offer, OfferedCommand, action_of
 from monitor.report.document.outlook import progress
@@ -280,8 +279,7 @@ class Actions:
         if plan.state is RequestState.REFUSED:
             return _page(
                 "Action not possible right now",
-                _notice(f"Nothing was changed. {plan.answer}")
-                + self._first_step(visit, "Check again"),
+                _notice(f"Nothing was changed. {plan.answer}") + self._first_step(visit, "Check again"),
                 409,
             )
         button = f"{_BUTTONS[visit.action.verb]} now"

@@ -23,7 +23,7 @@ TRUTH = {
         "now",
     ),
     "second-region": ("linux, gpu in us-east; new jobs are queuing", "arc-monitor switchover --back s-", "now"),
-    "both-regions": ("No cluster can run linux, gpu jobs", "Fix us-east first: `kubectl", "now"),
+    "both-regions": ("No cluster can run jobs for linux, gpu", "Fix us-east first: `kubectl", "now"),
     "github-down": ("GitHub is having problems", "", "working hours"),
     "dark-standby": (
         "No data from the standby: gpu, linux in us-east; jobs are running in eu-west",
