@@ -52,7 +52,7 @@ async def test_stranded_jobs_are_unknown_while_github_is_unreachable(tmp_path: P
     rig.world.faults.start("github_errors")
     await rig.run(60)
     assert switch(rig).stranded is None
-    assert "## Stranded jobs\n\nNot known" in incident(switch(rig))
+    assert "## Stranded jobs\n\nNo data: " in incident(switch(rig))
     rig.world.faults.clear("github_errors")
     await rig.run(2 * rig.settings.fleet.thresholds.queue_age)
     behind = switch(rig).stranded

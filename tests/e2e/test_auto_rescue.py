@@ -123,7 +123,7 @@ async def test_superseded_run_is_left_alone_and_is_no_open_problem(tmp_path: Pat
     await outage.rig.run(240)
     assert (outage.writes(old), outage.ran_away(new)) == ([], True)
     assert "stranded" not in outage.headline.title
-    assert "a newer run has superseded its run" in (await ask(outage.rig, Verb.STRANDED, "")).answer
+    assert "a newer run has superseded it" in (await ask(outage.rig, Verb.STRANDED, "")).answer
 
 
 async def test_ghost_job_is_not_touched(tmp_path: Path) -> None:
@@ -222,7 +222,7 @@ async def test_missing_permission_hands_the_jobs_to_the_operator(tmp_path: Path,
     await outage.rig.run(900)
     assert (len(refused), outage.headline.attention) == (MOST_TRIES, "now")
     (job,) = outage.rig.switches()[-1].stranded.standing
-    assert job.why.endswith("the automatic re-run failed: 403 Resource not accessible by integration")
+    assert job.why.endswith("The automatic re-run failed. 403 Resource not accessible by integration.")
 
 
 @pytest.mark.full
@@ -294,7 +294,7 @@ async def test_job_that_github_ended_is_listed_and_re_run_but_not_one_that_a_use
     await outage.rig.run(300)
     assert ended.state is JobState.COMPLETED
     assert outage.headline.title == "2 jobs are stranded in eu-west"
-    assert "it ended without a runner after 15" in (await ask(outage.rig, Verb.STRANDED, "")).answer
+    assert "for 15m and ended without getting a runner" in (await ask(outage.rig, Verb.STRANDED, "")).answer
     assert (await ask(outage.rig, Verb.STRANDED, "", rescue="true")).code == "ok"
     await outage.rig.run(90)
     assert (outage.writes(), outage.ran_away(ended)) == (["rerun"], True)

@@ -37,7 +37,7 @@ async def test_idle_pool_is_verified_by_one_canary_run(tmp_path: Path) -> None:
     (url,) = switch.canary_runs.values()
     assert url.endswith(f"/acme/canary/actions/runs/{runs[0].run_id}")
     assert [step.canary_run for step in switch_doc(switch).steps] == ["", "", url]
-    assert f"canary run: <{url}>" in incident(switch)
+    assert f"Canary run: <{url}>" in incident(switch)
     await rig.run(rig.settings.fleet.pools["linux"].policy.clear_after)  # no drill before every member is held well
     drill = await ask(rig, Verb.DRILL, "linux")
     assert drill.code == "ok", drill.answer

@@ -22,7 +22,7 @@ async def test_check_warns_of_credentials_with_partial_visibility(tmp_path, toke
     (tmp_path / "token").write_text(token)
     rows = [row for row in preflight(await facts_of(rig)) if row.check == "access lists" and "github" in row.area]
     assert [row.result for row in rows] == [Result.WARN] * warns
-    assert all("see only a part of arc-eu-west and arc-us-east" in row.text for row in rows)
+    assert all("hide some entries in arc-eu-west and arc-us-east" in row.text for row in rows)
 
 
 @pytest.mark.parametrize(

@@ -50,15 +50,15 @@ async def test_every_pool_gets_a_canary_job_and_passes_within_two_minutes(tmp_pa
     canaries = {job.labels: job.created_at for job in rig.world.jobs.all() if job.repository.name == "canary"}
     assert canaries.keys() == {("gpu",), ("linux",)}
     assert max(canaries.values()) - drill.created_at < 30.0
-    assert any(f"gpu@{AWAY}: waiting for its canary job" in answer for answer in answers)
+    assert any(f"gpu@{AWAY}: waiting for the canary job" in answer for answer in answers)
     assert sorted(request.answer.splitlines()[1:]) == [f"  {pool}@{AWAY}: passed, a job started" for pool in rig.pools]
 
 
 async def test_idle_pool_without_a_canary_is_announced_and_does_not_spoil_the_other(tmp_path, monkeypatch):
     rig = await settled(tmp_path, monkeypatch, workflow=False)
     _, plan = await rig.drill(dry_run=True)
-    assert "No canary_workflow can test" in plan.answer
-    assert "It is inconclusive for a pool that gets none." in plan.answer
+    assert "No canary_workflow is set for" in plan.answer
+    assert "If no job arrives, the drill is inconclusive." in plan.answer
     _, request = await rig.drill()
     assert request.code == "incomplete"
     assert f"gpu@{AWAY}: inconclusive, no job started" in request.answer

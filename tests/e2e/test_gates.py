@@ -148,7 +148,10 @@ async def test_a_variable_hidden_by_a_repository_is_reported(tmp_path: Path) -> 
     await rig.run(SETTLED)
     assert "GateOutOfPlace" in rig.codes(), rig.describe()
     answer = await ask(rig, Verb.SWITCHOVER, to=AWAY)
-    assert (answer.code, "hidden in acme/web" in answer.answer) == ("no-ready-target", True), answer
+    assert (answer.code, "overridden by a repository variable of the same name in acme/web" in answer.answer) == (
+        "no-ready-target",
+        True,
+    ), answer
 
 
 @pytest.mark.parametrize("asked", [False, True])

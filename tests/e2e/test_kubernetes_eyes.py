@@ -24,7 +24,7 @@ async def test_a_listener_that_restarts_every_quarter_of_an_hour_alerts_but_star
     status = await rig.run(950.0)
     found = rig.found("ListenerRestarts")(status)
     assert found is not None
-    assert "every 15m, at regular intervals" in found.sentence
+    assert "every 15m, so look for something that runs on that schedule" in found.sentence
     assert rig.switches() == ()
 
 
@@ -43,7 +43,7 @@ async def test_a_forbidden_watch_is_reported_with_the_missing_rule(tmp_path: Pat
     # Fifteen seconds pass before these listeners give up, so that only who goes on looking hears them.
     rig.world.faults.start("egress_lost", cluster=HOME)
     status = await rig.run(300.0, rig.found("ClusterAccessDenied"))
-    assert any("RBAC rule to watch pods" in text for text in evidence(status, "ClusterAccessDenied"))
+    assert any("no RBAC permission to watch pods" in text for text in evidence(status, "ClusterAccessDenied"))
 
 
 async def test_evidence_quotes_the_errors_of_pending_pods(tmp_path: Path) -> None:
@@ -51,7 +51,9 @@ async def test_evidence_quotes_the_errors_of_pending_pods(tmp_path: Path) -> Non
     await rig.run(120.0)
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(600.0, rig.found("RunnersPending"))
-    assert any("Pending Unschedulable: 0/3 nodes are available" in text for text in evidence(status, "RunnersPending"))
+    assert any(
+        "Pending (Unschedulable): 0/3 nodes are available" in text for text in evidence(status, "RunnersPending")
+    )
 
 
 async def test_down_region_fails_over_although_its_load_balancer_responds(

@@ -77,9 +77,9 @@ async def test_observe_mode_suggests_commands_to_move_to_hosted_runners_and_back
     pool = made.pools[0]
     assert (pool.open, pool.last_resort and pool.last_resort.used) == ([HOSTED], True)
     assert made.headline.title.endswith(f"jobs are stranded in {HOME}"), made.headline
-    assert f"linux moved to {COST}; new jobs go there" in made.headline.sentence
+    assert f"linux failed over to {COST}" in made.headline.sentence
     assert (made.headline.attention, pool.last_day[-1].state) == ("now", "serves")
-    assert f"New jobs go to {COST}. An operator has to move them back" in rendered(status)
+    assert f"New jobs are going to {COST}. Fail back manually" in rendered(status)
     ran = [job for job in rig.world.jobs.all() if job.group_name == HOSTED_GROUP]
     assert {job.label for job in ran} == {"ubuntu-latest"}
     assert any(job.conclusion == "success" for job in ran)
@@ -88,7 +88,7 @@ async def test_observe_mode_suggests_commands_to_move_to_hosted_runners_and_back
     status = await rig.run(LONG_ENOUGH, lambda now: now.decisions["linux"].back)
     assert there(rig) == {HOSTED}, "nothing is written in mode observe"
     back = f"arc-monitor switchover linux --to {AWAY}"
-    assert f"Waits for an operator: `{back}`" in rendered(status)
+    assert f"To fail back, run `{back}`" in rendered(status)
     assert (await ask(rig, Verb.SWITCHOVER, to=AWAY)).code == "ok"
     assert there(rig) == {AWAY}
 
@@ -130,7 +130,7 @@ async def test_variable_set_externally_to_a_down_region_is_corrected(tmp_path: P
     assert (switch.kind, switch.target, switch.outcome) == (SwitchKind.FAILOVER, (HOSTED,), Outcome.DONE)
     assert COST in switch.reason
     (news,) = successful_switches(status, {})
-    assert news.annotations["summary"] == f"linux moved from {HOME} to {COST}; new jobs go there"
+    assert news.annotations["summary"] == f"linux failed over from {HOME} to {COST}"
     rig.world.github.home.variables.set("LINUX_RUNNER", f"linux-{HOME}")
     await rig.run(60.0, lambda _: there(rig) == {HOSTED})
 
@@ -163,7 +163,7 @@ async def test_manual_switch_to_hosted_runners_explains_the_consequences(tmp_pat
     rig.world.github.home.variables.set("LINUX_RUNNER", "ubuntu-latest")
     status = await rig.run(LONG_ENOUGH)
     (found,) = [one for one in status.assessment.findings if one.code == "GateNotAsDesired"]
-    assert found.sentence.endswith(f"; new jobs go to {COST}.")
+    assert found.sentence.startswith(f"New linux jobs are going to {COST}. ")
     assert (found.severity, there(rig), status.switches) == (Severity.TICKET, {HOSTED}, ()), "it is left as it is"
 
 

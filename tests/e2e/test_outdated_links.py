@@ -110,7 +110,7 @@ async def test_link_is_refused_once_the_outage_is_resolved(tmp_path: Path) -> No
     link = rig.link
     rig.world.faults.clear("region_dark", cluster=HOME)
     await rig.run(800, lambda status: status.assessment.member(f"linux@{HOME}").health is Health.HEALTHY)
-    assert "The outage that this link was for is resolved" in (await at_plan(rig, link, "Ann")).text
+    assert "This link was for an outage that has since been resolved" in (await at_plan(rig, link, "Ann")).text
 
 
 async def test_second_denial_names_who_denied(tmp_path: Path) -> None:
@@ -131,7 +131,7 @@ async def test_link_does_not_end_a_newer_pause(tmp_path: Path, pool: str, by: st
     assert "ends the pause that ann set" in phone.text
     await pause(rig, by, reason, pool, 9000)
     for text in (await phone.press(), (await at_plan(rig, unread, "Ann")).text):
-        assert f"{by} set a newer pause" in text
+        assert f"{by} paused automation again" in text
     assert [pause.owner for pause in await rig.store.pauses()] == [by]
 
 
@@ -141,7 +141,7 @@ async def test_confirmed_plan_does_not_end_a_renewed_pause(tmp_path: Path) -> No
     await pause(rig, "ann", "a test")
     phone = await at_plan(rig, (await buttons(rig))[0], "Ann")
     await pause(rig, "ann", "a test")
-    assert "the plan is different now" in await phone.press()
+    assert "The plan has changed" in await phone.press()
     assert await rig.store.pauses()
 
 

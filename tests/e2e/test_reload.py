@@ -115,7 +115,7 @@ async def test_pool_is_removed_only_after_its_switch_ends(tmp_path: Path) -> Non
             if not status.running:
                 break
             assert "linux" in status.pools
-    assert len([line for line in logged if line["event"] == "the new configuration waits"]) == 1
+    assert len([line for line in logged if line["event"] == "configuration reload deferred"]) == 1
     await rig.run(900.0, lambda status: "linux" not in status.pools)
     answer = await rig.store.request(name)
     assert answer is not None
@@ -243,7 +243,10 @@ async def test_renamed_cluster_stays_protected(tmp_path: Path) -> None:
     kept = (await rig.store.pools())["linux"]
     assert (kept.epoch, kept.open) == (2, (HOME,))
     newest = (await rig.store.history())[0]
-    assert (newest.what, newest.sentence) == ("adopted", f"open in {HOME}, as it no longer has a member in eu-old")
+    assert (newest.what, newest.sentence) == (
+        "adopted",
+        f"Now active in {HOME}, because the pool no longer includes eu-old.",
+    )
     rig.world.faults.start("region_dark", cluster=HOME)
     await rig.run(600.0)
     assert rig.serving() == {AWAY}, rig.describe()

@@ -139,8 +139,8 @@ def test_the_report_has_the_evidence_and_plots(flown: Flight) -> None:
     assert max(sample.waiting["linux"] or 0.0 for sample in replayed.samples) > 60.0
     report = incident(intent, (), replayed)
     (_, _, before), (_, _, after) = replayed.jobs
-    assert " wait (oldest " in before
-    assert before.startswith("Jobs start within "), "the overflow runs new jobs already"
-    assert after.startswith("Jobs usually start within "), "the stranded jobs are still queued"
+    assert " queued, oldest " in before
+    assert before.startswith("Queue time: "), "the overflow runs new jobs already"
+    assert after.startswith("Usual queue time: "), "the stranded jobs are still queued"
     assert f": {before}\n" in report
     assert all(item.text in report for item in replayed.evidence)

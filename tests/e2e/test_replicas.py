@@ -215,7 +215,7 @@ async def test_replicas_report_different_configurations_and_keep_each_others_swi
     assert lacks.status is not None
     assert lacks.status.config_differs == (), "a rollout may be under way"
     await replicas.run(300)
-    assert lacks.status.config_differs == ("pools.linux is only in the leader's",)
+    assert lacks.status.config_differs == ("pools.linux is only configured on the leader",)
     assert "differs from the leader's" in document(lacks.status).headline.title
     assert "arc_monitor_config_differences 1" in render(lacks.status).text.decode()
 
@@ -226,7 +226,7 @@ async def test_replicas_report_different_configurations_and_keep_each_others_swi
     await replicas.run(200)
     assert lacks.leads
     (waiting,) = lacks.status.running
-    assert lacks.status.config_differs == (f"switch {waiting.id} waits for pool linux",)
+    assert lacks.status.config_differs == (f"switch {waiting.id} is waiting for pool linux",)
     assert f"arc-monitor undo {waiting.id}" in document(lacks.status).headline.sentence
 
     lacks.alive, again = False, replicas._replica("c")

@@ -99,7 +99,7 @@ async def test_with_force_the_gate_reads_shut_and_undo_opens_it(tmp_path: Path) 
     rig = await ready(tmp_path)
     before = lists(rig)
     rehearsed = await ask(rig, Verb.SWITCHOVER, "linux", dry_run=True, to=AWAY, force="true")
-    assert f"no more new jobs, and no other open gate: {BUILDS}" in rehearsed.answer
+    assert f"Stops receiving jobs, with no other cluster open: {BUILDS}" in rehearsed.answer
     moved = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY, force="true")
     status = await rig.run(60.0)
     assert (moved.code, status.assessment.gates[BUILDS]) == ("ok", GateState.SHUT)

@@ -53,8 +53,8 @@ async def test_repository_that_only_webhooks_have_shown_is_searched(tmp_path: Pa
     answer = await ask(rig, Verb.STRANDED, "linux")
     assert RARE in found(answer), answer.answer
     sources = json.loads(answer.arguments["sources"])
-    assert "GitHub, for the jobs of the repositories known from webhooks: acme/rare" in sources["asked"]
-    assert any("whose delivery was lost" in line for line in sources["not_known"])
+    assert "the repositories seen in webhooks: acme/rare" in sources["asked"]
+    assert any("their delivery was lost" in line for line in sources["not_known"])
 
 
 @pytest.mark.parametrize("used_before", [True, False])
@@ -63,7 +63,7 @@ async def test_repository_is_searched_if_the_lost_cluster_had_run_its_jobs(tmp_p
     await stranded_in_large_organisation(rig, used_before=used_before)
     answer = await ask(rig, Verb.STRANDED, "linux")
     assert (RARE in found(answer)) is used_before, answer.answer
-    assert "not known: jobs that wait in any other repository: no webhooks are received" in answer.answer
+    assert "Note: Other repositories were not checked. Enable webhooks" in answer.answer
 
 
 async def test_short_access_list_is_searched_completely(tmp_path: Path) -> None:
@@ -75,7 +75,7 @@ async def test_short_access_list_is_searched_completely(tmp_path: Path) -> None:
     await ask(rig, Verb.FAILOVER, "linux", within=60.0)
     answer = await ask(rig, Verb.STRANDED, "linux")
     assert found(answer) == {("acme/worker", f"linux@{HOME}")}, answer.answer
-    assert "any other repository" not in answer.answer
+    assert "Other repositories were not checked" not in answer.answer
 
 
 async def test_jobs_running_in_an_unhealthy_cluster_are_looked_up(tmp_path: Path) -> None:
@@ -85,10 +85,10 @@ async def test_jobs_running_in_an_unhealthy_cluster_are_looked_up(tmp_path: Path
     await rig.run(120)
     answer = await ask(rig, Verb.STRANDED, AWAY)
     sources = json.loads(answer.arguments["sources"])
-    assert any(line.startswith(f"the jobs that runners of {AWAY} had begun:") for line in sources["not_known"]), (
+    assert any(line.startswith(f"Can't list the jobs that were running in {AWAY}:") for line in sources["not_known"]), (
         answer.answer
     )
     assert (await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY, force="true")).code in {"ok", "incomplete"}
     answer = await ask(rig, Verb.STRANDED, HOME)
     sources = json.loads(answer.arguments["sources"])
-    assert any(line.startswith(f"the jobs that runners of cluster {HOME} have begun:") for line in sources["asked"])
+    assert any(line.startswith(f"the runners in {HOME}:") for line in sources["asked"])

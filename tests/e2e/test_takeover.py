@@ -68,33 +68,39 @@ class Story:
 STORIES = {
     "auto": Story(
         TakeoverOutcome.AUTOMATIC,
-        "If eu-west fails now: jobs move to us-east within 2m, and the failover follows within 5m.",
+        "If eu-west fails now, new jobs will go to us-east within 2m. Failover will follow within 5m.",
     ),
-    "propose": Story(
-        TakeoverOutcome.APPROVAL, "move to us-east once an operator approves", defaults={"mode": "propose"}
-    ),
+    "propose": Story(TakeoverOutcome.APPROVAL, "failover to us-east will need approval", defaults={"mode": "propose"}),
     "observe": Story(
         TakeoverOutcome.MANUAL,
-        "no automatic failover (mode observe). `arc-monitor failover linux` would move the jobs to us-east.",
+        "no automatic failover (observe mode). You can fail over to us-east with `arc-monitor failover linux`.",
         defaults={"mode": "observe"},
     ),
-    "paused": Story(TakeoverOutcome.MANUAL, "no automatic failover (pool linux is paused by ann: upgrade", pause),
-    "standby lost": Story(TakeoverOutcome.NONE, "no cluster takes over: no target is ready (us-east: ", lose_standby),
-    "standby drained": Story(TakeoverOutcome.MANUAL, "ann drained us-east (upgrade)", drain_standby),
-    "after a failover": Story(TakeoverOutcome.NONE, "If us-east fails now: no cluster takes over: ", fail_over),
+    "paused": Story(
+        TakeoverOutcome.MANUAL, "no automatic failover. Automation for linux was paused by ann. Reason: upgrade", pause
+    ),
+    "standby lost": Story(
+        TakeoverOutcome.NONE, "failover won't be possible. Standby us-east is not ready: ", lose_standby
+    ),
+    "standby drained": Story(TakeoverOutcome.MANUAL, "us-east was drained by ann (upgrade)", drain_standby),
+    "after a failover": Story(TakeoverOutcome.NONE, "If us-east fails now, failover won't be possible. ", fail_over),
     "after the repair": Story(TakeoverOutcome.NONE, "`arc-monitor switchover --back ", fail_over_and_repair),
-    "moved scale sets": Story(TakeoverOutcome.AUTOMATIC, "jobs move to us-east", kind=MovingRig),
-    "a variable": Story(TakeoverOutcome.AUTOMATIC, "jobs move to us-east", kind=VariableRig),
-    "a shared gate": Story(TakeoverOutcome.NONE, "give builds a member in us-east", kind=SharedRig),
+    "moved scale sets": Story(TakeoverOutcome.AUTOMATIC, "new jobs will go to us-east", kind=MovingRig),
+    "a variable": Story(TakeoverOutcome.AUTOMATIC, "new jobs will go to us-east", kind=VariableRig),
+    "a shared gate": Story(TakeoverOutcome.NONE, "Add a scale set for builds in us-east", kind=SharedRig),
     "one region": Story(
-        TakeoverOutcome.AUTOMATIC, "If eu-west fails now: us-east is open already", regions={"eu": (HOME, AWAY)}
+        TakeoverOutcome.AUTOMATIC,
+        "If eu-west fails now, new jobs will go to us-east, which is already open",
+        regions={"eu": (HOME, AWAY)},
     ),
     "a region of two": Story(
-        TakeoverOutcome.AUTOMATIC, "If eu fails now: jobs move to us-east", regions={"eu": (HOME, NORTH), "us": (AWAY,)}
+        TakeoverOutcome.AUTOMATIC,
+        "If eu fails now, new jobs will go to us-east",
+        regions={"eu": (HOME, NORTH), "us": (AWAY,)},
     ),
     "active/active": Story(
         TakeoverOutcome.OTHERS,
-        "If eu-west fails now: us-east runs the jobs.",
+        "If eu-west fails now, us-east will keep running jobs.",
         defaults={"serve": "all"},
         layout="active-active",
     ),

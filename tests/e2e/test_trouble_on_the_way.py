@@ -64,7 +64,7 @@ async def test_fence_first_the_source_opens_again_though_the_target_is_gone(tmp_
     rig = await ready(tmp_path, order="fence-first")
     renamed_after(rig, HOME, AWAY)
     answer = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)
-    assert "there is no runner group" in answer.answer
+    assert f"Runner group arc-{AWAY} not found" in answer.answer
     assert (rig.switches()[-1].outcome, rig.serving()) == (Outcome.ROLLED_BACK, {HOME})
 
 
@@ -84,7 +84,10 @@ async def test_pool_can_leave_a_bad_target_before_verification_ends(tmp_path: Pa
     await submit(rig, Verb.FAILOVER, "linux", to=THIRD)
     await rig.run(60.0)
     first, second = rig.switches()
-    assert (first.outcome, first.note) == (Outcome.INCOMPLETE, "ann started another switch before its proof")
+    assert (first.outcome, first.note) == (
+        Outcome.INCOMPLETE,
+        "ann started another switch before a job had started on the target.",
+    )
     assert (second.source, rig.serving()) == ((AWAY,), {THIRD})
 
 
@@ -177,7 +180,7 @@ async def test_a_refusal_without_a_waiting_command_is_in_history(tmp_path: Path)
     await submit(rig, Verb.DRAIN, f"linux@{HOME}", reason="upgrade", at=str(rig.clock.now() + 5.0))
     await rig.run(60.0)
     newest = next(entry for entry in await rig.store.history() if entry.what == "drain refused")
-    assert newest.sentence.startswith(f"linux@{HOME}: linux is open and healthy only in {HOME}")
+    assert newest.sentence.startswith(f"linux@{HOME}: linux has no healthy, open cluster other than {HOME}")
 
 
 async def test_a_proposal_outlives_a_restart(tmp_path: Path) -> None:

@@ -92,7 +92,7 @@ async def test_a_drain_that_waits_counts_the_jobs_that_run(tmp_path: Path) -> No
     rig = await ready(tmp_path, serve="all")
     answer = await ask(rig, Verb.DRAIN, HOME, reason="upgrade", wait="true")
     assert answer.code == "ok", answer.answer
-    assert "none is running" in answer.answer
+    assert "No jobs are running now" in answer.answer
     assert int(answer.arguments["counted"]) > 0
     counts = rig.status.snapshot.github["acme"].runners if rig.status else None
     assert counts is not None
@@ -178,8 +178,8 @@ async def test_changes_to_a_drained_gate_are_reported_and_kept(tmp_path: Path) -
 async def test_forced_failover_lists_its_overrides_and_fences(tmp_path: Path) -> None:
     rig = await ready(tmp_path, mode="observe")
     plan = await ask(rig, Verb.FAILOVER, "linux", dry_run=True)
-    assert "overrides: linux@eu-west is healthy" in plan.answer
-    assert "overrides: the mode is observe" in plan.answer
+    assert "Warning: linux@eu-west is healthy" in plan.answer
+    assert "Warning: linux is in observe mode" in plan.answer
     assert landed(rig) == []
     answer = await ask(rig, Verb.FAILOVER, "eu", reason="fire")
     assert (answer.code, rig.serving()) == ("ok", {AWAY}), answer.answer
@@ -188,7 +188,7 @@ async def test_forced_failover_lists_its_overrides_and_fences(tmp_path: Path) ->
     (switch,) = rig.switches()
     assert (switch.automatic, switch.by) == (False, "ann")
     (entry,) = [one for one in rig.status.history if one.intent == switch.id]
-    assert "overrides: linux@eu-west is healthy" in entry.sentence
+    assert "Overridden warnings: linux@eu-west is healthy" in entry.sentence
 
 
 async def test_a_forced_failover_needs_a_name_for_a_target_that_is_not_ready(tmp_path: Path) -> None:
@@ -355,9 +355,9 @@ async def test_jobs_left_behind_are_listed_with_their_commands_and_rescued_on_re
     rig = Rig(tmp_path, changes={"automation": {"rescue_repositories": ["acme/*"]}})
     await rig.run(SETTLED)
     none = await ask(rig, Verb.STRANDED, "")
-    assert "no job is known to be stranded" in none.answer
-    assert "asked: GitHub, for the jobs of the sentinel repositories of acme: acme/web" in none.answer
-    assert "not known: jobs that wait in any other repository: no webhooks are received" in none.answer
+    assert "No stranded jobs found" in none.answer
+    assert "Checked the sentinel repositories of acme: acme/web" in none.answer
+    assert "Note: Other repositories were not checked. Enable webhooks" in none.answer
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(900, lambda status: rig.serving() == {AWAY} and not status.running)
     await rig.run(400)
@@ -373,7 +373,7 @@ async def test_jobs_left_behind_are_listed_with_their_commands_and_rescued_on_re
     assert {one["member"] for one in found} == {f"linux@{HOME}"}
     (begun,) = (one for one in found if not one["rescue"])
     assert begun["run"] == stuck.run_id
-    assert begun["why"].endswith("; cancelling its run would also stop 1 running job")
+    assert begun["why"].endswith(" Cancelling the run would also stop 1 running job.")
     plan = await ask(rig, Verb.STRANDED, "", dry_run=True, rescue="true")
     assert plan.answer.count("/cancel") == plan.answer.count("/rerun") > 0
     assert len(landed(rig)) == writes

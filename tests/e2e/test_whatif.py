@@ -93,11 +93,11 @@ def test_every_fault_can_be_applied_to_a_fleet(past: Past) -> None:
 @pytest.mark.parametrize(
     ("text", "line"),
     [
-        ("", "not a known fault"),
-        ("cluster=eu-west", "not a known fault"),
-        ("cluster=eu-west:tired", "use one of cluster=NAME:dark"),
-        ("cluster=mars:dark", "there is no cluster 'mars'; use one of eu-west, us-east"),
-        ("member=linux:pending", "there is no member 'linux'"),
+        ("", "unknown failure"),
+        ("cluster=eu-west", "unknown failure"),
+        ("cluster=eu-west:tired", "use one of: cluster=NAME:dark"),
+        ("cluster=mars:dark", "unknown cluster 'mars'; use one of: eu-west, us-east"),
+        ("member=linux:pending", "unknown member 'linux'"),
     ],
 )
 def test_invalid_fault_gives_a_one_line_error(past: Past, text: str, line: str) -> None:

@@ -251,7 +251,7 @@ async def test_a_stream_breaks_off_when_the_cluster_does() -> None:
         await asyncio.sleep(0)
         world.faults.start("region_dark", cluster="eu")
         run(world, clock, 1.0)
-        with pytest.raises(Unreachable, match="hung up"):
+        with pytest.raises(Unreachable, match="closed by the server"):
             await rest
 
 
