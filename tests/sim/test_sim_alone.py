@@ -97,15 +97,15 @@ async def test_an_app_is_installed_in_every_organization(tmp_path: Path) -> None
     ("old", "new", "word"),
     [
         ("organizations:", "organisations:", "unknown field `organisations`"),
-        ("[canary, web]", "[canary, webb]", "acme has no webb"),
+        ("[canary, web]", "[canary, webb]", "webb not found in acme"),
         ("runner_group: arc-eu", "runner_group: arc-uk", "acme has no runner group arc-uk"),
-        ("organization: beta", "organization: gamma", "no organization gamma"),
-        ("enterprise: corp", "enterprise: corpse", "no enterprise corpse"),
+        ("organization: beta", "organization: gamma", "unknown organization gamma"),
+        ("enterprise: corp", "enterprise: corpse", "unknown enterprise corpse"),
         ("repositories: [web], every", "repositories: [wob], every", "acme has no repository wob"),
         ("github_slow", "github_fast", "'github_fast' is not a valid FaultName"),
-        ("fault: github_slow, seconds: 0.01", "fault: region_dark, cluster: mars", "there is no mars here"),
+        ("fault: github_slow, seconds: 0.01", "fault: region_dark, cluster: mars", "mars not found"),
         ("pace: 5", "pace: fast", "$.pace"),
-        ("pace: 5", "pace: 0", "pace must be above zero"),
+        ("pace: 5", "pace: 0", "pace must be positive"),
         ("pace: 5", "pace: [", "expected"),
         (WORLD, "# nothing yet", "is empty; expected organizations"),
     ],
@@ -205,11 +205,11 @@ def test_runs_standalone_with_remote_control(tmp_path: Path) -> None:
         assert ask("GET", groups)["total_count"] == 5
         assert ask("POST", f"{far}/faults", {"fault": "region_dark", "cluster": "mars"}) == (
             404,
-            {"error": "there is no mars here"},
+            {"error": "mars not found"},
         )
         assert ask("POST", f"{far}/faults", {"fault": "nonsense"})[0] == 422
         assert ask("POST", f"{far}/jobs", {"repository": "acme/none"})[0] == 404
-        assert ask("POST", f"{far}/runners/none/connect") == (404, {"error": "there is no runner none here"})
+        assert ask("POST", f"{far}/runners/none/connect") == (404, {"error": "runner none not found"})
         process.send_signal(signal.SIGTERM)
         assert process.wait(30) == 0
 
@@ -220,4 +220,4 @@ def test_invalid_file_gives_a_one_line_error(tmp_path: Path) -> None:
         [sys.executable, "-m", "monitor.sim", str(path)], capture_output=True, text=True, check=False, timeout=60
     )
     assert (ended.returncode, ended.stdout) == (1, "")
-    assert ended.stderr == f"{path}: organizations: at least one is needed\n"
+    assert ended.stderr == f"{path}: organizations: at least one is required\n"

@@ -69,13 +69,13 @@ def test_trace_is_replayed_from_an_offset(tmp_path):
 @pytest.mark.parametrize(
     ("content", "error"),
     [
-        (b"a,b\n1,2\n", "a trace needs the columns created"),
-        (HEADER.encode(), "has no job with the label linux"),
+        (b"a,b\n1,2\n", "a trace must have the columns created"),
+        (HEADER.encode(), "no jobs with the label linux"),
         (f"{HEADER}soon,1,1,1,linux,r1,success\n".encode(), "trace.csv:2: created must be a number"),
         (f"{HEADER}1,1,-5,1,linux,r1,success\n".encode(), "duration must be a number"),
         (f"{HEADER}nan,1,5,1,linux,r1,success\n".encode(), "created must be a number"),
         (f"{HEADER}1,1,5,1,linux\n".encode(), "conclusion must be success"),
-        (b"\xff\xfe\x00", "is not a CSV file"),
+        (b"\xff\xfe\x00", "not a UTF-8 CSV file"),
     ],
 )
 def test_invalid_trace_is_refused(content, error, tmp_path):

@@ -181,7 +181,7 @@ async def test_a_connection_that_fails() -> None:
             await kube.get("/api/v1/pods", {})
         world.faults.clear(fault, cluster="eu")
     assert (await kube.get("/api/v1/pods", {})).status == 200
-    with pytest.raises(Transient, match="longer than 10 bytes"):
+    with pytest.raises(Transient, match="larger than 10 bytes"):
         await kube.get("/api/v1/pods", {}, limit_bytes=10)
 
 

@@ -89,7 +89,7 @@ def test_each_node_pulls_a_new_image_once():
 
 
 def test_fault_of_nodes_needs_nodes():
-    with pytest.raises(ValueError, match="needs autoscaled nodes"):
+    with pytest.raises(ValueError, match="requires autoscaled nodes"):
         cluster()[0].faults.start("node_shortage", cluster="us")
 
 
