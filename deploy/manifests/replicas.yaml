@@ -134,7 +134,7 @@ metadata:
     app.kubernetes.io/name: arc-monitor
     app.kubernetes.io/version: 0.2.0
 rules:
-  # Made from deploy/state-rbac.yaml by 'make generate'; edit that.
+  # Generated from deploy/state-rbac.yaml by 'make generate'. Do not edit.
   - apiGroups: ['']
     resources: [configmaps]
     verbs: [get, list, create, update, delete]

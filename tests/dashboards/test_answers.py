@@ -56,7 +56,7 @@ def test_standbys_are_not_ready_or_not_known_but_never_ready_without_a_daemon(tm
 def test_the_oldest_waiting_job_is_0_only_if_none_waits(
     tmp_path: Path, waited: dict[str, int], shown: list[int]
 ) -> None:
-    (target,) = PANELS["fleet-overview: Jobs waiting, oldest"]["targets"]
+    (target,) = PANELS["fleet-overview: Longest current wait"]["targets"]
     series = {
         f'arc_monitor_oldest_queued_job_age_seconds{{connection="acme",label="{name}"}}': f"{value}x10"
         for name, value in waited.items()

@@ -56,7 +56,7 @@ def test_an_import_asks_for_the_data_source_and_says_what_else_is_needed(path: P
 
 def test_the_overview_begins_with_the_jobs_that_wait() -> None:
     row, first, *_ = json.loads((ROOT / "dashboards" / "fleet-overview.json").read_text())["panels"]
-    assert (row["title"], first["title"]) == ("User impact", "Jobs waiting, oldest")
+    assert (row["title"], first["title"]) == ("User impact", "Longest current wait")
 
 
 def test_no_query_makes_up_a_value_for_a_daemon_that_is_gone() -> None:

@@ -102,7 +102,7 @@ def test_the_most_urgent_findings_are_on_top(prometheus: Prometheus) -> None:
 
 
 def test_the_heat_map_counts_the_jobs_of_listeners_with_arcs_default_labels(prometheus: Prometheus) -> None:
-    (target,) = dict(panels())["fleet-overview: How long jobs take to start"]["targets"]
+    (target,) = dict(panels())["fleet-overview: Job startup time"]["targets"]
     query = substituted(target["expr"], rate_interval="5s")
 
     def grown() -> set[str]:

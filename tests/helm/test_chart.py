@@ -229,18 +229,18 @@ FROM = '{"enabled": true, "from": [{"podSelector": {}}]}'
 @pytest.mark.parametrize(
     ("changes", "open_to", "said"),
     [
-        ({}, "local", "only those who may port-forward"),
-        ({"ingress": INGRESS % "webhook"}, "local", "only those who may port-forward"),
-        ({"networkPolicy__enabled": "true"}, "local", "only those who may port-forward"),
-        ({"ingress": INGRESS % "http"}, None, "Everybody who reaches port 9630"),
-        ({"service__type": '"LoadBalancer"'}, None, "Everybody who reaches port 9630"),
-        ({"networkPolicy": FROM}, None, "Everybody who reaches port 9630"),
-        ({"config__web__open_to": '"all"'}, "all", "Everybody who reaches port 9630"),
-        ({"config__web__token_file": '"/t"'}, None, "Page and API need a token of /t."),
+        ({}, "local", "only through kubectl port-forward"),
+        ({"ingress": INGRESS % "webhook"}, "local", "only through kubectl port-forward"),
+        ({"networkPolicy__enabled": "true"}, "local", "only through kubectl port-forward"),
+        ({"ingress": INGRESS % "http"}, None, "anyone who can reach port 9630"),
+        ({"service__type": '"LoadBalancer"'}, None, "anyone who can reach port 9630"),
+        ({"networkPolicy": FROM}, None, "anyone who can reach port 9630"),
+        ({"config__web__open_to": '"all"'}, "all", "anyone who can reach port 9630"),
+        ({"config__web__token_file": '"/t"'}, None, "status page and API require a token from /t."),
         (
             {"config__web": '{"token_file": "/t", "actions": true}'},
             None,
-            "operators can also approve and start switches",
+            "Anyone with a token can also approve and start switches",
         ),
     ],
 )
@@ -256,22 +256,30 @@ def test_the_page_is_shown_to_the_cluster_only_if_that_is_wanted(
 @pytest.mark.parametrize(
     ("values", "changes", "said"),
     [
-        (SINGLE, {"replicas": "2"}, "replicas is 2, and config.store.sqlite is a file that one daemon writes"),
-        (SINGLE, {"persistence__enabled": "false"}, "config.store.sqlite would be lost with the pod"),
-        (SINGLE, {"config__store__sqlite": '"/data/state.db"'}, "/data/state.db, which is not on the disk"),
+        (SINGLE, {"replicas": "2"}, "replicas is 2, but config.store.sqlite supports only one replica"),
+        (SINGLE, {"persistence__enabled": "false"}, "config.store.sqlite needs a persistent volume"),
+        (
+            SINGLE,
+            {"config__store__sqlite": '"/data/state.db"'},
+            "/data/state.db, which is not on the persistent volume",
+        ),
         (SINGLE, {"config__web__listen": '"127.0.0.1:9630"'}, "config.web.listen is 127.0.0.1:9630"),
         (SINGLE, {"config__web__listen": '"localhost:9630"'}, "config.web.listen is localhost:9630"),
-        (SINGLE, {"config__web__listen": '"[::1]:9630"'}, "write 0.0.0.0:9630"),
+        (SINGLE, {"config__web__listen": '"[::1]:9630"'}, "Use 0.0.0.0:9630"),
         (VALUES["everything"], {"config__web__metrics_listen": '"127.0.0.1:1"'}, "config.web.metrics_listen is"),
         (VALUES["everything"], {"config__webhook__listen": '"127.0.0.1:1"'}, "config.webhook.listen is 127.0.0.1:1"),
         (VALUES["everything"], {"ingress__hosts": "[]"}, "ingress.hosts is empty"),
-        (SINGLE, {"config__web__token_file": '"/t"', "config__web__open_paths": '["/metrics"]'}, "lacks /healthz"),
-        (None, {**IMAGE, "existingConfigMap": '"fleet"'}, "write its 'store' section into config.store too"),
+        (SINGLE, {"config__web__token_file": '"/t"', "config__web__open_paths": '["/metrics"]'}, "include /healthz"),
+        (None, {**IMAGE, "existingConfigMap": '"fleet"'}, "Copy its 'store' section to config.store"),
         (None, IMAGE, "config.github is empty"),
         (None, {**IMAGE, "config": "null"}, "config.github is empty"),
-        (None, {}, "image.repository is empty: the project publishes no image"),
-        (SINGLE, {"persistence__existingClaim": '"disk"', "replicas": "2", "config__store": "null"}, "is one disk"),
-        (REPLICAS, {"moveStoreFrom": '"/var/lib/arc-monitor/state.db"'}, "leave persistence.enabled at true"),
+        (None, {}, "image.repository is required"),
+        (
+            SINGLE,
+            {"persistence__existingClaim": '"disk"', "replicas": "2", "config__store": "null"},
+            "existingClaim supports only one replica",
+        ),
+        (REPLICAS, {"moveStoreFrom": '"/var/lib/arc-monitor/state.db"'}, "Keep persistence.enabled set to true"),
         (SINGLE, {"resources": '{"limit": {"memory": "1Gi"}}'}, "limit"),
         (SINGLE, {"tolerations": '[{"Key": "infra"}]'}, "/tolerations/0"),
         (SINGLE, {"replicaCount": "2"}, "replicaCount"),
@@ -315,4 +323,4 @@ def test_an_own_configmap_takes_the_place_of_ours() -> None:
 @pytest.mark.parametrize("name", PLAIN)
 def test_the_plain_manifests_are_in_step_with_the_chart(name: str) -> None:
     path = FOLDER / f"{name}.yaml"
-    assert path.read_text("utf-8") == manifests()[path], "out of step: run `make manifests`"
+    assert path.read_text("utf-8") == manifests()[path], "out of date: run `make manifests`"

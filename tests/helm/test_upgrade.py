@@ -14,7 +14,7 @@ from kube.controlplane import ADMIN, ControlPlane, find_assets
 pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.real("helm")]
 
 EARLIER = Path(__file__).with_name("earlier")
-OPEN, CLOSED = "Everybody who reaches port 9630", "only those who may port-forward"
+OPEN, CLOSED = "anyone who can reach port 9630", "only through kubectl port-forward"
 
 
 @pytest.fixture(scope="module")
@@ -102,7 +102,7 @@ def test_values_override_the_access_and_their_removal_closes_the_page(
 
 def test_renamed_installation_stays_open_and_must_say_where_its_state_is(release: Release) -> None:
     release.install("open")
-    with pytest.raises(AssertionError, match="set moveStoreFrom to kubernetes:arc-monitor/arc-monitor-state"):
+    with pytest.raises(AssertionError, match="Set moveStoreFrom to kubernetes:arc-monitor/arc-monitor-state"):
         release.upgrade("fullnameOverride=renamed")
     release.upgrade("fullnameOverride=renamed", "moveStoreFrom=nothing")
     assert release.open_to("renamed") == "all"

@@ -1,4 +1,4 @@
-"""What is made from code is in step with it."""
+"""Generated files match the code."""
 
 from pathlib import Path
 
@@ -8,19 +8,19 @@ from monitor.report.metrics import METRICS
 from tools import generate
 
 
-def test_everything_that_is_made_is_in_step(capsys: pytest.CaptureFixture[str]) -> None:
+def test_generated_files_are_up_to_date(capsys: pytest.CaptureFixture[str]) -> None:
     code = generate.main(["--check"])
     assert code == 0, capsys.readouterr().out
 
 
-def test_what_is_out_of_step_is_named_and_mended(
+def test_stale_files_are_listed_and_rewritten(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(generate, "files", lambda: {"docs/one.md": "one\n", "two.md": "two\n"})
     monkeypatch.setattr(generate, "ROOT", tmp_path)
     (tmp_path / "two.md").write_text("two\n", encoding="utf-8")
     assert generate.main(["--check"]) == 1
-    assert capsys.readouterr().out == "out of step: docs/one.md\n"
+    assert capsys.readouterr().out == "out of date: docs/one.md\n"
     assert generate.main([]) == 0
     assert (tmp_path / "docs" / "one.md").read_text(encoding="utf-8") == "one\n"
     assert generate.main(["--check"]) == 0

@@ -138,21 +138,19 @@ FLAW = {"id": "PYSEC-1", "fix_versions": ["2.0"], "aliases": [], "description": 
         (
             answer({"name": "a", "version": "1", "vulns": [FLAW]}),
             1,
-            "a 1: PYSEC-1, mended in 2.0\n1 locked packages, 1 known advisories\n",
+            "a 1: PYSEC-1, fixed in 2.0\n1 locked packages, 1 known advisories\n",
             "",
         ),
-        ("", 2, "", f"{audit.UNKNOWN}\n"),
+        ("", 2, "", f"{audit.UNCHECKED}\n"),
         (
             answer({"name": "a", "version": "1", "vulns": []}, {"name": "b", "skip_reason": "not found"}),
             2,
             "",
-            f"{audit.UNKNOWN}: 1 of 2 packages\n",
+            f"{audit.UNCHECKED}: 1 of 2 packages skipped\n",
         ),
     ],
     ids=["clean", "a flaw", "offline", "not looked up"],
 )
-def test_an_audit_says_one_clear_thing(
-    told: str, code: int, out: str, err: str, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_audit_reports_its_result(told: str, code: int, out: str, err: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert audit.main(lambda _: told) == code
     assert capsys.readouterr() == (out, err)
