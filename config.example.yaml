@@ -10,10 +10,10 @@
 # 'arc-monitor explain arc-monitor' shows any data sources that the daemon can't read.
 # 'arc-monitor config schema' prints a JSON Schema for editors.
 
-# The GitHub organisations that your scale sets are registered with, keyed by a name of your choice.
+# The GitHub organizations that your scale sets are registered with, keyed by a name of your choice.
 github:
   acme:
-    # The URL of an organisation, enterprise or repository. Examples: https://github.com/acme,
+    # The URL of an organization, enterprise or repository. Examples: https://github.com/acme,
     # https://acme.ghe.com/acme, https://ghes.example/acme, https://github.com/enterprises/acme,
     # https://github.com/acme/web.
     url: https://github.com/acme
@@ -102,7 +102,7 @@ pools:
     # 'runner_group' and 'runs_on'. Requires the 'Actions: write' permission.
     #canary_workflow: runner-canary/try-runner.yaml@main
     # Like canary_repositories, but for enterprise runner groups, which grant access to
-    # organisations.
+    # organizations.
     #canary_organizations: [acme-canary]
 
 # Default policy for all pools.
@@ -310,7 +310,7 @@ web:
   #answer_timeout: 30s
 
 # Receive workflow_job webhooks from GitHub, to see queue times and where jobs start across the
-# whole organisation. See docs/github.md for setup.
+# whole organization. See docs/github.md for setup.
 webhook:
   # File containing the webhook secret, reloaded when it changes. List two secrets, one per line,
   # during rotation. Default: webhooks are disabled.
@@ -325,8 +325,8 @@ store:
   # set.
   #sqlite: /var/lib/arc-monitor/state.db
   # Store state in a Lease and ConfigMaps in the management cluster. Use this to run several
-  # replicas, or to run commands from other machines. Keys: namespace, name (default: arc-monitor),
-  # and either in_cluster or kubeconfig and context. See docs/replicas.md.
+  # replicas, or to run commands from other machines. Set namespace, and either in_cluster or
+  # kubeconfig and context. The Lease defaults to name: arc-monitor. See docs/replicas.md.
   #kubernetes: {namespace: arc-monitor, in_cluster: true}
 
 # Record observations and decisions for 'arc-monitor replay' and reports. Set to 'off' to disable.

@@ -13,7 +13,7 @@ This table lists the minimum permissions that a GitHub App or fine-grained token
 name of each permission, followed by its name in GitHub's settings. The daemon narrows its tokens further, so reads use
 a token that can't write (see [GitHub](github.md)).
 
-`tests/e2e/test_permissions.py` verifies each organisation-level use against a simulated GitHub. It must work with these
+`tests/e2e/test_permissions.py` verifies each organization-level use against a simulated GitHub. It must work with these
 permissions, and `arc-monitor check` must report any one that is missing.
 
 | use | mode | permissions | check that fails without the first permission |
@@ -28,14 +28,14 @@ because other credentials [may see only part of a group's access list](github.md
 | a pool's `canary_workflow` | `actions=write` on its repository |
 | `rescue: auto`, and `arc-monitor stranded --rescue` | `actions=write` on the repositories whose jobs are re-run |
 | enterprise runner groups | a classic token with `manage_runners:enterprise`; GitHub accepts no other type |
-| using a classic token | `admin:org` for an organisation; `repo` for a repository or a private sentinel repository |
+| using a classic token | `admin:org` for an organization; `repo` for a repository or a private sentinel repository |
 
 GitHub has no API that lists a fine-grained token's permissions. `arc-monitor check` therefore reports write access to
 variables as `unknown`. To test write access to runner groups, it creates a registration token, which it never uses."""
 NAMES = {
-    "organization_self_hosted_runners": "organisation, Self-hosted runners",
+    "organization_self_hosted_runners": "organization, Self-hosted runners",
     "administration": "repository, Administration",
-    "organization_actions_variables": "organisation, Variables",
+    "organization_actions_variables": "organization, Variables",
     "actions_variables": "repository, Variables",
     "actions": "repository, Actions",
     "metadata": "repository, Metadata",
@@ -59,8 +59,8 @@ _USES = (
     _Use("also monitor the Actions service", _MOVED, False, "`Actions service`"),
     _Use("gate `runner-group-access`", _ORGANISATION, True, "`write access`"),
     _Use("gate `scale-set-group`", _MOVED, True, "`write access`, `Actions service`"),
-    _Use("gate `runs-on-variable`, organisation variable", _VARIABLE, False, "`sign-in`"),
-    _Use("gate `runs-on-variable`, organisation variable", _VARIABLE, True, "`sign-in`; `write access` for variables"),
+    _Use("gate `runs-on-variable`, organization variable", _VARIABLE, False, "`sign-in`"),
+    _Use("gate `runs-on-variable`, organization variable", _VARIABLE, True, "`sign-in`; `write access` for variables"),
     _Use("gate `runs-on-variable`, repository variable", _REPOSITORY, True, "`sign-in`; `write access` for variables"),
 )
 

@@ -1,9 +1,10 @@
-"""``gh api``, as far as pages use it, for a simulated GitHub: ``GH_API`` says where, ``GH_TOKEN`` as whom.
+"""The parts of ``gh api`` and ``gh auth`` that the guides use, for the simulated GitHub at ``GH_API``.
 
-As GitHub's own: answers go to standard output, through ``jq -r`` with ``--jq``; an error ends it with status 1.
+``GH_LOGIN`` is the user's token. As with the real ``gh``, responses go to standard output and errors exit with 1.
 """
 
 import argparse
+import json
 import os
 import re
 import subprocess
@@ -15,6 +16,11 @@ from pathlib import Path
 
 def main() -> int:
     """Send one request, or with ``--paginate`` one for each page."""
+    if sys.argv[1:3] == ["auth", "token"]:
+        sys.stdout.write(f"{os.environ['GH_LOGIN']}\n")
+        return 0
+    if sys.argv[1:4] == ["auth", "refresh", "--scopes"]:
+        return 0  # the simulated token has every scope
     parser = argparse.ArgumentParser(allow_abbrev=False)
     parser.add_argument("api", choices=["api"])
     parser.add_argument("path")
@@ -22,23 +28,26 @@ def main() -> int:
     parser.add_argument("--paginate", action="store_true")
     parser.add_argument("--jq")
     parser.add_argument("--input")
-    asked = parser.parse_args()
-    body = None if asked.input is None else _read(asked.input)
-    url = os.environ["GH_API"] + asked.path + ("?per_page=100" if asked.paginate else "")
+    parser.add_argument("-f", dest="fields", action="append")
+    options = parser.parse_args()
+    body = None if options.input is None else _read(options.input)
+    if options.fields:
+        body = json.dumps(dict(field.split("=", 1) for field in options.fields)).encode()
+    url = os.environ["GH_API"] + options.path + ("?per_page=100" if options.paginate else "")
     while url:
-        request = urllib.request.Request(url, body, _headers(), method=asked.method)  # noqa: S310 - the test's own URL
+        request = urllib.request.Request(url, body, _headers(), method=options.method)  # noqa: S310 - the test's own URL
         try:
             with urllib.request.urlopen(request) as answer:  # noqa: S310
                 text, link = answer.read(), answer.headers.get("link", "")
         except urllib.error.HTTPError as error:
-            sys.stderr.write(f"gh: {asked.method} {asked.path}: {error.code} {error.read().decode()}\n")
+            sys.stderr.write(f"gh: {options.method} {options.path}: {error.code} {error.read().decode()}\n")
             return 1
-        if asked.jq is None:
+        if options.jq is None:
             sys.stdout.buffer.write(text)
         else:
-            subprocess.run(["jq", "-r", "-c", asked.jq], input=text, check=True)
+            subprocess.run(["jq", "-r", "-c", options.jq], input=text, check=True)
         following = re.search(r'<([^>]+)>; rel="next"', link)
-        url = following[1] if following and asked.paginate else ""
+        url = following[1] if following and options.paginate else ""
     return 0
 
 
@@ -47,7 +56,7 @@ def _read(name: str) -> bytes:
 
 
 def _headers() -> dict[str, str]:
-    return {"authorization": f"Bearer {os.environ['GH_TOKEN']}", "content-type": "application/json"}
+    return {"authorization": f"Bearer {os.environ['GH_LOGIN']}", "content-type": "application/json"}
 
 
 if __name__ == "__main__":

@@ -152,7 +152,7 @@ def _type(served: Served, folder: Path, *steps: str) -> None:
     environ = {
         "PATH": f"{folder}:{os.environ['PATH']}",
         "GH_API": served.places.api,
-        "GH_TOKEN": token,
+        "GH_LOGIN": token,
     }
     strict = f"set -eu\n{ids}\n{typed}"
     done = subprocess.run(["bash", "-c", strict], cwd=folder, env=environ, capture_output=True, text=True, check=False)

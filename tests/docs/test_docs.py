@@ -1,4 +1,4 @@
-"""The documentation leads somewhere, and what it shows can be typed."""
+"""Links, configurations and commands in the documentation are valid."""
 
 import re
 import shlex
@@ -24,18 +24,18 @@ def _name(page: Path) -> str:
 
 
 @pytest.mark.parametrize("page", PAGES, ids=_name)
-def test_every_link_leads_somewhere(page: Path) -> None:
-    lost = []
+def test_links_resolve(page: Path) -> None:
+    broken = []
     for link in links(page):
         path, _, anchor = link.partition("#")
         target = (page.parent / path).resolve() if path else page
         if not target.exists() or (anchor and target.suffix == ".md" and anchor not in anchors(target)):
-            lost.append(link)
-    assert not lost
+            broken.append(link)
+    assert not broken
 
 
 @pytest.mark.parametrize("page", PAGES, ids=_name)
-def test_what_can_be_typed_is_fenced(page: Path) -> None:
+def test_code_blocks_are_fenced(page: Path) -> None:
     """Indented code has no language: it is neither coloured nor tried here."""
     indented = [token.map[0] + 1 for token in tokens(page) if token.type == "code_block" and token.map]
     assert indented == []
@@ -77,10 +77,17 @@ def test_every_command_that_is_shown_exists(page: Path) -> None:
     assert not wrong
 
 
-def test_a_shell_takes_every_command_of_the_runbooks() -> None:
+@pytest.mark.parametrize("page", [page for page in PAGES if page.name != "CHANGELOG.md"], ids=_name)
+def test_commands_in_running_text_exist(page: Path) -> None:
+    spans = [child.content for token in tokens(page) for child in token.children or [] if child.type == "code_inline"]
+    ours = [text for text in spans if text.startswith(("arc-monitor ", "make "))]
+    assert [f"{text}: {why}" for text in ours for why in _flaws(text)] == []
+
+
+def test_runbook_commands_are_valid_shell() -> None:
     shown = [text for page in (DOCS / "runbooks").glob("*.md") for _, text in commands(page)]
-    told = subprocess.run(["bash", "-n"], input="\n".join(shown), text=True, capture_output=True, check=False)
-    assert told.stderr == ""
+    result = subprocess.run(["bash", "-n"], input="\n".join(shown), text=True, capture_output=True, check=False)
+    assert result.stderr == ""
     assert [text for text in shown if re.search(r"<(?!none>)", text)] == []
 
 
@@ -97,7 +104,7 @@ def test_commands_are_shown() -> None:
         ("COLUMNS=80 .venv/bin/arc-monitor config chekc", "no command 'chekc'"),
     ],
 )
-def test_a_slip_is_found(text: str, flaw: str) -> None:
+def test_a_typo_is_found(text: str, flaw: str) -> None:
     assert _flaws(text) == [flaw]
 
 
