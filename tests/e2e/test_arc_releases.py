@@ -77,7 +77,7 @@ async def test_pool_fails_over_only_when_needed(release: str, warm: int, tmp_pat
         await rig.run(300.0)
     rig.world.faults.start("runners_failing", cluster=HOME)
     status = await rig.run(600.0, until=lambda _: rig.serving() == {AWAY})
-    assert "its pod has failed" in str(status) or "Pod has failed" in str(status)
+    assert "pod failed " in str(status) or "Pod has failed" in str(status)
 
 
 async def test_crashing_runners_are_detected_at_low_traffic(tmp_path: Path) -> None:

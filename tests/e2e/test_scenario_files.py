@@ -91,7 +91,7 @@ async def test_a_scenario_that_expects_what_does_not_happen_fails(tmp_path: Path
     text = library()["F11"].read_text().replace("expect:\n", "expect:\n  switches:\n" + "    - " + SWITCH)
     text = text.replace("  write: true\n", "").replace("lasts: 30m", "lasts: 2m")
     wrong, _ = await play(read(written(tmp_path, text)), tmp_path)
-    assert wrong == ["not seen: a failover"]
+    assert wrong == ["expected but not seen: failover"]
 
 
 async def test_a_scenario_in_which_happens_what_must_not_fails(tmp_path: Path) -> None:
@@ -100,14 +100,14 @@ async def test_a_scenario_in_which_happens_what_must_not_fails(tmp_path: Path) -
     codes = tail.partition("never:")[2].replace("[GitHubUnwell, StandbyNotReady]", "[RunnersPending]")
     text = f"{head}lasts: 8m\nexpect:\n  open: [eu-west]\nnever:\n  switch: true\n  write: true{codes}"
     wrong, _ = await play(read(written(tmp_path, text)), tmp_path)
-    said = " ".join(wrong)
+    failures = " ".join(wrong)
     for word in (
-        "RunnersPending of linux@eu-west must not be found",
-        "a switch that must not be",
-        "it wrote at GitHub",
+        "unexpected finding RunnersPending on linux@eu-west",
+        "unexpected switch",
+        "unexpected write to GitHub",
     ):
-        assert word in said
-    assert "GitHub lets jobs into us-east, not into eu-west" in wrong
+        assert word in failures
+    assert "GitHub routes jobs to us-east; expected eu-west" in wrong
 
 
 SWITCH = "{kind: failover, source: [eu-west], within: 1m}\n"
@@ -126,52 +126,60 @@ sources: [somewhere]
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "says"),
+    ("old", "new", "expected"),
     [
         ("title:", "titel:", "titel"),
         ("id: X1\n", "", "`id`"),
         ("at: 1m", "at: soon", "timeline[0]: expected a duration"),
-        ("at: 1m, ", "", "timeline[0]: an entry has 'at' and one of fault"),
-        ("runners_pending", "runners_tired", "timeline[0]: fault: there is no fault runners_tired"),
-        ("cluster: eu-west", "cluster: mars", "timeline[0]: cluster: the fleet has no mars"),
+        ("at: 1m, ", "", "timeline[0]: each entry needs 'at' and exactly one of fault"),
+        ("runners_pending", "runners_tired", "timeline[0]: fault: unknown fault runners_tired"),
+        ("cluster: eu-west", "cluster: mars", "timeline[0]: cluster: mars is not defined in the fleet"),
         ("cluster: eu-west", "place: eu-west", "timeline[0]: runners_pending takes cluster, reason; found place"),
-        ("fault: runners_pending, cluster: eu-west", "ask: dance", "timeline[0]: ask: there is no verb dance"),
+        ("fault: runners_pending, cluster: eu-west", "ask: dance", "timeline[0]: ask: unknown command dance"),
         ("fault: runners_pending, cluster: eu-west", "daemon: eaten", "timeline[0]: daemon: expected one of restarted"),
-        ("open: [eu-west]", "open: [mars]", "there is no cluster mars"),
-        ("open: [eu-west]", "found: [{code: Nonsense, within: 1m}]", "there is no code Nonsense"),
-        ("open: [eu-west]", "decided: [{pool: linux, blocks: [bad-luck]}]", "there is no block bad-luck"),
+        ("open: [eu-west]", "open: [mars]", "unknown cluster mars"),
+        ("open: [eu-west]", "found: [{code: Nonsense, within: 1m}]", "unknown code Nonsense"),
+        ("open: [eu-west]", "decided: [{pool: linux, blocks: [bad-luck]}]", "unknown block bad-luck"),
         (
             "open: [eu-west]",
             "found: [{code: RegionDark, within: later}]",
             "expect.found[0].within: expected a duration",
         ),
-        ("  switch: true", "  pages: true", "never.switch: a scenario that expects no switch says so"),
+        (
+            "  switch: true",
+            "  pages: true",
+            "never.switch: must be true if the scenario neither expects nor allows a switch",
+        ),
         ("open: [eu-west]", "wait: {at_most: long}", "expect.wait.at_most: expected a duration"),
-        ("open: [eu-west]", "opened: {mars: 1m}", "there is no cluster mars"),
-        ("runners_pending", "node_shortage", "timeline[0]: node_shortage needs fleet.nodes"),
-        ("sources:", "allow: {switches: true}\nsources:", "allow.switches: contradicts never.switch"),
-        ("sources:", "fleet: {traffic: {gpu: {}}}\nsources:", "fleet.traffic: the fleet has no gpu"),
+        ("open: [eu-west]", "opened: {mars: 1m}", "unknown cluster mars"),
+        ("runners_pending", "node_shortage", "timeline[0]: node_shortage requires fleet.nodes"),
+        ("sources:", "allow: {switches: true}\nsources:", "allow.switches: conflicts with never.switch"),
+        ("sources:", "fleet: {traffic: {gpu: {}}}\nsources:", "fleet.traffic: gpu is not defined in the fleet"),
         ("sources:", "fleet: {traffic: {linux: {runs_per_hour: 0}}}\nsources:", "runs_per_hour"),
-        ("sources:", "fleet: {traffic: {linux: {repositories: [x]}}}\nsources:", "there is no repository x"),
+        ("sources:", "fleet: {traffic: {linux: {repositories: [x]}}}\nsources:", "unknown repository x"),
         ("sources:", "fleet: {traffic: {linux: {trace: none.csv}}}\nsources:", "none.csv: No such file"),
-        ("sources:", "fleet: {limits: {linux@mars: 1}}\nsources:", "fleet.limits: the fleet has no linux@mars"),
-        ("sources:", "fleet: {local_pools: {linux: eu-west}}\nsources:", "the name linux is taken"),
+        (
+            "sources:",
+            "fleet: {limits: {linux@mars: 1}}\nsources:",
+            "fleet.limits: linux@mars is not defined in the fleet",
+        ),
+        ("sources:", "fleet: {local_pools: {linux: eu-west}}\nsources:", "the name linux is already in use"),
         ("id: X1", "id: [", "did not find expected"),
     ],
 )
-def test_a_bad_file_gets_one_clear_line(tmp_path: Path, old: str, new: str, says: str) -> None:
+def test_a_bad_file_gets_one_clear_line(tmp_path: Path, old: str, new: str, expected: str) -> None:
     path = written(tmp_path, GOOD.replace(old, new))
     with pytest.raises(BadScenario) as caught:
         read(path)
     assert str(caught.value).startswith(f"{path}: ")
-    assert says in str(caught.value)
+    assert expected in str(caught.value)
     assert "\n" not in str(caught.value)
 
 
 def test_a_good_file_is_read_and_what_is_no_scenario_is_named(tmp_path: Path) -> None:
     assert named(str(written(tmp_path, GOOD))).id == "X1"
     assert named("d1").id == "D1"
-    with pytest.raises(BadScenario, match="there is no scenario Z9"):
+    with pytest.raises(BadScenario, match="unknown scenario Z9"):
         named("Z9")
     with pytest.raises(BadScenario, match="No such file"):
         named(str(tmp_path / "none.yaml"))
@@ -205,12 +213,12 @@ never: {opened: [us-east], closed: [eu-west]}
 """
     wrong, _ = await play(read(written(tmp_path, MOVED + rules)), tmp_path)
     starts = (
-        "us-east was not opened within 5s, but after",
+        "us-east was not opened within 5s (it took",
         "us-east was opened after",
         "eu-west was closed after",
-        "a job waited for",
-        "0 runs were re-run, not at least 1",
-        "no standby was opened and no page was sent within 5s, but after",
+        "a job was queued for",
+        "too few re-runs: expected at least 1, got 0",
+        "no standby was opened and no page was sent within 5s (it took",
     )
     assert len(wrong) == len(starts), wrong
     assert all(map(str.startswith, wrong, starts)), wrong
@@ -229,5 +237,9 @@ async def test_forbidden_pages_fences_and_blame_are_reported(tmp_path: Path) -> 
     text = GOOD.replace("  - {at: 1m", "  - {at: 8m, fault: region_dark, cluster: us-east}\n  - {at: 0s")
     text = text.replace("  switch: true", "  paged: true\n  fenced: [eu-west]\n  blamed: [eu-west]")
     wrong, _ = await play(read(written(tmp_path, text + "allow: {switches: true}\n")), tmp_path)
-    for said in ("a page was sent after", "eu-west must not be fenced", "linux@eu-west is blamed for RunnersPending"):
-        assert any(one.startswith(said) for one in wrong), wrong
+    for start in (
+        "a page was sent after",
+        "eu-west was unexpectedly fenced",
+        "linux@eu-west was wrongly blamed for RunnersPending",
+    ):
+        assert any(one.startswith(start) for one in wrong), wrong
