@@ -39,7 +39,7 @@ def test_real_clusters_pass_with_read_only_rights(stage: Scene, tmp_path: Path) 
     assert (code, bad) == (Exit.OK, {})
     for name in (HOME, AWAY):
         assert rows[f"cluster {name}", "reachable"]["text"].startswith("Kubernetes v1.")
-        assert rows[f"cluster {name}", "custom resources"]["text"] == "4 kinds of actions.github.com/v1alpha1"
+        assert rows[f"cluster {name}", "custom resources"]["text"] == "4 CRDs installed (actions.github.com/v1alpha1)"
         assert rows[f"cluster {name}", "clock"]["result"] == "pass"
 
 
@@ -74,7 +74,8 @@ def test_rights_to_a_store_in_kubernetes_are_asked_for_and_not_used(
     row = rows["surroundings", "store"]
     assert row["result"] == result
     if user == READER:
-        assert "may not get configmaps" in row["text"]
+        assert "missing permissions in namespace" in row["text"]
+        assert "get configmaps" in row["text"]
         assert "update leases" in row["text"]
         assert "create role arc-monitor" in row["hint"]
     for path in ("/api/v1/namespaces/default/configmaps", "/apis/coordination.k8s.io/v1/namespaces/default/leases"):

@@ -122,7 +122,7 @@ def test_a_dead_region_is_left_for_the_standby_and_come_back_to_by_the_printed_c
     assert switch.id in history.stdout
     report = arc_monitor(daemon.config, "report", switch.id)
     assert report.returncode == 0, report.stderr
-    assert report.stdout.startswith(f"# Failover of {SCALE_SET}: done")
+    assert report.stdout.startswith(f"# Failover for {SCALE_SET}: complete")
 
     stage.light(HOME)
     mended_at = time.time()

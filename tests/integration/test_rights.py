@@ -133,5 +133,5 @@ def test_each_right_to_the_state_is_named_where_it_is_missing(
         found = until(lambda: one if (one := tried(store)).passed is False else None, "the right is missing")
     finally:
         plane.request("PATCH", ROLE, {"rules": state_rules()}, media=MERGE)
-    assert found.text.endswith(f"the user may not {verb} {resource} in namespace arc-monitor")
+    assert found.text.endswith(f"missing permissions in namespace arc-monitor: {verb} {resource}")
     until(lambda: tried(store).passed, "the right is there again")

@@ -54,7 +54,7 @@ def test_a_file_that_is_too_long_is_refused(tmp_path: Path, monkeypatch: pytest.
     monkeypatch.setattr(files, "MAX_BYTES", 1 << 20)
     path = tmp_path / "token"
     path.write_bytes(b"x" * ((1 << 20) + 1))
-    with pytest.raises(OSError, match="it is longer than 1 MiB"):
+    with pytest.raises(OSError, match="file is larger than 1 MiB"):
         read_text(path)
 
 
@@ -65,7 +65,7 @@ def test_a_file_whose_disk_gives_no_answer_fails_alone(tmp_path: Path, monkeypat
     os.mkfifo(dead)
     healthy.write_text("ghp_1")
     for _ in range(2):
-        with pytest.raises(Unauthorised, match=r"dead can't be read: the disk did not respond within"):
+        with pytest.raises(Unauthorised, match=r"can't read token file .*dead: disk read timed out after"):
             TokenFile(str(dead))._file.value()
     assert "the disk did not respond" in KillSwitch(str(dead))(), "a switch that can't be looked for is on"
     monkeypatch.setattr(files, "READ_TIMEOUT", 60.0)

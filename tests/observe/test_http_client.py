@@ -149,7 +149,7 @@ async def test_an_application_that_refuses_is_a_host_that_does(error: Exception)
 
 
 async def test_an_application_that_hangs_up_is_a_connection_that_breaks() -> None:
-    with pytest.raises(Transient, match="broke before the response was complete") as caught:
+    with pytest.raises(Transient, match="lost before the response was complete") as caught:
         await HttpClient("http://x.test", timeout=5, app=raising(ConnectionResetError())).request("GET", "/")
     assert caught.value.cause is UnknownCause.UNREADABLE
 
@@ -185,7 +185,7 @@ async def test_an_answer_that_is_too_large_is_not_taken() -> None:
         return Response(packed, headers={"content-encoding": "gzip"})
 
     http = HttpClient("http://x.test", timeout=5, app=Starlette(routes=[Route("/", large)]), max_bytes=50_000)
-    with pytest.raises(Transient, match="larger than 50000 bytes") as caught:
+    with pytest.raises(Transient, match="exceeds 50000 bytes") as caught:
         await http.request("GET", "/")
     assert caught.value.cause is UnknownCause.UNREADABLE
 
@@ -336,7 +336,7 @@ async def test_a_name_that_cannot_be_resolved_is_our_own_trouble(monkeypatch: py
         error = await failure(http)
     assert isinstance(error, Transient)
     assert (type(error), error.cause) == (Transient, UnknownCause.LOCAL)
-    assert "name" in str(error)
+    assert "DNS lookup failed" in str(error)
 
 
 async def test_a_proxy_that_is_down_is_our_own_trouble(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -16,7 +16,7 @@ def test_the_kill_switch_is_on_while_the_file_exists(tmp_path: Path) -> None:
 
 def test_kill_switch_that_cannot_be_checked_counts_as_set(tmp_path: Path) -> None:
     (tmp_path / "STOP").mkdir()
-    assert "can't be checked" in KillSwitch(str(tmp_path / "STOP"))()
+    assert "can't check whether" in KillSwitch(str(tmp_path / "STOP"))()
 
 
 def test_no_name_is_no_switch(tmp_path: Path) -> None:

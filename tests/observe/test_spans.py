@@ -178,5 +178,5 @@ def test_nothing_is_imported_unless_it_is_configured() -> None:
 
 def test_without_the_extra_it_is_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "opentelemetry.sdk.resources", None)
-    with pytest.raises(Permanent, match=r"tracing.endpoint needs 'pip install \.\[otel\]' in a checkout"):
+    with pytest.raises(Permanent, match=r"tracing.endpoint is set .*; run 'pip install \.\[otel\]' in a checkout"):
         OpenTelemetry(TracingSettings("http://127.0.0.1:1"))

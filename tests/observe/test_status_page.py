@@ -122,13 +122,13 @@ async def test_an_unchanged_page_is_not_sent_again() -> None:
 @pytest.mark.parametrize(
     ("page", "words"),
     [
-        (Page(summary(), 500), "status 500"),
-        (Page(summary(), 403), "status 403"),
-        (Page(b"<html>"), "unreadable response"),
-        (Page({"components": "none"}), "unreadable response"),
-        (Page({"components": []}), "no component"),
-        (Page(b'{"components": [{"id": 7}]}'), "unreadable response"),
-        (Page(json.dumps(summary()).encode()[:200]), "unreadable response"),
+        (Page(summary(), 500), "HTTP 500"),
+        (Page(summary(), 403), "HTTP 403"),
+        (Page(b"<html>"), "invalid response"),
+        (Page({"components": "none"}), "invalid response"),
+        (Page({"components": []}), "not found"),
+        (Page(b'{"components": [{"id": 7}]}'), "invalid response"),
+        (Page(json.dumps(summary()).encode()[:200]), "invalid response"),
     ],
 )
 async def test_a_page_that_cannot_be_read_is_unknown(page: Page, words: str) -> None:
@@ -141,7 +141,7 @@ async def test_a_page_that_cannot_be_read_is_unknown(page: Page, words: str) -> 
 async def test_a_word_that_is_not_known_loses_us_nothing_else() -> None:
     seen = await probe(Page(summary({"Actions": "on\nfire", "API Requests": "major_outage"}))).poll()
     assert (seen.signal.answer, seen.signal.cause) == (Answer.OK, UnknownCause.NONE)
-    assert "the page reports the unknown state 'on fire' for Actions" in seen.signal.detail
+    assert "unrecognised status 'on fire' for Actions" in seen.signal.detail
     assert seen.components == {"API Requests": ServiceStatus.MAJOR_OUTAGE}
 
 
@@ -154,7 +154,7 @@ async def test_unrecognised_status_does_not_count_as_operational() -> None:
 async def test_a_component_that_is_gone_is_named_with_those_that_are_there() -> None:
     seen = await probe(Page(summary()), "Runners", "Actions").poll()
     assert seen.signal.answer is Answer.UNKNOWN
-    assert "no component runners; it has Actions, API Requests, Pages" in seen.signal.detail
+    assert "component runners not found (available: Actions, API Requests, Pages" in seen.signal.detail
     assert seen.components == {"Actions": ServiceStatus.OPERATIONAL}
 
 

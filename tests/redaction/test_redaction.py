@@ -71,7 +71,7 @@ def surfaces(planted: Planted, tmp_path_factory: pytest.TempPathFactory) -> Iter
         found: Surfaces = {}
         for form, to in (("json", AWAY), ("console", HOME)):
             site.document["log"] = {"format": form, "level": "debug"}
-            exercise(planted, served, site)
+            sign_in(planted, served, site)
             remember(site, form)
             # Who can't be reached is complained of in the log; who can be is sent a message.
             announce(planted, site, form, NOWHERE if form == "json" else received.url)
@@ -126,7 +126,7 @@ def announce(planted: Planted, site: Site, form: str, url: str) -> None:
     }
 
 
-def exercise(planted: Planted, served: Served, site: Site) -> None:
+def sign_in(planted: Planted, served: Served, site: Site) -> None:
     """Sign in at GitHub by an App in one run and by a token in the other."""
     connection = site.document["github"]["acme"]
     if site.document["log"]["format"] == "json":
@@ -193,13 +193,13 @@ def switch(site: Site, planted: Planted, to: str) -> Surfaces:
     [number] = set(re.findall(r"\bs-\d+-\w+", begun.out + begun.err))
     site.until(lambda status: [one for one in status.switches if one.id == number and one.outcome], LONG)
     page = site.folder / "report.html"
-    payload = arc_monitor("report", number, "--config", str(site.config))
+    report = arc_monitor("report", number, "--config", str(site.config))
     arc_monitor("report", number, "--format", "html", "--file", str(page), "--config", str(site.config))
-    assert payload.code == 0, payload.err
-    assert "redacted" in payload.out
+    assert report.code == 0, report.err
+    assert "redacted" in report.out
     return {
         "failover": f"{begun.out}\n{begun.err}".encode(),
-        "report": payload.out.encode(),
+        "report": report.out.encode(),
         "report, as a page": page.read_bytes(),
     }
 
@@ -258,7 +258,7 @@ def test_search_covers_all_output(planted: Planted, surfaces: Surfaces) -> None:
     wanted = ("daemon.log", "state.db", "recording.db", "recording, read", "settings", "endpoints", "console: report")
     assert len(surfaces["json: /metrics"]) > 100
     assert all(len(surfaces[name]) > 100 for name in (*wanted, *NAMES.values()))
-    assert b"asked: " in surfaces["stranded"]
+    assert b"Checked the sentinel repositories" in surfaces["stranded"]
     assert b"recorded cycles" in surfaces["replay"]
     log = surfaces["daemon.log"]
     assert b'"event"' in log

@@ -52,11 +52,11 @@ async def test_second_run_keeps_choices_and_edits(open_site):
     config.write_text(edited)
     printed = await site.setup("--app-id", "4711", "--app-installation", "7")
     assert "--layout active-active" in printed
-    assert "config.yaml was kept. Its new version is config.yaml.new" in printed
+    assert "kept your version of config.yaml. The new version is in config.yaml.new" in printed
     assert config.read_text() == edited
     assert "installation: 7" in (site.plan / "config.yaml.new").read_text()
     assert "mode: observe" in (site.plan / "values.yaml").read_text()
-    assert "was kept" not in await site.setup()
+    assert "kept your version" not in await site.setup()
 
 
 async def test_listener_metrics_stay_as_the_access_was_granted(open_site):
@@ -89,14 +89,14 @@ async def test_script_of_another_layout_is_removed(open_site):
 async def test_unreadable_cluster_stops_the_plan(open_site):
     site = await open_site()
     site.world.faults.start("region_dark", cluster="eu")
-    with pytest.raises(Permanent, match="Context eu can't be read"):
+    with pytest.raises(Permanent, match="Can't read context eu"):
         await site.setup()
     assert not list(site.plan.iterdir())
 
 
 async def test_each_organisation_gets_its_own_plan(open_site):
     site = await open_site(TWO_ORGANIZATIONS)
-    with pytest.raises(Permanent, match="write one plan for each, with --github URL"):
+    with pytest.raises(Permanent, match="Generate a separate plan for each with --github URL"):
         await site.setup()
     assert (await site.setup("--github", "https://github.example/northwind")).startswith("linux: ")
     assert "--github https://github.example/northwind --output ." in (site.plan / "PLAN.md").read_text()
@@ -105,9 +105,9 @@ async def test_each_organisation_gets_its_own_plan(open_site):
 @pytest.mark.parametrize(
     ("options", "error", "text"),
     [
-        (("--layout", "both"), UsageError, "expects one of standby, active-active, variable"),
+        (("--layout", "both"), UsageError, "must be one of standby, active-active, variable"),
         (("--app-id", "4711"), UsageError, "together"),
-        (("--output", "../token"), Permanent, "is not a folder"),
+        (("--output", "../token"), Permanent, "is not a directory"),
     ],
 )
 async def test_bad_option_is_explained(open_site, options, error, text):

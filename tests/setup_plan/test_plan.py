@@ -84,14 +84,14 @@ def test_order_of_an_earlier_run_is_kept():
 @pytest.mark.parametrize(
     ("found", "layout", "error"),
     [
-        (survey(cluster("eu", scale_set())), None, "name a second cluster"),
+        (survey(cluster("eu", scale_set())), None, "add a second cluster"),
         (survey(cluster("eu", scale_set(), scale_set(group="ci")), groups=[CI]), None, "more than once in eu"),
-        (in_groups("gone", "gone"), None, "runner group gone, which GitHub does not list"),
+        (in_groups("gone", "gone"), None, "runner group gone, which was not found on GitHub"),
         (in_groups("west", "east", WEST, EAST), Layout.VARIABLE, "use --layout standby"),
         (survey(url="https://github.com/acme/web"), Layout.STANDBY, "use --layout variable"),
-        (survey(url="https://github.com/enterprises/acme"), Layout.VARIABLE, "no Actions variables"),
+        (survey(url="https://github.com/enterprises/acme"), Layout.VARIABLE, "don't have Actions variables"),
         (survey(cluster("eu", scale_set()), cluster("u" * 40, scale_set())), Layout.VARIABLE, "too long"),
-        (survey(cluster("eu", scale_set()), cluster("us", scale_set(), seen=None)), None, "controller of linux in us"),
+        (survey(cluster("eu", scale_set()), cluster("us", scale_set(), seen=None)), None, "controller for linux in us"),
     ],
 )
 def test_plan_that_cannot_work_is_refused(found, layout, error):
@@ -165,7 +165,7 @@ def test_scale_set_without_helm_gets_instructions_instead_of_a_script():
 @pytest.mark.parametrize(
     ("clusters", "warning"),
     [
-        ((cluster("eu", scale_set(), strategy="eventual"), cluster("us", scale_set())), "Choose a quiet hour"),
+        ((cluster("eu", scale_set(), strategy="eventual"), cluster("us", scale_set())), "outside peak hours"),
         ((cluster("a", scale_set(), region="eu-1"), cluster("b", scale_set(), region="eu-1")), "All clusters are in"),
     ],
 )

@@ -126,7 +126,7 @@ async def test_unreachable_store_is_reported() -> None:
     await store.save_pool(state(), expected_epoch=None)
     door.away = True
     for call in (store.pools(), store.begin(intent(epoch=2), [state(epoch=2)]), store.record(entry()), store.pauses()):
-        with pytest.raises(Transient, match=r"store kubernetes arc-monitor/arc-monitor: .*refuses connections"):
+        with pytest.raises(Transient, match=r"store kubernetes arc-monitor/arc-monitor: connection refused"):
             await call
     door.away = False
     assert await store.pools() == {"linux": state()}

@@ -215,7 +215,7 @@ async def test_missing_permission_raises_instead_of_returning_false() -> None:
 
     door = Forbidden(ManagementApi())
     lease = KubernetesLease(lambda: door, ManagementAccess("ours"), LASTS, now=FakeClock().now)
-    with pytest.raises(Unauthorised, match="missing RBAC rule to get lease arc-monitor in namespace ours"):
+    with pytest.raises(Unauthorised, match="no RBAC permission to get lease arc-monitor in namespace ours"):
         await lease.acquire()
 
 

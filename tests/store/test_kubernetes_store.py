@@ -69,7 +69,7 @@ async def test_what_a_newer_version_wrote_is_refused_and_left_alone(api: Managem
     }
     found["metadata"]["annotations"] = {"arc-monitor/format": "2"}
     older = management_store(api, clock)
-    with pytest.raises(Permanent, match=r"by a newer version \(format 2, this one supports 1\); run that one"):
+    with pytest.raises(Permanent, match=r"by a newer version \(format 2, supported: 1\); upgrade arc-monitor"):
         await older.pools()
     with pytest.raises(Permanent, match="newer version"):
         await older.save_pool(state(epoch=1), expected_epoch=0)
@@ -161,7 +161,7 @@ async def test_a_switch_of_an_organisation_with_thousands_of_repositories_fits(s
 
 
 async def test_a_switch_that_does_not_fit_is_refused_whole(store: KubernetesStore) -> None:
-    with pytest.raises(Permanent, match=r"journal has \d+ bytes, more than fit into a ConfigMap"):
+    with pytest.raises(Permanent, match=r"journal is \d+ bytes, over the ConfigMap limit"):
         await store.begin(intent(reason=_noise(LIMIT)), [state()])
     assert await store.running() == ()
     await store.begin(intent(), [state()])
@@ -171,7 +171,7 @@ async def test_oversized_status_is_dropped_and_reported(store: KubernetesStore, 
     await store.publish(b"small", 1.0)
     clock.advance(5.0)
     await store.publish(_noise(LIMIT).encode(), 2.0)
-    with pytest.raises(Permanent, match=r"the status document has \d+ bytes compressed, .* ask a replica with --url"):
+    with pytest.raises(Permanent, match=r"the status document \(\d+ bytes compressed\) is too large .*; use --url"):
         await store.published()
     clock.advance(5.0)
     await store.publish(b"small again", 3.0)
@@ -258,9 +258,9 @@ async def test_a_clock_that_was_set_back_makes_no_reading_last(api: ManagementAp
 @pytest.mark.parametrize(
     ("status", "kind", "words"),
     [
-        (403, Unauthorised, "missing RBAC rule to list configmaps in namespace arc-monitor"),
-        (401, Unauthorised, "the credentials are not accepted"),
-        (302, Permanent, "redirected"),
+        (403, Unauthorised, "no RBAC permission to list configmaps in namespace arc-monitor"),
+        (401, Unauthorised, "401 Unauthorized"),
+        (302, Permanent, "unexpected redirect"),
     ],
 )
 async def test_api_server_errors_are_reported(status: int, kind: type[Exception], words: str) -> None:
@@ -290,7 +290,7 @@ async def test_people_need_no_more_than_to_read_and_to_hand_in(plane: ControlPla
     await person.submit(request())
     assert await daemon.open_requests() == (request(),)
     assert await person.published() == (1.0, b"status")
-    with pytest.raises(Unauthorised, match="missing RBAC rule to"):
+    with pytest.raises(Unauthorised, match="no RBAC permission to"):
         await person.save_pool(state(epoch=1), expected_epoch=0)
     assert await daemon.pools() == {"linux": state(epoch=0)}
     await daemon.close()
@@ -301,6 +301,6 @@ async def test_people_need_no_more_than_to_read_and_to_hand_in(plane: ControlPla
 async def test_the_rights_to_watch_clusters_are_no_rights_to_our_state(plane: ControlPlane, tmp_path: Path) -> None:
     access = dataclasses.replace(MANAGEMENT, kubeconfig=str(plane.kubeconfig(tmp_path / "kubeconfig", READER)))
     store = KubernetesStore(Objects(connect_management(access, TIMEOUT), access), FakeClock())
-    with pytest.raises(Unauthorised, match="missing RBAC rule to list configmaps"):
+    with pytest.raises(Unauthorised, match="no RBAC permission to list configmaps"):
         await store.pools()
     await store.close()

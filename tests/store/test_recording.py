@@ -1,6 +1,7 @@
 """The flight recorder: frames come back as they were, it stays within its bounds, and it is never in the way."""
 
 import asyncio
+import re
 import sqlite3
 import zlib
 from collections.abc import Iterator
@@ -200,7 +201,7 @@ async def test_a_disk_that_refuses_costs_the_recording_and_nothing_else(path: st
     assert one.recorded == Recorded(failures=2, last_success_at=T + 15.0)
     await one.close()
     assert [frame.at for frame in frames(path)] == [T, T + 15.0]
-    assert [line["event"] for line in logged] == ["recording stands still", "recording goes on"]
+    assert [line["event"] for line in logged] == ["recording failed", "recording resumed"]
 
 
 async def test_a_full_disk_costs_what_was_recorded_and_is_no_end(path: str) -> None:
@@ -217,7 +218,7 @@ async def test_a_full_disk_costs_what_was_recorded_and_is_no_end(path: str) -> N
         one.record(samples.conflict(T + 1_000_000.0))
     await one.close()
     assert [frame.at for frame in frames(path)] == [T + 1_000_000.0]
-    assert [line["event"] for line in logged] == ["recording stands still", "recording goes on"]
+    assert [line["event"] for line in logged] == ["recording failed", "recording resumed"]
     assert "deleted and started again" in logged[0]["reason"]
 
 
@@ -235,7 +236,7 @@ def test_a_damaged_recording_is_moved_aside_and_begun_anew(path: str, running: b
     asyncio.run(one.close())
     assert [frame.at for frame in frames(path)][-1] == T + 2000.0
     assert Path(f"{path}.damaged").exists()
-    assert "started" in str(logged[0])
+    assert re.search("(started|starting) a new", str(logged[0]))
 
 
 async def test_a_number_that_is_too_large_costs_its_frame_alone(path: str) -> None:

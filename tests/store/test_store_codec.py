@@ -49,7 +49,7 @@ def test_any_mapping_can_be_stored() -> None:
 
 @pytest.mark.parametrize("at", [math.inf, -math.inf, math.nan])
 def test_what_could_not_be_read_back_is_not_stored(at: float) -> None:
-    with pytest.raises(Permanent, match="a Pause can't be stored"):
+    with pytest.raises(Permanent, match="can't store Pause"):
         encode(Pause("linux", "ann", "upgrade", 0.0, at))
     with pytest.raises(Permanent, match="a Request can't be stored"):
         encode(Request("r", Verb.PAUSE, "ann", 1.0, arguments={"for": object()}))  # type: ignore[dict-item]
@@ -62,7 +62,7 @@ def test_a_verb_of_a_newer_version_is_read_as_unknown_so_that_it_can_be_refused(
 
 def test_other_unknown_value_is_attributed_to_a_newer_version() -> None:
     newer = encode(request()).replace('"new"', '"postponed"')
-    with pytest.raises(Permanent, match="the store holds a Request that can't be read"):
+    with pytest.raises(Permanent, match="can't decode a stored Request"):
         decode(Request, newer)
 
 

@@ -119,13 +119,13 @@ async def test_a_pool_is_saved_if_it_was_not_changed_meanwhile(handles: Handles)
 @pytest.mark.parametrize("expected", [None, 0, 2])
 async def test_a_pool_that_was_changed_meanwhile_is_not_saved(handles: Handles, expected: int | None) -> None:
     await handles.daemon.save_pool(state(epoch=1), expected_epoch=None)
-    with pytest.raises(Conflict, match="the epoch of pool linux is 1, not "):
+    with pytest.raises(Conflict, match=r"pool linux was changed .*epoch 1, expected "):
         await handles.command.save_pool(state(epoch=2, open=("us-east",)), expected_epoch=expected)
     assert await handles.daemon.pools() == {"linux": state(epoch=1)}
 
 
 async def test_a_pool_that_is_not_there_has_no_epoch(handles: Handles) -> None:
-    with pytest.raises(Conflict, match="the epoch of pool linux is none, not 3"):
+    with pytest.raises(Conflict, match=r"pool linux was changed .*epoch none, expected 3"):
         await handles.daemon.save_pool(state(epoch=4), expected_epoch=3)
     assert await handles.daemon.pools() == {}
 
@@ -133,7 +133,7 @@ async def test_a_pool_that_is_not_there_has_no_epoch(handles: Handles) -> None:
 @pytest.mark.parametrize("epoch", [0, 3])
 async def test_an_epoch_stays_or_grows_by_one(handles: Handles, epoch: int) -> None:
     await handles.daemon.save_pool(state(epoch=1), expected_epoch=None)
-    with pytest.raises(Conflict, match=f"is 1; it can't become {epoch}"):
+    with pytest.raises(Conflict, match=f"from 1 to {epoch}"):
         await handles.daemon.save_pool(state(epoch=epoch), expected_epoch=1)
     assert await handles.daemon.pools() == {"linux": state(epoch=1)}
 
@@ -141,7 +141,7 @@ async def test_an_epoch_stays_or_grows_by_one(handles: Handles, epoch: int) -> N
 async def test_only_the_switch_that_runs_changes_its_pool(handles: Handles) -> None:
     moving = state(epoch=1, phase=Phase.OPENING, intent="i1")
     await handles.daemon.begin(intent(), [moving])
-    with pytest.raises(Conflict, match="switch i1 runs on pool linux"):
+    with pytest.raises(Conflict, match="switch i1 is in progress for pool linux"):
         await handles.command.save_pool(state(epoch=2), expected_epoch=1)
     shutting = replace(moving, phase=Phase.SHUTTING)
     await handles.daemon.save_pool(shutting, expected_epoch=1)
@@ -159,7 +159,7 @@ async def test_a_switch_and_its_pools_begin_together(handles: Handles) -> None:
 
 async def test_a_switch_begins_for_all_of_its_pools_or_for_none(handles: Handles) -> None:
     await handles.daemon.save_pool(state("mac", 4), expected_epoch=None)
-    with pytest.raises(Conflict, match="the epoch of pool mac is 4, not 0"):
+    with pytest.raises(Conflict, match=r"pool mac was changed .*epoch 4, expected 0"):
         await handles.daemon.begin(intent(pools=("linux", "mac")), [state("linux", 1), state("mac", 1)])
     assert await handles.daemon.pools() == {"mac": state("mac", 4)}
     assert await handles.daemon.running() == ()
@@ -168,14 +168,14 @@ async def test_a_switch_begins_for_all_of_its_pools_or_for_none(handles: Handles
 @pytest.mark.parametrize("epoch", [3, 5])
 async def test_a_switch_begins_with_the_next_epoch_only(handles: Handles, epoch: int) -> None:
     await handles.daemon.save_pool(state(epoch=3), expected_epoch=None)
-    with pytest.raises(Conflict, match="the epoch of pool linux is 3"):
+    with pytest.raises(Conflict, match=r"pool linux was changed .*epoch 3, expected "):
         await handles.command.begin(intent(epoch=epoch), [state(epoch=epoch)])
     await handles.command.begin(intent(epoch=4), [state(epoch=4)])
 
 
 async def test_one_switch_at_a_time_on_a_pool(handles: Handles) -> None:
     await handles.daemon.begin(intent(pools=("linux", "mac")), [state("linux"), state("mac")])
-    with pytest.raises(Conflict, match="switch i1 runs on pool mac"):
+    with pytest.raises(Conflict, match="switch i1 is in progress for pool mac"):
         await handles.command.begin(intent("i2", ("mac",), 2), [state("mac", 2)])
     await handles.command.begin(intent("i3", ("windows",)), [state("windows")])
     assert [each.id for each in await handles.daemon.running()] == ["i1", "i3"]
@@ -199,7 +199,7 @@ async def test_a_switch_s_name_is_used_once(handles: Handles) -> None:
     first = intent()
     await handles.daemon.begin(first, [state()])
     await handles.daemon.finish(ended(first), [state()], entry())
-    with pytest.raises(Conflict, match="switch i1 exists already"):
+    with pytest.raises(Conflict, match="switch i1 already exists"):
         await handles.daemon.begin(intent(epoch=2), [state(epoch=2)])
     assert await handles.daemon.pools() == {"linux": state()}
 
@@ -226,9 +226,9 @@ async def test_a_switch_ends_once(handles: Handles) -> None:
     running = intent()
     await handles.daemon.begin(running, [state()])
     await handles.daemon.finish(ended(running), [state()], entry())
-    with pytest.raises(Conflict, match="switch i1 has ended already"):
+    with pytest.raises(Conflict, match="switch i1 has already finished"):
         await handles.command.finish(ended(running), [state()], entry(21.0))
-    with pytest.raises(Conflict, match="switch i1 has ended already"):
+    with pytest.raises(Conflict, match="switch i1 has already finished"):
         await handles.command.save_intent(running)
     assert await handles.daemon.history() == (entry(),)
 
@@ -263,7 +263,7 @@ async def test_progress_is_no_end_and_an_end_is_no_progress(handles: Handles) ->
     await handles.daemon.begin(running, [state()])
     with pytest.raises(Conflict, match="has no outcome yet"):
         await handles.daemon.finish(running, [state()], entry())
-    with pytest.raises(Conflict, match="can't end without its pools"):
+    with pytest.raises(Conflict, match="can't be finished without updating its pools"):
         await handles.daemon.save_intent(ended(running))
     assert await handles.daemon.running() == (running,)
 
@@ -347,7 +347,7 @@ async def test_requests_are_answered_in_the_order_they_came(handles: Handles) ->
 async def test_a_request_is_submitted_once_and_answered_for_good(handles: Handles) -> None:
     done = replace(request(), state=RequestState.REFUSED, answer="paused")
     await handles.command.submit(request())
-    with pytest.raises(Conflict, match="request r1 exists already"):
+    with pytest.raises(Conflict, match="request r1 already exists"):
         await handles.command.submit(request())
     await handles.daemon.answer(done)
     with pytest.raises(Conflict, match="request r1 is refused already"):

@@ -144,7 +144,7 @@ def test_full_disk_is_reported_and_earlier_writes_are_kept(tmp_path: Path) -> No
     command = [sys.executable, "-c", SMALL_DISK, str(tmp_path / "state.db")]
     ran = subprocess.run(command, check=True, capture_output=True, text=True)
     message, kept = ran.stdout.splitlines()
-    assert "state.db: the disk" in message
+    assert "state.db: the disk is full" in message or "state.db: disk I/O error" in message
     assert kept == "(1.0, b'small')"
 
 
@@ -153,7 +153,7 @@ async def test_locked_store_is_reported(tmp_path: Path, store: SqliteStore) -> N
     await _execute(store, "PRAGMA busy_timeout = 0")
     other = sqlite3.connect(tmp_path / "state.db", isolation_level=None)
     other.execute("BEGIN IMMEDIATE")
-    with pytest.raises(Transient, match="it is locked by another process"):
+    with pytest.raises(Transient, match="locked by another process"):
         await store.submit(request())
     assert await store.open_requests() == ()
     other.execute("ROLLBACK")
@@ -166,7 +166,7 @@ async def test_locked_store_is_reported(tmp_path: Path, store: SqliteStore) -> N
 async def test_a_store_that_may_not_be_written_can_still_be_read(store: SqliteStore) -> None:
     await store.submit(request())
     await _execute(store, "PRAGMA query_only = 1")
-    with pytest.raises(Transient, match="it may not be written"):
+    with pytest.raises(Transient, match="the file is read-only"):
         await store.record(entry())
     assert await store.open_requests() == (request(),)
 
@@ -174,10 +174,10 @@ async def test_a_store_that_may_not_be_written_can_still_be_read(store: SqliteSt
 @pytest.mark.parametrize(
     ("code", "kind", "words"),
     [
-        (sqlite3.SQLITE_IOERR_FSYNC, Transient, "the disk can't be read or written"),
-        (sqlite3.SQLITE_CANTOPEN, Transient, "it can't be opened"),
-        (sqlite3.SQLITE_CORRUPT, Permanent, "it is damaged"),
-        (sqlite3.SQLITE_NOTADB, Permanent, "it is not a database"),
+        (sqlite3.SQLITE_IOERR_FSYNC, Transient, "disk I/O error"),
+        (sqlite3.SQLITE_CANTOPEN, Transient, "can't open the file"),
+        (sqlite3.SQLITE_CORRUPT, Permanent, "the database is corrupt"),
+        (sqlite3.SQLITE_NOTADB, Permanent, "not a SQLite database"),
         (None, Permanent, "unexpected words"),
     ],
 )
@@ -192,14 +192,14 @@ def test_sqlite_error_maps_to_transient_or_permanent(code: int | None, kind: typ
 
 
 def test_a_store_that_must_exist_is_not_made(tmp_path: Path) -> None:
-    with pytest.raises(Permanent, match=r"there is no store at .*has the daemon been started"):
+    with pytest.raises(Permanent, match=r"no store found at .*has the daemon ever run"):
         SqliteStore.open(str(tmp_path / "state.db"), FakeClock(), must_exist=True)
     assert not list(tmp_path.iterdir())
 
 
 def test_folder_that_cannot_be_created_is_reported(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
-    with pytest.raises(Permanent, match=r"its folder can't be created .*set store\.sqlite"):
+    with pytest.raises(Permanent, match=r"can't create its directory .*check store\.sqlite"):
         SqliteStore.open(str(tmp_path / "file" / "state.db"), FakeClock())
 
 
@@ -223,8 +223,8 @@ def _of_a_newer_version(path: Path) -> None:
 @pytest.mark.parametrize(
     ("make", "words"),
     [
-        (_garbage, "it is not a database"),
-        (_of_another_program, "is a database of another program"),
+        (_garbage, "not a SQLite database"),
+        (_of_another_program, "is another program's database"),
         (_of_a_newer_version, "was written by a newer version"),
     ],
 )
@@ -289,7 +289,7 @@ def test_a_command_leaves_an_older_file_to_its_daemon(tmp_path: Path) -> None:
         connection.executescript(FIRST_SCHEMA.read_text("utf-8"))
     connection.close()
     before = path.read_bytes()
-    with pytest.raises(Permanent, match=r"an older version \(schema 1, this one writes 3\); use the command"):
+    with pytest.raises(Permanent, match=r"an older version \(schema 1, current: 3\); start this version's daemon"):
         SqliteStore.open(str(path), FakeClock(), must_exist=True)
     assert path.read_bytes() == before
     assert list(tmp_path.iterdir()) == [path]

@@ -412,7 +412,7 @@ def _why_invalid(text: str) -> str:
     if not lines:
         return ": it is empty"
     if odd := odd_character(text):
-        return f": it contains {odd}"
+        return f": it contains {odd.partition(';')[0]}"  # without the advice for YAML
     if lines[0].startswith("#"):
         return ": the first line is a comment; remove everything but the token"
     if re.match(r"(authorization:\s*)?(bearer|token)\s", text, re.IGNORECASE):

@@ -181,7 +181,7 @@ def _log_in(context: Context, credential: Credential) -> Endpoint:
     except TimeoutError:
         raise Unauthorised(f"{where}: fetching a token timed out after {PLUGIN_TIMEOUT:g}s") from None
     except ssl.SSLError as error:
-        raise Unauthorised(f"{where}: invalid certificate or key ({error.reason})") from None
+        raise Unauthorised(f"{where}: invalid certificate or key ({error.reason or 'not PEM'})") from None
     except ConfigException as error:
         raise Unauthorised(f"{where}: {clean(str(error), 160)}") from None
     # The text of these errors may quote the file.

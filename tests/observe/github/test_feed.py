@@ -314,7 +314,7 @@ def test_what_was_sent_again_long_after_is_not_believed_before_it_was_asked_for(
 async def test_without_any_delivery_the_queue_is_a_gap() -> None:
     _, _, probe = heard(TestClock())
     (gap,) = (await probe.poll()).gaps
-    assert (gap.part, "none has arrived yet" in gap.reason) == ("queue", True)
+    assert (gap.part, "no deliveries yet" in gap.reason) == ("queue", True)
 
 
 def test_the_queue_is_complete_after_long_and_recent_deliveries() -> None:
@@ -390,7 +390,7 @@ async def test_a_job_that_cannot_be_asked_for_counts_for_a_while_and_leaves_a_ga
     seen = await probe.poll()
     (gap,) = [gap for gap in seen.gaps if gap.part == "feed"]
     assert gap.cause is UnknownCause.UNAUTHORISED
-    assert "waiting jobs can't be confirmed" in gap.reason
+    assert "can't verify queued jobs" in gap.reason
     assert "(request REQ:" in gap.reason
     assert [one.id for one in jobs.waiting()] == [1]
     scene.clock.at = START + TRUSTED_FOR
@@ -419,7 +419,7 @@ async def test_without_sentinels_the_queue_comes_from_webhooks() -> None:
     assert {name: one.count for name, one in (seen.queue or {}).items()} == {"arc-linux": 1}
     (gap,) = seen.gaps
     assert (gap.part, gap.cause) == ("queue", UnknownCause.STALE)
-    assert "unknown whether jobs wait for arc-big: webhooks can't show that yet" in gap.reason
+    assert "queue length unknown for arc-big: webhook data is incomplete" in gap.reason
     assert seen.feed is not None
     assert (seen.feed.waiting, seen.feed.whole) == (1, False)
     scene.clock.at = START + webhook_jobs.WARM_AFTER

@@ -167,7 +167,7 @@ async def test_a_limit_on_tokens_stops_monitoring(key_file: Path) -> None:
 async def test_a_response_without_a_token_is_reported(key_file: Path, body: bytes) -> None:
     scene = app_bench(key_file)
     scene.github.on(MINT, reply(body, 201))
-    with pytest.raises((Transient, Unauthorised), match="a token for App Iv23client"):
+    with pytest.raises((Transient, Unauthorised), match="token request for App Iv23client"):
         await scene.client.get("/meta")
 
 
@@ -187,12 +187,12 @@ async def test_an_invalid_rsa_key_is_reported_in_one_line(tmp_path: Path, conten
     scene = app_bench(key_file)
     with pytest.raises(Unauthorised) as caught:
         await scene.client.get("/meta")
-    assert str(caught.value) == f"private key {key_file} of App Iv23client is not an unencrypted RSA key in PEM"
+    assert str(caught.value) == f"private key {key_file} for App Iv23client is not an unencrypted RSA key in PEM format"
 
 
 async def test_a_missing_key_is_reported_in_one_line(tmp_path: Path) -> None:
     scene = app_bench(tmp_path / "absent.pem")
-    with pytest.raises(Unauthorised, match=r"private key .*absent.pem of App Iv23client can't be read: No such file"):
+    with pytest.raises(Unauthorised, match=r"can't read private key .*absent.pem for App Iv23client: No such file"):
         await scene.client.get("/meta")
 
 
@@ -314,7 +314,9 @@ async def test_a_permission_that_was_not_given_is_named(key_file: Path) -> None:
     scene = app_bench(key_file, sentinels=("web",))
     exposed = {"message": "The permissions requested are not granted to this installation."}
     scene.github.on(MINT, reply(exposed, 422))
-    with pytest.raises(Unauthorised, match=r"not granted .* needs the permissions organization_self_hosted_runners=r"):
+    with pytest.raises(
+        Unauthorised, match=r"not granted .* needs these permissions: organization_self_hosted_runners=r"
+    ):
         await scene.client.get("/meta")
 
 

@@ -61,11 +61,11 @@ PERMISSION = {"message": "Resource not accessible by integration"}
 SHAPES: list[tuple[str, object, int, dict[str, str], type[MonitorError], UnknownCause | None, float | None, str]] = [
     ("bad credentials", {"message": "Bad credentials"}, 401, {}, Unauthorised, None, None, "Bad credentials"),
     ("permission", PERMISSION, 403, {"x_accepted_github_permissions": "organization_self_hosted_runners=write",
-     "x_ratelimit_remaining": "4000"}, Unauthorised, None, None, "needs organization_self_hosted_runners=write"),
+     "x_ratelimit_remaining": "4000"}, Unauthorised, None, None, "requires organization_self_hosted_runners=write"),
     ("single sign-on", {"message": "Protected by SAML"}, 403, {"x_github_sso": "required; url=https://x"},
      Unauthorised, None, None, "single sign-on"),
     ("allow list", {"message": "acme has an IP allow list enabled"}, 403, {}, Unauthorised, None, None, "IP allow"),
-    ("hidden", {"message": "Not Found"}, 404, {}, Unauthorised, None, None, "may not see it"),
+    ("hidden", {"message": "Not Found"}, 404, {}, Unauthorised, None, None, "lack access"),
     ("conflict", {"message": "Already exists"}, 409, {}, Conflict, None, None, "Already exists"),
     ("moved away", {"message": "Moved"}, 302, {"location": "https://elsewhere.test/"}, Permanent, None, None, "302"),
     ("bad version", {"message": "Unsupported version"}, 400, {}, Permanent, None, None, "Unsupported version"),
@@ -78,12 +78,12 @@ SHAPES: list[tuple[str, object, int, dict[str, str], type[MonitorError], Unknown
     ("secondary limit, no header", SECONDARY, 403, {}, Transient, UnknownCause.RATE_LIMITED, 60.0, "secondary"),
     ("429", {"message": "Slow"}, 429, {"retry_after": "7"}, Transient, UnknownCause.RATE_LIMITED, 7.0, "Slow"),
     ("server error", {"message": "Server Error"}, 500, {}, Transient, UnknownCause.SERVER_ERROR, None, "Server Error"),
-    ("unicorn", b"<html>Unicorn!</html>", 502, {}, Transient, UnknownCause.SERVER_ERROR, None, "not JSON"),
+    ("unicorn", b"<html>Unicorn!</html>", 502, {}, Transient, UnknownCause.SERVER_ERROR, None, "non-JSON"),
     ("cut at ten seconds", b"", 504, {}, Transient, UnknownCause.SERVER_ERROR, None, "504"),
-    ("html that says 200", b"<html>log in</html>", 200, {}, Transient, UnknownCause.UNREADABLE, None, "unreadable"),
-    ("truncated", b'{"total_count": 1, "runner_gro', 200, {}, Transient, UnknownCause.UNREADABLE, None, "unreadable"),
-    ("no utf-8", b'{"a": "\xff"}', 200, {}, Transient, UnknownCause.UNREADABLE, None, "unreadable response"),
-    ("a list of errors", [1, 2], 500, {}, Transient, UnknownCause.SERVER_ERROR, None, "unknown form"),
+    ("html that says 200", b"<html>log in</html>", 200, {}, Transient, UnknownCause.UNREADABLE, None, "invalid"),
+    ("truncated", b'{"total_count": 1, "runner_gro', 200, {}, Transient, UnknownCause.UNREADABLE, None, "invalid"),
+    ("no utf-8", b'{"a": "\xff"}', 200, {}, Transient, UnknownCause.UNREADABLE, None, "invalid response"),
+    ("a list of errors", [1, 2], 500, {}, Transient, UnknownCause.SERVER_ERROR, None, "unexpected response"),
 ]  # fmt: skip
 
 
@@ -175,7 +175,7 @@ async def test_the_end_of_the_api_version_is_announced_once(scene: Bench) -> Non
 
 async def test_retired_api_version_error_includes_the_fix(scene: Bench) -> None:
     scene.github.on("GET /meta", reply({"message": "Gone"}, 410))
-    with pytest.raises(Permanent, match="version 2022-11-28 of its API, upgrade arc-monitor"):
+    with pytest.raises(Permanent, match="API version 2022-11-28, upgrade arc-monitor"):
         await scene.client.get("/meta")
 
 
@@ -233,7 +233,7 @@ async def test_a_write_with_a_refused_token_fetches_a_new_one_for_the_next(tmp_p
         return reply({"message": "Bad credentials"}, 401)(request)  # type: ignore[arg-type]
 
     scene.github.on("PUT /x", refuse_and_rotate, reply(None, 204))  # type: ignore[arg-type]
-    with pytest.raises(Transient, match="was renewed"):
+    with pytest.raises(Transient, match="has been renewed"):
         await scene.client.send("PUT", "/x", {})
     await scene.client.send("PUT", "/x", {})
     assert [seen.token for seen in scene.github.seen] == ["ghp_old", "ghp_new"]

@@ -96,7 +96,7 @@ async def test_a_token_that_may_not_see_the_enterprise_is_our_fault() -> None:
     scene.github.on(f"GET {ENTERPRISE}", reply({"message": "Not Found"}, 404))
     seen = await scene.probe(pool("eu")).poll()
     assert (seen.signal.answer, seen.signal.cause) == (Told.UNKNOWN, UnknownCause.UNAUTHORISED)
-    assert "these credentials may not see it" in seen.signal.detail
+    assert "the credentials lack access" in seen.signal.detail
 
 
 # Repository

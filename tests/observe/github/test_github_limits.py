@@ -41,7 +41,7 @@ async def test_monitoring_leaves_the_reserve_to_switches(scene: Bench, limit: in
     scene.github.on("PUT /x", reply(None, 204))
     await scene.client.get("/meta")
     await scene.client.get("/meta")
-    with pytest.raises(Transient, match="reserved for switches") as caught:
+    with pytest.raises(Transient, match="reserved for failover") as caught:
         await scene.client.get("/meta")
     assert caught.value.cause is UnknownCause.RATE_LIMITED
     assert caught.value.retry_after == pytest.approx(1800, abs=1)

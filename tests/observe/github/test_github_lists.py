@@ -142,7 +142,7 @@ async def test_what_a_write_is_based_on_did_not_change_from_page_to_page(scene: 
         reply({"total_count": 4, "repositories": repositories(1, 2)}, link=following),
         reply({"total_count": 3, "repositories": repositories(4)}, link='<https://x>; rel="first"'),
     )
-    with pytest.raises(Transient, match="changed while it was read"):
+    with pytest.raises(Transient, match="changed during pagination"):
         await read_repositories(scene, fresh=True)
 
 

@@ -248,7 +248,7 @@ async def test_a_hanging_part_leaves_a_gap_and_the_rest_stands(scene: Bench) -> 
     assert seen.runners is None
     assert seen.groups is not None
     assert seen.groups["eu"].repositories
-    assert seen.gaps == (Gap("runners", "not read completely before the poll's deadline", UnknownCause.UNREADABLE),)
+    assert seen.gaps == (Gap("runners", "poll timed out", UnknownCause.UNREADABLE),)
 
 
 async def test_a_hanging_github_is_unreachable(scene: Bench) -> None:
@@ -349,7 +349,7 @@ async def test_a_job_counts_for_every_scale_set_that_has_its_labels() -> None:
     assert (linux.count, linux.own, linux.contested) == (1, 0, (("Linux", "x64"),))
     assert (gpu.count, gpu.own, gpu.own_oldest_at) == (2, 1, gpu.oldest_at)
     assert "arm" not in seen.queue, "its labels were not read, so that one of the jobs may wait for it"
-    assert ["arm: jobs wait whose labels it may match" in gap.reason for gap in seen.gaps] == [True]
+    assert ["arm: can't match queued jobs" in gap.reason for gap in seen.gaps] == [True]
     seen = await probe.poll({**known, "arm@eu": frozenset()})
     assert seen.queue is not None
     assert (seen.queue["arm"].count, seen.gaps) == (0, ())
@@ -457,4 +457,4 @@ async def test_a_scale_set_that_only_other_repositories_use_has_no_known_queue()
     assert known[-1] == {"arc-linux": 0}
     (gap,) = seen.gaps
     assert (gap.part, gap.cause) == ("queue", UnknownCause.STALE)
-    assert "jobs wait for arc-gpu: its runners have jobs, but none of the sentinel_repositories" in gap.reason
+    assert "unknown for arc-gpu: running jobs come from unmonitored repositories" in gap.reason

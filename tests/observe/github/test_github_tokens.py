@@ -33,7 +33,7 @@ async def test_a_file_without_a_token_is_our_fault(tmp_path: Path, text: str) ->
     path = tmp_path / "token"
     path.write_text(text)
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
-    with pytest.raises(Unauthorised, match="holds no token") as caught:
+    with pytest.raises(Unauthorised, match="has no valid token") as caught:
         await scene.client.get("/meta")
     assert str(path) in str(caught.value)
 
@@ -42,14 +42,14 @@ async def test_a_file_of_bytes_that_are_no_text_is_our_fault(tmp_path: Path) -> 
     path = tmp_path / "token"
     path.write_bytes(b"\xff\xfe\x00")
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
-    with pytest.raises(Unauthorised, match="holds no token"):
+    with pytest.raises(Unauthorised, match="has no valid token"):
         await scene.client.get("/meta")
 
 
 async def test_a_missing_token_file_is_our_fault(tmp_path: Path) -> None:
     path = tmp_path / "absent"
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
-    with pytest.raises(Unauthorised, match="can't be read: No such file"):
+    with pytest.raises(Unauthorised, match="can't read token file .*: No such file"):
         await scene.client.get("/meta")
     path.write_text("ghp_now_there")
     scene.github.on("GET /meta", reply({}))
@@ -58,7 +58,7 @@ async def test_a_missing_token_file_is_our_fault(tmp_path: Path) -> None:
 
 async def test_an_unset_variable_is_our_fault(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("ARC_TEST_TOKEN")
-    with pytest.raises(Unauthorised, match="ARC_TEST_TOKEN holds no token"):
+    with pytest.raises(Unauthorised, match="ARC_TEST_TOKEN has no valid token"):
         await bench().client.get("/meta")
 
 
@@ -66,9 +66,9 @@ async def test_an_unset_variable_is_our_fault(monkeypatch: pytest.MonkeyPatch) -
     ("text", "why"),
     [
         ("", "it is empty"),
-        ("# of the platform team\nghp_1", "its first line is a comment"),
-        ("Bearer ghp_1", "the word before the token"),
-        ("Authorization: token ghp_1", "the word before the token"),
+        ("# of the platform team\nghp_1", "the first line is a comment"),
+        ("Bearer ghp_1", "a prefix such as Bearer"),
+        ("Authorization: token ghp_1", "a prefix such as Bearer"),
         ("ghp_1\nghp_2", "it has 2 lines"),
         ("\u201cghp_1\u201d", "a left double quotation mark|a right double quotation mark"),
     ],
@@ -77,7 +77,7 @@ async def test_what_is_in_the_way_of_a_token_is_named_without_it(tmp_path: Path,
     path = tmp_path / "token"
     path.write_text(text)
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
-    with pytest.raises(Unauthorised, match=f"holds no token: .*({why})") as caught:
+    with pytest.raises(Unauthorised, match=f"has no valid token: .*({why})") as caught:
         await scene.client.get("/meta")
     assert "ghp" not in str(caught.value)
 
@@ -145,11 +145,11 @@ def test_a_token_is_asked_for_with_no_more_than_its_use_needs(
     ("headers", "message", "words"),
     [
         ({"x_github_sso": "required; url=https://github.com/orgs/acme/sso?authorization_request=AZSECRET"},
-         "Resource protected by organization SAML enforcement.", "must be authorised for single sign-on"),
+         "Resource protected by organization SAML enforcement.", "authorise the token for single sign-on"),
         ({}, "Although you appear to have correct credentials, the `acme` organization has an IP allow list enabled",
-         "must be on the organisation's IP allow list"),
+         "IP address to the organisation's IP allow list"),
         ({"x_accepted_github_permissions": "organization_self_hosted_runners=read"},
-         "Resource not accessible by integration", "it needs organization_self_hosted_runners=read"),
+         "Resource not accessible by integration", "requires organization_self_hosted_runners=read"),
     ],
 )  # fmt: skip
 async def test_denied_request_reports_the_reason(headers: dict[str, str], message: str, words: str) -> None:

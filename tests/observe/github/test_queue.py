@@ -98,7 +98,7 @@ async def test_the_queue_is_empty_only_if_every_run_was_read() -> None:
     seen = await probe.poll()
     (gap,) = seen.gaps
     assert (seen.queue, gap.part, gap.cause) == (None, "queue", UnknownCause.STALE)
-    assert "whether jobs wait for arc-linux: 15 unfinished runs" in gap.reason
+    assert "queue length unknown for arc-linux: 15 active runs" in gap.reason
     busy.clock.at += POLL
     seen = await probe.poll()
     assert seen.queue is not None
@@ -115,7 +115,7 @@ async def test_a_label_that_was_not_found_is_unknown_beside_one_that_was() -> No
     seen = await busy.scene.probe(pool("eu"), pool("eu", name="big", scale_set="arc-big")).poll()
     assert seen.queue is not None
     assert set(seen.queue) == {"arc-linux"}
-    assert "unknown whether jobs wait for arc-big" in seen.gaps[0].reason
+    assert "queue length unknown for arc-big" in seen.gaps[0].reason
 
 
 @pytest.mark.parametrize(("skew", "by"), [(1.0, 0.0), (360.0, 360.0)])
@@ -258,7 +258,7 @@ async def test_without_room_the_queue_is_the_first_to_be_given_up() -> None:
     seen = await probe.poll()
     (gap,) = seen.gaps
     assert (seen.queue, gap.part, gap.cause) == (None, "queue", UnknownCause.STALE)
-    assert "requests are left of this hour" in gap.reason
+    assert "requests left this hour" in gap.reason
     assert seen.runners is not None
     busy.clock.at = busy.reset_at
     seen = await probe.poll()
@@ -283,4 +283,4 @@ async def test_a_job_that_waited_in_a_run_that_is_not_opened_again_may_still_wai
     seen = await probe.poll()
     assert seen.queue is not None
     assert set(seen.queue) == {"arc-linux"}
-    assert "unknown whether jobs wait for arc-big" in seen.gaps[0].reason
+    assert "queue length unknown for arc-big" in seen.gaps[0].reason

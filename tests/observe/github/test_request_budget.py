@@ -153,7 +153,7 @@ async def test_long_access_list_is_read_across_polls():
         patch.setattr(access_lists, "asyncio", slow)
         seen = await acme.poll()
         assert seen.groups["g0"].repositories is None
-        assert [gap.reason for gap in seen.gaps] == ["runner group g0: 7 of 20 pages were read so far"]
+        assert [gap.reason for gap in seen.gaps] == ["runner group g0: 7 of 20 pages read so far"]
         seen = await acme.probe.complete()
     assert (len(seen.groups["g0"].repositories), seen.gaps, acme.counted["lists"]) == (2000, (), 20)
 
@@ -209,7 +209,7 @@ async def test_long_list_that_changes_while_a_switch_reads_it_is_refused():
     listed = acme.listed
     acme.listed = lambda page, number: (acme.entries[2].pop(0), listed(page, number))[1]
     gate = RunnerGroupAccess({"main": acme.scene.client}, acme.scene.clock)
-    with pytest.raises(Transient, match="changed while it was read"):
+    with pytest.raises(Transient, match="changed during pagination"):
         await gate.read(acme.pool.members[0].gate)
 
 
@@ -226,7 +226,7 @@ async def test_what_a_switch_needs_is_read_within_the_reserve():
     assert all(one.repositories for one in seen.groups.values())
     (gap,) = seen.gaps
     assert gap.cause is UnknownCause.STALE
-    assert f"others with its credentials {acme.others}" in gap.reason
+    assert f"{acme.others} by other clients" in gap.reason
 
 
 async def test_used_up_limit_names_who_used_it():
@@ -237,4 +237,4 @@ async def test_used_up_limit_names_who_used_it():
     for _ in range(2):
         signal = (await acme.poll()).signal
         assert signal.cause is UnknownCause.RATE_LIMITED
-        assert f"this process sent {own} of 5000 requests, others with its credentials {LIMIT - own}" in signal.detail
+        assert f"5000 requests used: {own} by this process, {LIMIT - own} by other clients" in signal.detail

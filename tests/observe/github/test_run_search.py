@@ -56,7 +56,7 @@ async def test_of_very_many_runs_the_oldest_are_read_and_the_rest_is_counted(sce
     seen = await search(scene)
     opened = {int(one.path.split("/")[-2]) for one in scene.github.seen if one.path.endswith("/jobs")}
     assert opened == set(range(1, MOST + 1))
-    assert "jobs of 30 more runs" in seen.unknown
+    assert "The jobs of 30 more runs were not checked." in seen.unknown
 
 
 async def test_of_more_runs_than_github_lists_the_oldest_are_found_all_the_same(scene: Bench) -> None:
@@ -81,7 +81,7 @@ async def test_of_more_runs_than_github_lists_the_oldest_are_found_all_the_same(
     seen = await search(scene)
     opened = {int(one.path.split("/")[-2]) for one in scene.github.seen if one.path.endswith("/jobs")}
     assert opened == set(range(1, MOST + 1))
-    assert f"jobs of {LISTED_AT_MOST + 200 - MOST} more runs" in seen.unknown
+    assert f"The jobs of {LISTED_AT_MOST + 200 - MOST} more runs were not checked." in seen.unknown
 
 
 async def test_a_repository_that_is_gone_hides_no_other(scene: Bench) -> None:

@@ -156,11 +156,11 @@ async def test_a_budget_of_its_own_that_is_spent_stops_nothing_else() -> None:
 
 
 @pytest.mark.parametrize(
-    "token", ["not a jwt", jwt.encode({"iat": 1}, "a" * 32), jwt.encode({"exp": "soon"}, "a" * 32)]
+    "issued", ["not a jwt", jwt.encode({"iat": 1}, "a" * 32), jwt.encode({"exp": "soon"}, "a" * 32)]
 )
-async def test_token_without_expiry_is_rejected(token: str) -> None:
+async def test_token_without_expiry_is_rejected(issued: str) -> None:
     scene = ready()
-    scene.github.on(REGISTER, reply({"url": PLACE, "token": token}))
+    scene.github.on(REGISTER, reply({"url": PLACE, "token": issued}))
     with pytest.raises(Transient, match="has no expiry time") as caught:
         await scene.client.service.scale_set(7)
     assert caught.value.cause is UnknownCause.UNREADABLE
@@ -179,7 +179,7 @@ async def test_token_without_expiry_is_rejected(token: str) -> None:
 )
 async def test_a_place_that_no_token_may_be_sent_to(api: str, place: str) -> None:
     scene = ready(url=api, place=place)
-    with pytest.raises(Permanent, match="no token is sent there") as caught:
+    with pytest.raises(Permanent, match="refusing to send a token") as caught:
         await scene.client.service.scale_set(7)
     assert "word" not in str(caught.value)
     assert not scene.github.asked(ONE)
@@ -270,7 +270,7 @@ async def test_counters_that_are_left_out_are_unknown_and_not_zero() -> None:
 async def test_an_answer_that_makes_no_sense_is_unreadable(body: bytes) -> None:
     scene = ready()
     scene.github.on(ONE, reply(body))
-    with pytest.raises(Transient, match="unreadable response") as caught:
+    with pytest.raises(Transient, match="invalid response") as caught:
         await scene.client.service.scale_set(7)
     assert caught.value.cause is UnknownCause.UNREADABLE
 
@@ -393,7 +393,7 @@ async def test_a_move_that_fails_is_not_tried_again(answer: Answer | Exception, 
 async def test_a_move_with_a_token_that_had_ended_is_left_to_the_caller() -> None:
     scene = ready()
     scene.github.on(MOVE, failed(401, "UnauthorizedException"), reply(SET))
-    with pytest.raises(Transient, match="expired and was renewed") as caught:
+    with pytest.raises(Transient, match="expired and has been renewed") as caught:
         await scene.client.service.move(7, 3)
     assert caught.value.retry_after == 0.0
     await scene.client.service.move(7, 3)

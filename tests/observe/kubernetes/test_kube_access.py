@@ -88,7 +88,9 @@ async def test_a_user_who_acts_as_another(
 
 
 @pytest.mark.parametrize("key", ["certificate-authority-data", "client-certificate-data"])
-@pytest.mark.parametrize(("data", "complaint"), [("&&&", "can't be used|malformed"), ("bm8gUEVN", "can't be used")])
+@pytest.mark.parametrize(
+    ("data", "complaint"), [("&&&", "invalid certificate|malformed"), ("bm8gUEVN", "invalid certificate")]
+)
 async def test_data_that_are_no_certificate_are_one_line(
     desk: Desk, secure: Server, key: str, data: str, complaint: str
 ) -> None:

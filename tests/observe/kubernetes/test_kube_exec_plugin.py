@@ -43,8 +43,8 @@ FAILING = {
         "import sys; sys.exit('login first: ghs_abcdefghij0123456789')",
         "exit code 1: login first: \\[redacted",
     ),
-    "no output": ("", "printed no ExecCredential"),
-    "no JSON": ("print('hello')", "printed no ExecCredential"),
+    "no output": ("", "did not return an ExecCredential"),
+    "no JSON": ("print('hello')", "did not return an ExecCredential"),
     "no status": ("print('{}')", "neither a token nor a certificate"),
     "no key": (f"print({credential(clientCertificateData='x')!r})", "neither a token nor a certificate"),
 }
@@ -64,7 +64,7 @@ async def test_a_plugin_that_fails(desk: Desk, text: str, complaint: str) -> Non
     [
         ({"command": "no-such-plugin", "installHint": "brew install it"}, "No such file.*brew install it"),
         ({"command": ""}, "has no command"),
-        ({"command": "sh", "interactiveMode": "Always"}, "needs user input"),
+        ({"command": "sh", "interactiveMode": "Always"}, "requires user input"),
     ],
 )
 async def test_a_plugin_that_cannot_be_run(desk: Desk, more: dict[str, Any], complaint: str) -> None:
@@ -77,7 +77,7 @@ async def test_a_slow_plugin_is_our_fault_and_serves_the_next_poll(desk: Desk, p
     os.mkfifo(go)
     script = desk.script("plugin", f"open({str(go)!r}).read()\nprint({credential(token=TOKEN)!r})")
     transport = desk.open({"server": plain.url}, plugin(script), HURRY)
-    with pytest.raises(Unauthorised, match="not ready within"):
+    with pytest.raises(Unauthorised, match="loading credentials timed out after"):
         await list_pods(transport)
     await asyncio.to_thread(go.write_text, "go", "utf-8")
     while True:
@@ -92,7 +92,7 @@ async def test_a_slow_plugin_is_our_fault_and_serves_the_next_poll(desk: Desk, p
 async def test_a_plugin_that_hangs_is_ended(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(credentials, "PLUGIN_TIMEOUT", 0.2)
     script = desk.script("plugin", "import time; time.sleep(600)")
-    with pytest.raises(Unauthorised, match="did not end within"):
+    with pytest.raises(Unauthorised, match="timed out after"):
         await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(script)))
 
 

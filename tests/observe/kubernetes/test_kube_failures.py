@@ -42,7 +42,7 @@ DAY = 86400.0
 
 @pytest.mark.parametrize(
     ("ended", "said"),
-    [(-3 * DAY, "its certificate expired on {:%Y-%m-%d}; renew it"), (500 * DAY, "is valid from {:%Y-%m-%d} on")],
+    [(-3 * DAY, "server certificate expired on {:%Y-%m-%d}; renew it"), (500 * DAY, "is not valid until {:%Y-%m-%d}")],
     ids=["expired", "not valid yet"],
 )
 async def test_a_certificate_out_of_date_is_named_with_the_day(desk: Desk, ended: float, said: str) -> None:
@@ -65,12 +65,12 @@ async def test_an_expired_client_certificate_is_named_with_the_day(desk: Desk, p
     user = {"client-certificate-data": base64ed(own.certificate), "client-key-data": base64ed(own.key)}
     with pytest.raises(Unauthorised) as caught:
         await list_pods(desk.open({"server": plain.url}, user))
-    assert "401: the client certificate in kubeconfig" in str(caught.value)
+    assert "401 Unauthorized: the client certificate in kubeconfig" in str(caught.value)
     assert f"expired on {datetime.fromtimestamp(until, UTC):%Y-%m-%d}" in str(caught.value)
 
 
 async def test_a_name_that_is_none(desk: Desk) -> None:
-    with pytest.raises(Transient, match="can't be resolved") as caught:
+    with pytest.raises(Transient, match="DNS lookup failed") as caught:
         await list_pods(desk.open({"server": "http://api.nowhere.invalid"}, None))
     assert not isinstance(caught.value, Unreachable)
     assert caught.value.cause is UnknownCause.LOCAL
@@ -81,7 +81,7 @@ async def test_a_resolver_that_hangs_is_our_trouble(desk: Desk, monkeypatch: pyt
         await asyncio.Event().wait()
 
     monkeypatch.setattr(aiohttp.ThreadedResolver, "resolve", hang)
-    with pytest.raises(Transient, match="not be resolved in time") as caught:
+    with pytest.raises(Transient, match="DNS lookup timed out") as caught:
         await list_pods(desk.open({"server": "http://api.nowhere.invalid"}, None, HURRY))
     assert not isinstance(caught.value, Unreachable)
     assert caught.value.cause is UnknownCause.LOCAL
@@ -147,7 +147,7 @@ async def test_a_server_that_is_odd(desk: Desk, scheme: str, reply: bytes, cause
 async def test_an_answer_that_is_too_long(desk: Desk, plain: Server) -> None:
     transport = desk.open({"server": plain.url}, {"token": TOKEN})
     plain.body = b"x" * 1_000_000
-    with pytest.raises(Transient, match="more than 1000 bytes") as caught:
+    with pytest.raises(Transient, match="exceeds 1000 bytes") as caught:
         await transport.get(PODS, {}, limit_bytes=1000)
     assert caught.value.cause is UnknownCause.UNREADABLE
     assert len((await transport.get(PODS, {}, limit_bytes=1_000_000)).body) == 1_000_000

@@ -148,7 +148,7 @@ async def test_where_no_object_can_be_read_there_are_not_none() -> None:
     cluster = healthy(listeners=listing("AutoscalingListenerList", {"metadata": {"name": ["dev"]}}))
     seen = await poll(cluster)
     assert seen.listeners is None
-    assert "1 of 1 autoscalinglisteners.actions.github.com could not be read" in seen.gaps[0].reason
+    assert "1 of 1 autoscalinglisteners.actions.github.com could not be parsed" in seen.gaps[0].reason
 
 
 # The whole cluster fails.
@@ -243,8 +243,8 @@ async def test_a_cluster_without_arc_is_reported() -> None:
     seen = await poll(healthy(**missing, pods=listing("PodList")))
     assert seen.signal.answer is Answer.OK
     assert {gap.reason for gap in seen.gaps} == {
-        "autoscalingrunnersets.actions.github.com is not installed in this cluster",
-        "autoscalinglisteners.actions.github.com is not installed in this cluster",
+        "the autoscalingrunnersets.actions.github.com CRD is not installed in this cluster",
+        "the autoscalinglisteners.actions.github.com CRD is not installed in this cluster",
         "ephemeralrunnersets.actions.github.com is not installed in this cluster",
     }
 
@@ -264,7 +264,7 @@ async def test_an_odd_object_is_a_gap_and_the_others_stay() -> None:
     assert [each.name for each in seen.listener_pods or ()] == [scripted.LISTENER]
     (gap,) = seen.gaps
     assert (gap.part, gap.cause) == ("listener_pods", UnknownCause.UNREADABLE)
-    assert gap.reason.startswith("1 of 2 pods could not be read: ")
+    assert gap.reason.startswith("1 of 2 pods could not be parsed: ")
 
 
 async def test_events_of_a_deleted_listener_are_still_read() -> None:
@@ -363,7 +363,7 @@ async def test_a_cluster_that_asks_for_more_time_is_left_alone_until_then() -> N
     clock.at += 15
     seen = await probe.poll()
     assert (seen.signal.answer, seen.signal.cause) == (Answer.UNKNOWN, UnknownCause.RATE_LIMITED)
-    assert "next request in 5s" in seen.signal.detail
+    assert "retrying in 5s" in seen.signal.detail
     assert cluster.calls == []
     clock.at += 6
     cluster.replies = healthy().replies

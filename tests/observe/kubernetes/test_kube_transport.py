@@ -114,7 +114,7 @@ async def test_a_refusal_is_an_answer_with_its_body(desk: Desk, plain: Server, s
 
 async def test_a_stream_that_is_too_long_is_cut(desk: Desk, plain: Server) -> None:
     plain.body = b"x\n" * 50_000
-    with pytest.raises(Transient, match="a stream of more than 1000 bytes") as caught:
+    with pytest.raises(Transient, match="stream exceeds 1000 bytes") as caught:
         await lines_of(desk.open({"server": plain.url}, {"token": TOKEN}), limit_bytes=1000)
     assert caught.value.cause is UnknownCause.UNREADABLE
 
@@ -122,7 +122,7 @@ async def test_a_stream_that_is_too_long_is_cut(desk: Desk, plain: Server) -> No
 async def test_a_line_without_end_is_cut(desk: Desk, plain: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connection, "LINE_LIMIT", 10_000)
     plain.body = b"x" * 500_000
-    with pytest.raises(Transient, match="a line of more than 10000 bytes"):
+    with pytest.raises(Transient, match="line exceeds 10000 bytes"):
         await lines_of(desk.open({"server": plain.url}, {"token": TOKEN}))
 
 
@@ -135,7 +135,7 @@ async def test_large_answers_share_one_budget_and_small_ones_are_read(
     plain.body = b"x" * 50_000
     assert (await list_pods(transport)).body == plain.body
     monkeypatch.setitem(connection._large, 0, 90_000)  # another cluster's, half read
-    with pytest.raises(Transient, match="large responses of several clusters at once of more than 100000 bytes"):
+    with pytest.raises(Transient, match="total size of concurrent responses exceeds 100000 bytes"):
         await list_pods(transport)
     plain.body = b"x" * 500
     assert (await list_pods(transport)).body == plain.body

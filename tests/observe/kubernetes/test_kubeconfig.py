@@ -17,27 +17,27 @@ pytestmark = pytest.mark.anyio
 
 UNUSABLE = {
     "no file": (None, "does not exist"),
-    "no YAML": ("users: [{token: hunter2", "line 2, column 1: not valid YAML"),
-    "a control character": ("a: \x00hunter2", "not valid YAML: control characters"),
+    "no YAML": ("users: [{token: hunter2", "line 2, column 1: invalid YAML"),
+    "a control character": ("a: \x00hunter2", "invalid YAML: control characters"),
     "deep nesting": ("clusters: " + "[" * 20_000, "nested more than"),
-    "no kubeconfig": ("just hunter2", "is not a kubeconfig"),
+    "no kubeconfig": ("just hunter2", "is not a valid kubeconfig"),
     "lists that are none": ("contexts: hunter2", "contexts is not a list"),
     "nothing current": ("contexts: []\nusers: [{name: hunter2}]", "no current-context"),
-    "no such context": ("current-context: west\ncontexts: [{name: east}]", "no such context \\(there are: east\\)"),
+    "context not found": ("current-context: west\ncontexts: [{name: east}]", "context not found \\(available: east\\)"),
     "no such cluster": (
         "current-context: west\ncontexts: [{name: west, context: {cluster: gone, user: u}}]",
-        "its cluster 'gone' is not in the file",
+        "cluster 'gone' not found",
     ),
     "no such user": (
         (
             "current-context: west\ncontexts: [{name: west, context: {cluster: c, user: u}}]\n"
             "clusters: [{name: c, cluster: {server: 'https://x'}}]"
         ),
-        "its user 'u' is not in the file",
+        "user 'u' not found",
     ),
     "no server": (
         "current-context: west\ncontexts: [{name: west, context: {cluster: c}}]\nclusters: [{name: c, cluster: {}}]",
-        "no http or https URL",
+        "not an http or https URL",
     ),
     "no authority file": (
         (
@@ -51,7 +51,7 @@ UNUSABLE = {
             "current-context: west\ncontexts: [{name: west, context: {cluster: c, user: u}}]\n"
             "clusters: [{name: c, cluster: {server: 'http://x'}}]\nusers: [{name: u, user: {tokenFile: gone}}]"
         ),
-        "gone can't be read: No such file",
+        "can't read .*gone: No such file",
     ),
     "an authority that is none": (
         (
@@ -88,7 +88,7 @@ UNUSABLE = {
             "current-context: west\ncontexts: [{name: west, context: {cluster: c, user: u}}]\n"
             "clusters: [{name: c, cluster: {server: 'https://x'}}]\nusers: [{name: u, user: {as-groups: [hunter2]}}]"
         ),
-        "the user has as-groups without 'as'",
+        "the user entry sets as-groups without 'as'",
     ),
     "a proxy of another kind": (
         (
@@ -103,14 +103,14 @@ UNUSABLE = {
             "clusters: [{name: c, cluster: {server: 'https://x'}}]\n"
             "users: [{name: u, user: {auth-provider: {name: azure, config: {access-token: hunter2}}}}]"
         ),
-        "auth-provider 'azure' can't be used; use an exec plugin",
+        "auth-provider 'azure' is not supported; use an exec plugin",
     ),
     "a user of another shape": (
         (
             "current-context: west\ncontexts: [{name: west, context: {cluster: c, user: u}}]\n"
             "clusters: [{name: c, cluster: {server: 'https://x'}}]\nusers: [{name: u, user: hunter2}]"
         ),
-        "its user 'u' is not in the file",
+        "user 'u' not found",
     ),
 }
 
@@ -139,7 +139,7 @@ async def test_files_are_merged_and_the_first_one_wins(
     for context in ("", "west", "east"):
         assert (await list_pods(desk.connect(ClusterAccess("west", context=context)))).status == 200
     assert context_names("") == ("west", "east")
-    with pytest.raises(Unauthorised, match=r"context 'north': there is no such context \(there are: west, east\)"):
+    with pytest.raises(Unauthorised, match=r"context 'north': context not found \(available: west, east\)"):
         await list_pods(desk.connect(ClusterAccess("west", context="north")))
 
 

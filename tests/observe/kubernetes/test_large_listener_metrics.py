@@ -137,6 +137,6 @@ async def test_page_above_the_limit_is_a_gap_until_it_can_be_read(monkeypatch):
         for after in (0, 0.1):
             gauges, (gap,) = await listener.poll(after)
             assert gauges == ()
-            assert f"listener {LISTENER}: they exceed 6 MiB; restart it" in gap.reason
+            assert f"listener {LISTENER}: response exceeds 6 MiB; restart the listener" in gap.reason
         listener.names = 10
         assert await listener.poll(after=15) == listener.expected

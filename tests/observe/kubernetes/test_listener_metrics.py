@@ -195,7 +195,7 @@ async def test_value_that_is_no_count_is_named_in_a_gap(series: str, value: str)
     seen = await poll(serving(f"{SHOWN}{series} {value}\n".encode()))
     (gap,) = seen.gaps
     assert (seen.listener_gauges, gap.cause) == ((), UnknownCause.UNREADABLE)
-    assert f"{LISTENER}: {series.partition('{')[0][4:]} has the value {value}, which is not a count" in gap.reason
+    assert f"{LISTENER}: {series.partition('{')[0][4:]} has an invalid value: {value}" in gap.reason
 
 
 def test_negative_sum_of_durations_does_not_lose_the_counts() -> None:

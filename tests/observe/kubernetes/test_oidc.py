@@ -103,13 +103,13 @@ async def test_clusters_of_one_user_renew_a_token_once(
 
 async def test_nothing_is_sent_to_a_provider_that_is_not_trusted(desk: Desk, plain: Server, provider: Provider) -> None:
     (desk.folder / "ca.pem").write_bytes(make_pair("another authority").certificate)
-    with pytest.raises(Unauthorised, match=r"gave no token: .*certificate verify failed"):
+    with pytest.raises(Unauthorised, match=r"token refresh failed: .*certificate verify failed"):
         await list_pods(desk.open({"server": plain.url}, user(provider)))
     assert provider.asked == []
 
 
 @pytest.mark.parametrize(
-    ("refresh", "complaint"), [("", "there is no refresh-token"), ("hunter2", "gave no token: 40")]
+    ("refresh", "complaint"), [("", "there is no refresh-token"), ("hunter2", "token refresh failed: 40")]
 )
 async def test_a_provider_that_gives_no_token_is_one_line(
     desk: Desk, plain: Server, authority: Pair, provider: Provider, refresh: str, complaint: str

@@ -18,8 +18,8 @@ from monitor.report.preflight.results import ClusterFacts, ConnectionFacts, Toke
 @pytest.mark.parametrize(
     ("known", "row", "expected"),
     [
-        (("linux", "x64"), ("member linux@west", Result.WARN), "linux has no label x64, as others of the pool have"),
-        (("linux",), ("member linux@east", Result.FAIL), "GitHub does not know the label x64 of linux"),
+        (("linux", "x64"), ("member linux@west", Result.WARN), "linux can't run jobs that request x64"),
+        (("linux",), ("member linux@east", Result.FAIL), "GitHub has no label x64 for linux"),
     ],
 )
 def test_labels_that_a_standby_or_github_lacks(known: tuple[str, ...], row: tuple[str, Result], expected: str) -> None:
@@ -29,7 +29,7 @@ def test_labels_that_a_standby_or_github_lacks(known: tuple[str, ...], row: tupl
         github={"scale_sets": (ScaleSetReading(group_name("east"), "linux", found),)},
     ).rows()
     assert (row, expected) in [
-        ((one.area, one.result), one.text.partition(":")[0]) for one in rows if one.check == "labels"
+        ((one.area, one.result), one.text.partition(",")[0]) for one in rows if one.check == "labels"
     ]
 
 
@@ -37,7 +37,7 @@ def test_read_only_workflow_restrictions_are_reported() -> None:
     fixed = groups(workflow_restrictions_read_only=True)
     row = next(row for row in Found(github={"groups": fixed}).rows() if row.check == f"group {group_name('east')}")
     assert row.result is Result.PASS
-    assert "which workflows may use it can't be changed here" in row.text
+    assert "its workflow restrictions are read-only" in row.text
 
 
 def test_healthy_fleet_passes_every_check() -> None:
@@ -60,7 +60,7 @@ BROKEN: dict[str, tuple[dict[str, Any], tuple[str, str, Result], str]] = {
     "no rule for events": (
         {"clusters": {"east": {"rights": denied(("list", "events", "", "arc-systems"))}}},
         ("cluster east", "list events", Result.FAIL),
-        '"verbs": ["list"]} to the daemon\'s Role; see kubectl',
+        '"verbs": ["list"]} to the daemon\'s Role; verify with kubectl',
     ),
     "no rule for logs": (
         {"clusters": {"west": {"rights": denied(("get", "pods/log", "", "arc-systems"))}}},
@@ -116,7 +116,7 @@ BROKEN: dict[str, tuple[dict[str, Any], tuple[str, str, Result], str]] = {
     "a token that ended": (
         {"connection": {"token": TokenFacts("classic token", None, NOW - 60)}},
         (GITHUB_AREA, "token", Result.FAIL),
-        "create a new one",
+        "create a new token",
     ),
     "a token that may not write": (
         {"connection": {"may_write": Tried(False, "403")}},
@@ -131,7 +131,7 @@ BROKEN: dict[str, tuple[dict[str, Any], tuple[str, str, Result], str]] = {
     "a limit that is nearly spent": (
         {"github": {"budget": RateBudget(5000, 150, NOW)}},
         (GITHUB_AREA, "hourly limit", Result.FAIL),
-        "App of its own",
+        "dedicated GitHub App",
     ),
     "more calls than the limit": (
         {"connection": {"hourly": (4900, 0)}},
@@ -142,7 +142,7 @@ BROKEN: dict[str, tuple[dict[str, Any], tuple[str, str, Result], str]] = {
     "a canary repository with another name": (
         {"connection": {"renamed": {CANARY.full_name: "acme/proof"}}},
         (GITHUB_AREA, "renamed repository", Result.WARN),
-        "write acme/proof in pools.linux.canary_repositories",
+        "change it to acme/proof in pools.linux.canary_repositories",
     ),
     "a sentinel that can't be read": (
         {"connection": {"sentinels": {"acme/app": Tried(False, "404")}}},
@@ -152,12 +152,12 @@ BROKEN: dict[str, tuple[dict[str, Any], tuple[str, str, Result], str]] = {
     "runners of two versions": (
         {"connection": {"runner_versions": {1: ("2.330.0",), 2: ("2.334.0",)}}},
         (GITHUB_AREA, "runner versions", Result.WARN),
-        "one runner image",
+        "the same runner image",
     ),
     "runners that GitHub refuses": (
         {"connection": {"runner_version_ends": {"2.334.0": VersionEnd(runtime_at=NOW - 1.0)}}},
         (GITHUB_AREA, "runner versions", Result.FAIL),
-        "newer runner image",
+        "update the runner image",
     ),
     "no such group": (
         {"github": {"groups": {group_name("east"): group("east", APP)}}},
@@ -219,7 +219,7 @@ def test_one_broken_thing_is_one_row(name: str) -> None:
 def test_a_daemon_inside_a_region_that_it_judges() -> None:
     row = lone(settings=settings(clusters={"east": {"region": "east", "in_cluster": True}}))
     assert (row.check, row.result) == ("management cluster", Result.WARN)
-    assert "fails together with region east" in row.text
+    assert "would go down with a monitored region (east)" in row.text
 
 
 def test_a_daemon_that_keeps_its_state_in_a_region_that_it_judges() -> None:
@@ -292,7 +292,7 @@ def test_a_failed_login_names_the_path_of_the_token() -> None:
     lost = replace(facts.connections[CONNECTION], access=access, observation=refused)
     rows = preflight(replace(facts, connections={CONNECTION: lost}))
     [hint] = [row.hint for row in rows if (row.area, row.check) == (GITHUB_AREA, "sign-in")]
-    assert hint.startswith("check that /run/github-token exists")
+    assert hint.startswith("Check that /run/github-token exists")
 
 
 def test_an_unknown_organisation_leads_to_its_address() -> None:
@@ -302,7 +302,7 @@ def test_an_unknown_organisation_leads_to_its_address() -> None:
     lost = replace(facts.connections[CONNECTION], observation=seen)
     rows = preflight(replace(facts, connections={CONNECTION: lost}))
     [hint] = [row.hint for row in rows if (row.area, row.check) == (GITHUB_AREA, "sign-in")]
-    assert hint.startswith(f"check github.{CONNECTION}.url: GitHub knows no organization ")
+    assert hint.startswith(f"Check github.{CONNECTION}.url. The organization acme does not exist")
 
 
 def test_nothing_at_all_is_still_a_whole_table() -> None:

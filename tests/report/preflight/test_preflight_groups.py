@@ -19,7 +19,7 @@ def test_open_groups_that_serve_different_repositories() -> None:
     listed = {one.name: one for one in (group("east", APP, SITE), group("west", APP))}
     row = lone(settings=settings(pools=pools), github={"groups": listed})
     assert (row.check, row.result) == ("same repositories", Result.FAIL)
-    assert "linux@west lacks acme/site" in row.text
+    assert "linux@west is missing acme/site" in row.text
 
 
 def test_a_shut_group_that_lists_canaries_alone_is_as_it_should_be() -> None:
@@ -30,7 +30,7 @@ def test_a_shut_group_that_lists_canaries_alone_is_as_it_should_be() -> None:
 
 def test_pool_with_only_empty_groups_fails() -> None:
     listed = {one.name: one for one in (group("east"), group("west"))}
-    assert lone(github={"groups": listed}).text == "no group of the pool serves any repository"
+    assert lone(github={"groups": listed}).text == "no repository has access to any group in the pool"
 
 
 def test_a_canary_that_a_group_does_not_list() -> None:
@@ -58,7 +58,7 @@ class TestPinnedWorkflows:
         row = self.row(pinned=pinned, workflows_of=("acme/app",))
         assert row is not None
         assert row.result is Result.WARN
-        assert "acme/app/ci.yml asks for group east-runners by name" in row.text
+        assert "group east-runners is hard-coded in acme/app/ci.yml;" in row.text
         assert "runs-on: linux" in row.hint
 
     def test_none_that_does_passes_and_what_could_not_be_read_has_no_row(self) -> None:
@@ -106,10 +106,10 @@ class TestOtherGates:
     @pytest.mark.parametrize(
         ("variables", "result", "words"),
         [
-            ({"RUNNER": Variable("RUNNER", "linux")}, Result.PASS, "variable RUNNER is linux"),
+            ({"RUNNER": Variable("RUNNER", "linux")}, Result.PASS, "variable RUNNER in acme is set to linux"),
             ({"RUNNER": Variable("RUNNER", "other")}, Result.FAIL, "gh variable set RUNNER --org acme --body linux"),
             ({"RUNNER": Variable("RUNNER", "linux", None, ("acme/app",))}, Result.FAIL, "--repo acme/app"),
-            (None, Result.UNKNOWN, "was not read"),
+            (None, Result.UNKNOWN, "no data on variable RUNNER"),
         ],
     )
     def test_a_variable_names_a_scale_set_and_nothing_hides_it(
@@ -127,4 +127,4 @@ def test_a_last_resort_is_named_with_its_cost_and_how_to_try_it() -> None:
     named = {"variables": {"RUNNER": Variable("RUNNER", "ubuntu-latest")}}
     rows = {row.check: row for row in Found(settings=settings(pools={"linux": linux}), github=named).rows()}
     assert rows["variable RUNNER"].result is rows["last resort"].result is Result.PASS
-    assert "(ubuntu-latest, $0.006 a minute); a workflow with runs-on: ubuntu-latest" in rows["last resort"].text
+    assert "(ubuntu-latest, $0.006 a minute); run a workflow with runs-on: ubuntu-latest" in rows["last resort"].text

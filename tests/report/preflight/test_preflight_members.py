@@ -13,10 +13,10 @@ from monitor.model.text import DAY
 from monitor.report.preflight import Result
 
 MEMBERS: dict[str, tuple[dict[str, Any], str, Result, str]] = {
-    "no limit": (only_sets(scale_set("west", max_runners=None)), "maxRunners", Result.WARN, "takes every job"),
-    "a limit of none": (only_sets(scale_set("west", max_runners=0)), "maxRunners", Result.FAIL, "strand"),
-    "idle runners": (only_sets(scale_set("west", min_runners=3)), "minRunners", Result.WARN, "3 runners ready"),
-    "not registered": (only_sets(scale_set("west", scale_set_id=None)), "scale set", Result.FAIL, "no id at GitHub"),
+    "no limit": (only_sets(scale_set("west", max_runners=None)), "maxRunners", Result.WARN, "has no maxRunners"),
+    "a limit of none": (only_sets(scale_set("west", max_runners=0)), "maxRunners", Result.FAIL, "jobs stuck"),
+    "idle runners": (only_sets(scale_set("west", min_runners=3)), "minRunners", Result.WARN, "3 idle runners"),
+    "not registered": (only_sets(scale_set("west", scale_set_id=None)), "scale set", Result.FAIL, "not registered"),
     "another group": (
         only_sets(scale_set("west", runner_group="x", registered_group="x")),
         "scale set",
@@ -29,23 +29,28 @@ MEMBERS: dict[str, tuple[dict[str, Any], str, Result, str]] = {
         Result.WARN,
         "spec.runnerGroup is x",
     ),
-    "absent": (only_sets(), "scale set", Result.FAIL, "has no scale set linux in runner group"),
+    "absent": (only_sets(), "scale set", Result.FAIL, "linux was not found in runner group"),
     "a repository's": (
         only_sets(scale_set("west", config_url="https://github.com/acme/app")),
         "scope",
         Result.FAIL,
-        "no runner groups",
+        "can't have runner groups",
     ),
-    "an odd URL": (only_sets(scale_set("west", config_url="ftp://x")), "scope", Result.UNKNOWN, "can't be read"),
+    "an odd URL": (
+        only_sets(scale_set("west", config_url="ftp://x")),
+        "scope",
+        Result.UNKNOWN,
+        "invalid githubConfigUrl",
+    ),
     "another release": (only_sets(scale_set("west", version="0.12.1")), "version", Result.FAIL, "0.13.1"),
-    "no listener": ({"listeners": (), "listener_pods": ()}, "listener", Result.FAIL, "without one after 7 days"),
+    "no listener": ({"listeners": (), "listener_pods": ()}, "listener", Result.FAIL, "delete linux after 7 days"),
     "an old set without a listener": (
         only_sets(scale_set("west", created_at=NOW - 400 * DAY), listeners=(), listener_pods=()),
         "listener",
         Result.FAIL,
         "after one day, because it is over a year old",
     ),
-    "not read": ({"scale_sets": None}, "scale set", Result.UNKNOWN, "were not read"),
+    "not read": ({"scale_sets": None}, "scale set", Result.UNKNOWN, "no data on scale sets"),
 }
 
 
@@ -63,12 +68,12 @@ IMAGE = "ghcr.io/actions/actions-runner"
 @pytest.mark.parametrize(
     ("image", "end", "result", "words"),
     [
-        (f"{IMAGE}:2.400.0", VersionEnd(), Result.PASS, "GitHub has set no end"),
-        (f"{IMAGE}:2.400.0", VersionEnd(runtime_at=NOW + 40 * DAY), Result.PASS, "accepts until"),
-        (f"{IMAGE}:2.400.0", VersionEnd(runtime_at=NOW + 20 * DAY), Result.WARN, "accepts until"),
-        (f"{IMAGE}:2.400.0", VersionEnd(runtime_at=NOW - DAY), Result.FAIL, "refuses its runners since"),
-        (f"{IMAGE}:2.320.0", None, Result.FAIL, "refuses its runners since 2026-09-29"),
-        (f"{IMAGE}:latest", None, Result.WARN, "not known"),
+        (f"{IMAGE}:2.400.0", VersionEnd(), Result.PASS, "no end-of-support date yet"),
+        (f"{IMAGE}:2.400.0", VersionEnd(runtime_at=NOW + 40 * DAY), Result.PASS, "supported until"),
+        (f"{IMAGE}:2.400.0", VersionEnd(runtime_at=NOW + 20 * DAY), Result.WARN, "supported until"),
+        (f"{IMAGE}:2.400.0", VersionEnd(runtime_at=NOW - DAY), Result.FAIL, "has rejected since"),
+        (f"{IMAGE}:2.320.0", None, Result.FAIL, "has rejected since 2026-09-29"),
+        (f"{IMAGE}:latest", None, Result.WARN, "can't determine the version"),
     ],
 )
 def test_how_long_github_accepts_the_runner_image(
@@ -108,7 +113,7 @@ def test_a_namespace_without_the_controllers_listeners() -> None:
     changed = settings(clusters={"west": {"region": "west", "kubeconfig": "w", "controller_namespace": "other"}})
     rows = bad(Found(settings=changed, observed={"west": {"listeners": (), "listener_pods": ()}}).rows())
     row = next(row for row in rows if row.check == "controller namespace")
-    assert "no listener in namespace other" in row.text
+    assert "no listeners in namespace other" in row.text
     assert "clusters.west.controller_namespace" in row.hint
 
 
@@ -117,20 +122,20 @@ def test_one_name_in_one_group_in_two_clusters() -> None:
     rows = bad(Found(observed={"west": only_sets(scale_set("west"), twin)}).rows())
     assert [(row.area, row.check, row.result) for row in rows] == [("fleet", "one set, one cluster", Result.FAIL)]
     assert rows[0].text.endswith("is installed twice: arc-runners/linux in east and copy/linux in west")
-    assert "deleting an AutoscalingRunnerSet deletes the scale set" in rows[0].hint
+    assert "deleting either AutoscalingRunnerSet would delete the shared scale set" in rows[0].hint
 
 
 def test_one_cluster_under_two_names_is_no_second_installation() -> None:
     same = only_sets(scale_set("east", uid="628db358"))
     rows = bad(Found(observed={"east": same, "west": same}).rows())
-    assert rows[0].text.startswith("Clusters east and west of the configuration are the same cluster")
+    assert rows[0].text.startswith("east and west point to the same cluster")
     assert "one set, one cluster" not in {row.check for row in rows}
 
 
 def test_one_id_under_two_names() -> None:
     rows = bad(Found(observed={"west": only_sets(scale_set("west", scale_set_id=ids("east")))}).rows())
     assert [(row.area, row.check) for row in rows] == [("fleet", "one set, one cluster")]
-    assert f"hold id {ids('east')}" in rows[0].text
+    assert f"share GitHub ID {ids('east')}" in rows[0].text
 
 
 def test_controllers_of_two_versions() -> None:
@@ -142,11 +147,11 @@ def test_controllers_of_two_versions() -> None:
 @pytest.mark.parametrize(
     ("age", "dead_for", "words"),
     [
-        (30, 2, "no running listener for 2d;"),
-        (30, 2, "after 7 days: in 5d"),
-        (30, 8, "after 7 days: it may be removed already"),
-        (400, 0.5, "over a year old: in 12h"),
-        (400, 2, "over a year old: it may be removed already"),
+        (30, 2, "down for 2d."),
+        (30, 2, "after 7 days. Time left: 5d."),
+        (30, 8, "after 7 days. The scale set may already be gone"),
+        (400, 0.5, "over a year old. Time left: 12h."),
+        (400, 2, "over a year old. The scale set may already be gone"),
     ],
 )
 def test_time_until_github_deletes_a_scale_set_without_a_listener(age: float, dead_for: float, words: str) -> None:

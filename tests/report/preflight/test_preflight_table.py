@@ -10,7 +10,7 @@ from rich.console import Console
 
 from monitor.model.fleet import Fleet, Mode, Pace, Policy, Thresholds, Timing
 from monitor.report.preflight import Result, worst
-from monitor.report.preflight.results import Tried, data, table
+from monitor.report.preflight.results import TITLES, Tried, data, table
 from monitor.report.preflight.time_to_switch import bound, fleet_rows, terms
 
 
@@ -19,16 +19,14 @@ class TestTimeToASwitch:
         found = terms(pool(policy=Policy()), Timing(), Thresholds())
         assert [term.worst for term in found] == [25.0, 180.0, 120.0, 120.0, 5.0, 130.0, 182.0]
         row = next(row for row in Found().rows() if row.check == "time to a switch")
-        assert row.text.startswith("12m at worst, ")
-        assert "130s" in row.text or "2m 10s if the leader is lost" in row.text
+        assert row.text.startswith("Usually 4m 14s, at worst 12m. ")
+        assert "Leader change, if any (lease + quiet_start): 2m 10s." in row.text
 
     def test_readings_that_take_longer_count(self) -> None:
         slow = terms(pool(policy=Policy(confirm_after=10.0, confirm_readings=8)), Timing(), Thresholds())
         assert slow[3].worst == 120.0
 
-    @pytest.mark.parametrize(
-        ("mode", "words"), [("observe", "no switch without an operator"), ("propose", "after approval")]
-    )
+    @pytest.mark.parametrize(("mode", "words"), [("observe", "manual only"), ("propose", "plus the wait for approval")])
     def test_people_are_named_where_they_are_needed(self, mode: str, words: str) -> None:
         rows = Found(settings=settings(defaults={"mode": mode})).rows()
         assert words in next(row for row in rows if row.check == "time to a switch").text
@@ -63,7 +61,7 @@ class TestTimeToLeaveARegion:
 
     def test_the_time_to_leave_a_region_counts_gates_that_wait(self) -> None:
         (row,) = fleet_rows(region_of(10, 5))
-        assert "the last of the 10 gates that a loss of eu opens is usually open 16s after it" in row.text
+        assert "If eu fails, 10 gates must open. This usually takes 16s after confirmation" in row.text
         assert list(fleet_rows(region_of(1, 5))) == []
         assert bound(region_of(10, 5, Mode.OBSERVE)) is None
 
@@ -75,9 +73,11 @@ class TestTable:
         console.print(table(rows))
         text = console.export_text()
         assert "\x1b" not in text
-        assert all(row.check in text for row in rows)
-        assert "-> a GitHub App needs" in text
-        assert text.strip().endswith("0 warned, 1 failed, 0 unknown")
+        assert all(TITLES.get(row.check, row.check) in text for row in rows)
+        assert "write access" in text
+        assert "may write" not in text
+        assert "-> A GitHub App needs" in text
+        assert text.strip().endswith("0 warnings, 1 failed, 0 unknown")
 
     def test_json_output_matches_the_rows(self) -> None:
         rows = Found().rows()
