@@ -389,6 +389,7 @@ def _to_paste(hint: str, found: Discovery) -> str:
         return found.compare or hint
     path = next((facts.access.kubeconfig for facts in found.facts.values()), "")
     if path:
+        hint = hint.replace("arc-monitor setup ", f"arc-monitor setup --kubeconfig {quoted(path)} ")
         for option in ("kubectl --context ", "helm --kube-context "):
             program, _, rest = option.partition(" ")
             hint = hint.replace(option, f"{program} --kubeconfig {quoted(path)} {rest}")

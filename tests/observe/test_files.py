@@ -67,7 +67,7 @@ def test_a_file_whose_disk_gives_no_answer_fails_alone(tmp_path: Path, monkeypat
     for _ in range(2):
         with pytest.raises(Unauthorised, match=r"can't read token file .*dead: disk read timed out after"):
             TokenFile(str(dead))._file.value()
-    assert "the disk did not respond" in KillSwitch(str(dead))(), "a switch that can't be looked for is on"
+    assert "disk read timed out" in KillSwitch(str(dead))(), "a switch that can't be looked for is on"
     monkeypatch.setattr(files, "READ_TIMEOUT", 60.0)
     assert TokenFile(str(healthy))._file.value() == "ghp_1"
 

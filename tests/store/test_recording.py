@@ -219,7 +219,7 @@ async def test_a_full_disk_costs_what_was_recorded_and_is_no_end(path: str) -> N
     await one.close()
     assert [frame.at for frame in frames(path)] == [T + 1_000_000.0]
     assert [line["event"] for line in logged] == ["recording failed", "recording resumed"]
-    assert "deleted and started again" in logged[0]["reason"]
+    assert "deleting it and starting over" in logged[0]["reason"]
 
 
 @pytest.mark.parametrize("running", [False, True], ids=["before the start", "while it runs"])

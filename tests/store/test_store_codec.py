@@ -51,7 +51,7 @@ def test_any_mapping_can_be_stored() -> None:
 def test_what_could_not_be_read_back_is_not_stored(at: float) -> None:
     with pytest.raises(Permanent, match="can't store Pause"):
         encode(Pause("linux", "ann", "upgrade", 0.0, at))
-    with pytest.raises(Permanent, match="a Request can't be stored"):
+    with pytest.raises(Permanent, match="can't store Request"):
         encode(Request("r", Verb.PAUSE, "ann", 1.0, arguments={"for": object()}))  # type: ignore[dict-item]
 
 

@@ -350,7 +350,7 @@ async def test_a_request_is_submitted_once_and_answered_for_good(handles: Handle
     with pytest.raises(Conflict, match="request r1 already exists"):
         await handles.command.submit(request())
     await handles.daemon.answer(done)
-    with pytest.raises(Conflict, match="request r1 is refused already"):
+    with pytest.raises(Conflict, match="request r1 is already refused"):
         await handles.daemon.answer(replace(done, state=RequestState.DONE))
     with pytest.raises(Conflict, match="request r9 does not exist"):
         await handles.daemon.answer(request("r9"))

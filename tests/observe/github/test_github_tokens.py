@@ -49,7 +49,7 @@ async def test_a_file_of_bytes_that_are_no_text_is_our_fault(tmp_path: Path) -> 
 async def test_a_missing_token_file_is_our_fault(tmp_path: Path) -> None:
     path = tmp_path / "absent"
     scene = bench(access=GitHubAccess("main", GitHubUrl.parse("https://github.com/acme"), token_file=str(path)))
-    with pytest.raises(Unauthorised, match="can't read token file .*: No such file"):
+    with pytest.raises(Unauthorised, match=r"can't read token file .*: No such file"):
         await scene.client.get("/meta")
     path.write_text("ghp_now_there")
     scene.github.on("GET /meta", reply({}))

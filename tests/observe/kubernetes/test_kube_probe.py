@@ -245,7 +245,7 @@ async def test_a_cluster_without_arc_is_reported() -> None:
     assert {gap.reason for gap in seen.gaps} == {
         "the autoscalingrunnersets.actions.github.com CRD is not installed in this cluster",
         "the autoscalinglisteners.actions.github.com CRD is not installed in this cluster",
-        "ephemeralrunnersets.actions.github.com is not installed in this cluster",
+        "the ephemeralrunnersets.actions.github.com CRD is not installed in this cluster",
     }
 
 
