@@ -1,5 +1,6 @@
 """``arc-monitor setup`` and its folder."""
 
+import os
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
@@ -77,6 +78,16 @@ async def test_check_points_from_a_409_to_setup(open_site):
     site = await open_site()
     with pytest.raises(Failed, match=r"DuplicateScaleSet(?s:.*)\$ arc-monitor setup --context us --context eu\n"):
         await site.arc_monitor(["check", "--context", "us", "--context", "eu"])
+
+
+async def test_suggested_setup_commands_keep_the_kubeconfig(open_site):
+    site = await open_site()
+    kubeconfig = os.environ["KUBECONFIG"]
+    with pytest.raises(Failed) as caught:
+        await site.arc_monitor(["check", "--all-contexts", "--kubeconfig", kubeconfig])
+    commands = [line for line in str(caught.value).splitlines() if "$ arc-monitor setup" in line]
+    assert commands
+    assert all(f"--kubeconfig {kubeconfig}" in line for line in commands)
 
 
 async def test_script_of_another_layout_is_removed(open_site):

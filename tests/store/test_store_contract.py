@@ -250,7 +250,7 @@ async def test_jobs_left_behind_are_written_with_a_running_or_ended_switch(handl
 async def test_a_switch_ends_at_its_epoch_or_the_next(handles: Handles, epoch: int) -> None:
     running = intent()
     await handles.daemon.begin(running, [state()])
-    with pytest.raises(Conflict, match=f"the epoch of pool linux is 1, not {epoch}"):
+    with pytest.raises(Conflict, match=rf"pool linux was changed .*epoch 1, expected {epoch}"):
         await handles.daemon.finish(ended(running), [state(epoch=epoch)], entry())
     assert await handles.daemon.running() == (running,)
     assert await handles.daemon.history() == ()
