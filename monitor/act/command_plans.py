@@ -23,13 +23,13 @@ from monitor.decide.overflow_moves import requested_end, requested_overflow, rou
 from monitor.decide.restore import closed_by_others
 from monitor.decide.returns import refuse_instant_failback
 from monitor.decide.situation import DAY, Situation
-from monitor.decide.wording import full_stop, reason_of, switch_state
+from monitor.decide.wording import reason_of, switch_state
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, Member, Pool
 from monitor.model.ports import Clock, Store
 from monitor.model.request import PREMISE, REHEARSED, Request, RequestState, Verb, with_times_moved
 from monitor.model.switch import Course, Intent, Outcome, Phase, PoolState, Routine, SwitchKind
-from monitor.model.text import listed
+from monitor.model.text import full_stop, listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, GateState
 
 AHEAD = 366 * 86_400.0

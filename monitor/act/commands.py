@@ -28,14 +28,14 @@ from monitor.act.stranded_jobs import Stranded
 from monitor.decide.moves import Effect
 from monitor.decide.premise import check_outage, check_pause, check_switches
 from monitor.decide.situation import Situation
-from monitor.decide.wording import full_stop, kind_name, step_label, switch_state, with_reason
+from monitor.decide.wording import step_label, switch_state, with_reason
 from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef
 from monitor.model.ports import Clock, Store
 from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest, without_line_breaks
 from monitor.model.rescue import is_rescue
 from monitor.model.switch import Course, HistoryEntry, Intent, Outcome, Pause, Proposal, StepAction
-from monitor.model.text import count, date, listed, reach, span
+from monitor.model.text import count, date, full_stop, kind_name, listed, reach, span
 from monitor.model.verdict import Assessment, BlockCode
 from monitor.store.situation import read_situation
 

@@ -54,7 +54,7 @@ from monitor.act.transitions import (
 )
 from monitor.decide.phases import Event, move
 from monitor.decide.situation import observed
-from monitor.decide.wording import full_stop, kind_name, paused_by, step_label
+from monitor.decide.wording import paused_by, step_label
 from monitor.model.errors import Conflict, MonitorError, Permanent, Refused, Transient, Unauthorised
 from monitor.model.fleet import Fleet, GateStrategy
 from monitor.model.ports import Clock, Gate, Jobs, Store
@@ -68,7 +68,7 @@ from monitor.model.switch import (
     Step,
     StepAction,
 )
-from monitor.model.text import listed, span
+from monitor.model.text import full_stop, kind_name, listed, span
 from monitor.model.verdict import Assessment, GateState
 from monitor.observe.concurrency import gather_all
 from monitor.observe.tracing import scope

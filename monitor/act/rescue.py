@@ -12,7 +12,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.act.gate_writer import Guard
-from monitor.decide.wording import full_stop
 from monitor.model.errors import Conflict, MonitorError, Transient
 from monitor.model.github import Run
 from monitor.model.ports import Clock, Jobs, Store
@@ -20,6 +19,7 @@ from monitor.model.request import Request, RequestState
 from monitor.model.rescue import AUTOMATIC, RescuedRun, RescueStage, runs_of, with_runs
 from monitor.model.runs import RunJobs, never_ran
 from monitor.model.switch import HistoryEntry
+from monitor.model.text import full_stop
 
 AT_ONCE = 3
 """Runs cancelled per cycle: writes to GitHub are a second apart."""

@@ -15,7 +15,6 @@ from monitor.assess.stranding import StrandingState
 from monitor.decide.rescue import LISTED, PastRescues, RunDecision, decide_runs, with_runs_at_work
 from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
-from monitor.decide.wording import full_stop
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Run, Visibility
@@ -23,7 +22,7 @@ from monitor.model.ports import ClusterProbe, Jobs
 from monitor.model.runs import RunQuery
 from monitor.model.settings import RescueSettings
 from monitor.model.switch import StrandedJob
-from monitor.model.text import count, name_list
+from monitor.model.text import count, full_stop, name_list
 from monitor.model.verdict import Assessment, Health
 from monitor.observe.concurrency import gather_all
 

@@ -8,12 +8,12 @@ from monitor.assess.checks import FENCE
 from monitor.decide.overflow import FAILING, RUNNING_JOBS
 from monitor.decide.overflow_moves import RUNNERS
 from monitor.decide.phases import Event, move
-from monitor.decide.wording import UNDONE, agreeing, full_stop
+from monitor.decide.wording import UNDONE, agreeing
 from monitor.model.fleet import Mode, Serve
 from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.service import NO_RELIEF
 from monitor.model.switch import Course, Intent, Outcome, Pause, Phase, PoolState, Step, StepAction, SwitchKind
-from monitor.model.text import duration
+from monitor.model.text import duration, full_stop
 from monitor.model.verdict import Assessment, Check, GateState, Health, Subject, SubjectKind
 
 MAX_AGAIN = 3

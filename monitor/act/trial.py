@@ -10,12 +10,11 @@ from functools import partial
 import msgspec
 
 from monitor.act.canary import INPUTS
-from monitor.decide.wording import full_stop
 from monitor.model.errors import Conflict, MonitorError, Permanent, Transient, Unauthorised
 from monitor.model.fleet import CanaryWorkflow
 from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
-from monitor.model.text import duration
+from monitor.model.text import duration, full_stop
 from monitor.model.trial import Assumption, Observed, Result, TrialResults
 from monitor.observe.github.access_lists import sees_whole
 from monitor.observe.github.actions_service import Registration

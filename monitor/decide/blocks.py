@@ -181,9 +181,10 @@ def not_confirmed(case: Case) -> Block | None:
     """Block until the fault has lasted for a time and a number of readings; so must a new fault of a failed member."""
     verdict = case.verdict
     if verdict.health is not Health.FAILED:
-        lasted = f"{span(case.now - verdict.seen_since)} of {span(verdict.confirm_after)}"
+        lasted = case.now - verdict.seen_since
+        time = f"{span(lasted)} of {span(verdict.confirm_after)}, " if lasted < verdict.confirm_after else ""
         checks = f"{min(verdict.readings, verdict.confirm_readings)} of {count(verdict.confirm_readings, 'check')}"
-        text = f"Still confirming the outage ({lasted}, {checks})."
+        text = f"Still confirming the outage ({time}{checks})."
         return Block(BlockCode.NOT_CONFIRMED, text, verdict.seen_since + verdict.confirm_after)
     triggering = next((finding for finding in case.findings if finding.reaction.requests_failover), None)
     if triggering is None or _lasted(case, triggering) or _asking(case):

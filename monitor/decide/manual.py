@@ -16,7 +16,7 @@ from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Pool
 from monitor.model.switch import PoolState, SwitchKind
-from monitor.model.text import inline, is_command, listed, quoted
+from monitor.model.text import full_stop, inline, is_command, listed, quoted
 from monitor.model.verdict import Assessment, BlockCode, Check, Decision, GateState, Health, Reaction
 
 NOT_NAMED = "unknown-target"
@@ -308,7 +308,7 @@ def _refuse_unready(fleet: Fleet, wanted: Move, assessment: Assessment) -> None:
 def _readiness_sentence(name: str, check: Check) -> str:
     if check.passed is False:
         return wording.not_ready(name, check.text)
-    return f"Can't confirm that {name} is ready: {wording.full_stop(check.text)}"
+    return f"Can't confirm that {name} is ready: {full_stop(check.text)}"
 
 
 def _none_ready(pool: Pool, state: PoolState, source: str, assessment: Assessment) -> str:

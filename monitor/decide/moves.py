@@ -8,9 +8,9 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from monitor.assess.checks import hindrance
-from monitor.decide.wording import full_stop
 from monitor.model.fleet import Fleet, GateRef, GateStrategy, Member, Pool
 from monitor.model.switch import Access, GateImage, PoolState
+from monitor.model.text import full_stop
 from monitor.model.verdict import Assessment, GateState, Health, UnmanagedScaleSet, Verdict
 
 ABLE = frozenset({Health.HEALTHY, Health.DEGRADED})

@@ -10,12 +10,11 @@ from dataclasses import dataclass, replace
 from monitor.decide.moves import choose_target
 from monitor.decide.restore import settled
 from monitor.decide.situation import Situation
-from monitor.decide.wording import kind_name
 from monitor.model.fleet import Fleet, Member, Mode, Order, Overflow, Pool, Serve
 from monitor.model.flow import UNKNOWN_FLOW, Flow
 from monitor.model.service import NO_RELIEF, Relief, Service
 from monitor.model.switch import Intent, Outcome, PoolState, Routine, SwitchKind
-from monitor.model.text import span
+from monitor.model.text import kind_name, span
 from monitor.model.verdict import Assessment, GateState, Health
 
 FAILING = frozenset({Service.STALLED, Service.DOWN})

@@ -11,14 +11,13 @@ from dataclasses import dataclass, replace
 
 from monitor.assess.stranding import Stranding, StrandingState
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
-from monitor.decide.wording import full_stop
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Run
 from monitor.model.rescue import RescuedRun, RescueStage
 from monitor.model.runs import RunJobs, never_ran
 from monitor.model.settings import RescueSettings
 from monitor.model.switch import StrandedJob
-from monitor.model.text import count
+from monitor.model.text import count, full_stop
 from monitor.model.verdict import Health
 
 MOST_TRIES = 3

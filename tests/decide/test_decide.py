@@ -118,7 +118,7 @@ def test_automatic_failover_does_not_wait_for_a_finding_that_needs_approval() ->
 
 def test_decision_without_a_target_is_worded_as_a_failover() -> None:
     assert decided(target_not_ready(Scene().fail())).sentence.startswith("Failover of linux from eu-west is on hold. ")
-    assert decided(last_gate(Scene().fail())).sentence.startswith("would shut linux in eu-west, but ")
+    assert decided(last_gate(Scene().fail())).sentence.startswith("Closing linux in eu-west is on hold. ")
 
 
 def test_propose_does_not_propose_what_cannot_work() -> None:

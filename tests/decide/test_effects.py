@@ -135,7 +135,7 @@ def test_refusal_names_the_member_that_is_cut_off() -> None:
     assert "would cut off builds@ap-south, which is healthy" in losses(scene.fleet, wanted, scene.assessment)[BUILDS]
     scene.put(replace(scene.assessment.member(BUILDS), seen=Health.FAILED))
     assert "healthy" not in losses(scene.fleet, wanted, scene.assessment)[BUILDS]
-    assert effect_of(scene.fleet, wanted, scene.assessment).well == ()
+    assert effect_of(scene.fleet, wanted, scene.assessment).healthy == ()
     scene.gates[BUILDS] = GateState.SHUT
     assert losses(scene.fleet, wanted, scene.assessment) == {}
 

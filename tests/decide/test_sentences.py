@@ -13,6 +13,7 @@ from monitor.model.fleet import HOSTED, Mode
 from monitor.model.rescue import RescuedRun, RescueStage
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.text import full_stop
+from monitor.model.verdict import Health
 
 
 @pytest.mark.parametrize(
@@ -85,3 +86,12 @@ def test_failure_of_a_re_run_omits_the_command_in_both_wordings():
     old = replace(run, stage=RescueStage.LEFT, result="403 Forbidden; then: gh run rerun 7")
     assert PastRescues([(NOW, run.left("403 Forbidden."))]).failure(run.key) == "403 Forbidden."
     assert PastRescues([(NOW, old)]).failure(run.key) == "403 Forbidden"
+
+
+@pytest.mark.parametrize(("lasted", "progress"), [(30.0, "30s of 2m, 1 of 4 checks"), (300.0, "1 of 4 checks")])
+def test_confirmation_omits_the_time_once_it_has_passed(lasted, progress):
+    scene = Scene().fail()
+    failed = scene.assessment.member("linux@eu-west")
+    timing = {"seen_since": NOW - lasted, "readings": 1, "confirm_after": 120.0, "confirm_readings": 4}
+    scene.put(replace(failed, health=Health.HEALTHY, **timing))
+    assert decided(scene).blocks[0].sentence == f"Still confirming the outage ({progress})."
