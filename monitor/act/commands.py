@@ -471,9 +471,8 @@ class Commands:
         reason = request.arguments.get("reason", "")
         if not request.dry_run:
             await self._store.save_pause(Pause(request.target, request.by, reason, self._clock.now(), until))
-        return await self._noted(
-            request, "paused", with_reason(f"Automation paused for {_which(request.target)}.", reason)
-        )
+        sentence = f"Automation {'would be paused' if request.dry_run else 'paused'} for {_which(request.target)}."
+        return await self._noted(request, "paused", with_reason(sentence, reason))
 
     async def _unpause(self, request: Request, _: CycleResult) -> Request:
         self._known_pool(request.target)
@@ -486,7 +485,7 @@ class Commands:
             raise Refused("nothing-to-do", f"{none} {others}")
         if not request.dry_run:
             await self._store.remove_pause(request.target)
-        sentence = f"Automation resumed for {_which(request.target)}."
+        sentence = f"Automation {'would be resumed' if request.dry_run else 'resumed'} for {_which(request.target)}."
         if request.dry_run:
             sentence += "\n" + with_reason(
                 f"This ends the pause that {ended.owner} set at {date(ended.since)}.", ended.reason
@@ -496,7 +495,8 @@ class Commands:
     async def _deny(self, request: Request, latest: CycleResult) -> Request:
         scheduled = await self._store.request(request.target)
         if scheduled is not None and scheduled.state is RequestState.RUNNING and not scheduled.intent:
-            text = f"The scheduled {scheduled.verb} of {scheduled.target} was cancelled by {request.by}."
+            verb = "would be" if request.dry_run else "was"
+            text = f"The scheduled {scheduled.verb} of {scheduled.target} {verb} cancelled by {request.by}."
             if not request.dry_run:
                 await self._store.answer(refused(scheduled, "withdrawn", text))
             return await self._noted(request, "withdrawn", text)
@@ -509,7 +509,8 @@ class Commands:
         if not request.dry_run:
             for denied in (proposal, *_same_switch(proposal, situation, latest)):
                 await self._store.save_proposal(replace(denied, denied_by=request.by))
-        return await self._noted(request, "denied", f"Denied {proposal.id} ({_proposed(proposal)}).", proposal.pool)
+        sentence = f"{'Would deny' if request.dry_run else 'Denied'} {proposal.id} ({_proposed(proposal)})."
+        return await self._noted(request, "denied", sentence, proposal.pool)
 
     async def _noted(self, request: Request, what: str, sentence: str, pool: str = "") -> Request:
         """Answer the request and add an entry to history; a dry run only describes what would happen."""
