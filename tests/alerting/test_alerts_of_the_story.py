@@ -102,7 +102,7 @@ def test_a_receiver_that_hung_or_failed_loses_nothing(theatre: Theatre, path: st
     begun, ended = edges(theatre.box.came[path])
     assert any("Runners aren't starting" in one or "ArcMonitorMemberFailed" in one for one in begun)
     if path == "/slack":  # an incident ends once, whatever its faults were called
-        assert theatre.box.came[path][-1]["text"].startswith(":white_check_mark: Over: ")
+        assert theatre.box.came[path][-1]["text"].startswith(":white_check_mark: Resolved: ")
     elif path == "/v2/enqueue":  # the failover's incident may outlast the daemon
         assert ended
     else:
@@ -121,8 +121,8 @@ def edges(bodies: list[Any]) -> tuple[list[str], list[str]]:
             (ended if over else begun).append(f"{body['dedup_key']} {name}")
         elif "text" in body:
             for part in body["text"].split("\n\n"):
-                over = part.startswith(":white_check_mark: Over: ")
-                summary = part.split("\n")[0].partition(" ")[2].removeprefix("Over: ").strip("*")
+                over = part.startswith(":white_check_mark: Resolved: ")
+                summary = part.split("\n")[0].partition(" ")[2].removeprefix("Resolved: ").strip("*")
                 title, _, names = summary.rpartition(": ")
                 if title:  # a switch that ended well has no end of its own
                     named = {*re.findall(r"[\w@-]+", names)} - {"and"}

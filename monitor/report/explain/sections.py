@@ -21,7 +21,7 @@ STYLES = {"healthy": "green", "degraded": "yellow", "failed": "bold red", "blind
 QUIET = "dim"
 HEAD = "bold"
 _MARKS = {True: ("ok", "green"), False: ("NO", "bold red"), None: (" ?", "magenta")}
-_SEVERITIES = {"page": "Critical", "ticket": "Warning", "info": "Info"}
+_SEVERITIES = {"page": "Critical", "ticket": "Warning", "info": "Informational"}
 _REACTIONS = {
     "none": "no action needed",
     "alert": "alert only",

@@ -394,13 +394,14 @@ def _connection(connection: ConnectionDoc, document: StatusDocument) -> Iterator
     if connection.groups:
         yield from head("Runner groups")
     for group in connection.groups:
-        repositories = "? repositories"
+        repositories = "repository count unknown"
         if group.repositories is not None:
             repositories = count(group.repositories, "repository", "repositories")
         yield Line(f"{repositories}, used by {', '.join(group.members)}", indent=2, lead=f"{group.name}: ")
     if document.status_page is not None:
         yield from head("Status page")
-        yield from (Line(f"{one.name} {one.state}", indent=2) for one in document.status_page.components)
+        for component in document.status_page.components:
+            yield Line(f"{component.name}: {component.state.replace('_', ' ')}", indent=2)
         yield from (Line(name, indent=2, lead="Incident: ") for name in document.status_page.incidents)
     yield from signals(connection.verdict, now)
 
