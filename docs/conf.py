@@ -55,9 +55,9 @@ def _lead_outside(_app: "Sphinx", name: str, source: list[str]) -> None:
 def _list_contents(_app: "Sphinx", name: str, source: list[str]) -> None:
     if name not in CONTENTS:
         return
-    told: set[str] = set()
+    listed: set[str] = set()
     for chapter in CHAPTER.finditer(source[0]):
-        pages = [entry["page"] for entry in ENTRY.finditer(chapter["text"]) if entry["page"] not in told]
-        told.update(pages)
+        pages = [entry["page"] for entry in ENTRY.finditer(chapter["text"]) if entry["page"] not in listed]
+        listed.update(pages)
         tree = [":hidden:", f":caption: {chapter['title']}", "", *pages]
         source[0] += "\n\n```{toctree}\n" + "\n".join(tree) + "\n```\n"

@@ -54,18 +54,18 @@ def promtool(*arguments: str) -> None:
 
 
 @pytest.mark.real("promtool")
-def test_promtool_takes_the_rules() -> None:
+def test_promtool_accepts_the_rules() -> None:
     promtool("check", "rules", str(FILE))
 
 
 @pytest.mark.real("promtool")
 @pytest.mark.parametrize("path", TESTS, ids=lambda path: path.stem)
-def test_the_rules_do_what_their_tests_say(path: Path) -> None:
+def test_rule_unit_tests_pass(path: Path) -> None:
     promtool("test", "rules", str(path))
 
 
 @pytest.mark.real("alertmanager")
-def test_amtool_takes_the_example() -> None:
+def test_amtool_accepts_the_example() -> None:
     tool = shutil.which("amtool")
     if tool is None:
         pytest.skip("amtool is not installed: the Alertmanager example was not tried")
@@ -82,7 +82,7 @@ def test_amtool_takes_the_example() -> None:
         assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_every_alert_is_tested_quiet_firing_and_over() -> None:
+def test_every_alert_is_tested_inactive_firing_and_resolved() -> None:
     quiet: set[str] = set()
     fires: set[str] = set()
     over: set[str] = set()
@@ -102,7 +102,7 @@ def test_every_alert_is_tested_quiet_firing_and_over() -> None:
 
 
 @pytest.mark.parametrize("name", RECORDED)
-def test_what_is_recorded_says_its_level_and_is_asked_for_again_and_again(name: str) -> None:
+def test_recording_rules_follow_the_naming_convention_and_are_reused(name: str) -> None:
     """``level:metric:operation``, where the level is the labels that are left, and more than one asks for it."""
     assert re.fullmatch(r"[a-z_]+:arc_monitor_[a-z_]+:[a-z]+", name)
     assert name.split(":")[1] in known_series()
@@ -115,7 +115,7 @@ DASHBOARD_UIDS = {json.loads(path.read_text())["uid"] for path in (ROOT / "dashb
 
 
 @pytest.mark.parametrize("name", ALERTS)
-def test_an_alert_uses_known_metrics_and_says_what_to_do(name: str) -> None:
+def test_alerts_use_known_metrics_and_have_all_annotations(name: str) -> None:
     rule = ALERTS[name]
     text = yaml.safe_dump(rule)
     assert set(METRIC.findall(text)) <= known_series()
@@ -137,18 +137,18 @@ def test_the_runbook_of_an_alert_exists(name: str) -> None:
 
 
 @pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.code)
-def test_the_template_leads_every_code_to_its_runbook(rule: Any) -> None:
+def test_the_template_links_every_code_to_its_runbook(rule: Any) -> None:
     slug = re.sub(r"([a-z])([A-Z])", r"\1-\2", rule.code.replace("GitHub", "Github")).lower()
     assert slug == rule.runbook
     assert (ROOT / "docs" / "runbooks" / f"{slug}.md").exists()
 
 
-def test_pushed_alerts_lead_to_the_same_pages() -> None:
+def test_pushed_alerts_link_to_the_same_runbooks() -> None:
     for name, slug in SLUGS.items():
         assert ALERTS[name]["annotations"]["runbook_url"].endswith(f"/{slug}.md")
 
 
-def test_pushed_alerts_lead_to_the_same_dashboards() -> None:
+def test_pushed_alerts_link_to_the_same_dashboards() -> None:
     for name in {*OF_FINDINGS, OTHER, *SLUGS}:
         template: str = ALERTS[name]["annotations"]["dashboard"]
         path, _, asked = dashboard_path(name, {"pool": "linux", "cluster": "eu west"}).partition("?")
@@ -157,7 +157,7 @@ def test_pushed_alerts_lead_to_the_same_dashboards() -> None:
     assert set(DASHBOARDS) <= set(ALERTS)
 
 
-def test_the_command_of_the_page_makes_links_of_the_rules_dashboards(tmp_path: Path) -> None:
+def test_documented_sed_command_adds_the_grafana_url(tmp_path: Path) -> None:
     [command] = re.findall(r"^sed .*dashboard.*$", (ROOT / "docs" / "alerts.md").read_text(), re.MULTILINE)
     shutil.copytree(FILE.parent, tmp_path / "alerts")
     subprocess.run(["sh", "-c", command], cwd=tmp_path, check=True)

@@ -25,7 +25,7 @@ SCENARIOS = by_place(IN_SCENARIOS)
 OF_SCENES = by_place(IN_SCENES)
 
 
-def test_every_alert_has_its_place() -> None:
+def test_every_alert_has_a_test_situation() -> None:
     rules = [rule for group in yaml.safe_load(RULES.read_text())["groups"] for rule in group["rules"]]
     names = {rule["alert"] for rule in rules if "alert" in rule}
     assert names == {*IN_SCENARIOS, *IN_SCENES, *ELSEWHERE}
@@ -44,7 +44,7 @@ async def test_the_alerts_of_a_scene_fire(scene: str, tmp_path: Path, monkeypatc
     assert problems(stage.scraped, OF_SCENES[scene], tmp_path) == ""
 
 
-async def test_an_alert_that_does_not_fire_is_told(tmp_path: Path) -> None:
+async def test_an_alert_that_does_not_fire_fails_the_test(tmp_path: Path) -> None:
     scraped = Scraped()
     scraped.last = 40
     assert problems(scraped, ["ArcMonitorKillSwitch"], tmp_path) == "ArcMonitorKillSwitch"

@@ -32,7 +32,7 @@ def answer(expr: str, series: dict[str, str], folder: Path, *expected: float) ->
 
 
 @pytest.mark.parametrize(("standby", "count"), [(0, 1), (1, 0)])
-def test_a_member_that_serves_is_no_standby_that_is_not_ready(tmp_path: Path, standby: int, count: int) -> None:
+def test_active_member_is_not_counted_as_an_unready_standby(tmp_path: Path, standby: int, count: int) -> None:
     (target,) = PANELS["fleet-overview: Standbys not ready"]["targets"]
     series = {
         'arc_monitor_member_ready{pool="linux",cluster="east"}': "0x10",
@@ -43,7 +43,7 @@ def test_a_member_that_serves_is_no_standby_that_is_not_ready(tmp_path: Path, st
     answer(substituted(target["expr"]), series, tmp_path, count)
 
 
-def test_standbys_are_not_ready_or_not_known_but_never_ready_without_a_daemon(tmp_path: Path) -> None:
+def test_unready_standbys_panel_has_no_value_without_a_daemon(tmp_path: Path) -> None:
     (target,) = PANELS["fleet-overview: Standbys not ready"]["targets"]
     answer(substituted(target["expr"]), {'arc_monitor_member_health{pool="linux",cluster="east"}': "0x10"}, tmp_path, 0)
     answer(substituted(target["expr"]), {'arc_monitor_member_health{pool="linux",cluster="east"}': "0 0"}, tmp_path, 0)
@@ -53,9 +53,7 @@ def test_standbys_are_not_ready_or_not_known_but_never_ready_without_a_daemon(tm
 @pytest.mark.parametrize(
     ("waited", "shown"), [({"linux": 0, "gpu": 0}, [0]), ({"linux": 0, "gpu": 90}, [90]), ({}, [])]
 )
-def test_the_oldest_waiting_job_is_0_only_if_none_waits(
-    tmp_path: Path, waited: dict[str, int], shown: list[int]
-) -> None:
+def test_longest_wait_is_0_only_if_no_job_is_queued(tmp_path: Path, waited: dict[str, int], shown: list[int]) -> None:
     (target,) = PANELS["fleet-overview: Longest current wait"]["targets"]
     series = {
         f'arc_monitor_oldest_queued_job_age_seconds{{connection="acme",label="{name}"}}': f"{value}x10"
@@ -69,7 +67,7 @@ def test_the_oldest_waiting_job_is_0_only_if_none_waits(
     [((1, 2), (0, 3), 2), ((1, 0), (0, 3), 0), ((0, 2), (0, 3), 2), ((0, 1), (0, 3), 3)],
     ids=["the leader's failure", "the leader sees", "a failure while nothing leads", "blindness before a slow cluster"],
 )
-def test_a_failure_comes_before_what_another_replica_cannot_see(
+def test_a_failure_outranks_missing_data_on_another_replica(
     tmp_path: Path, leader: tuple[int, int], other: tuple[int, int], shown: int
 ) -> None:
     (target,) = PANELS["cluster-detail: Cluster"]["targets"]

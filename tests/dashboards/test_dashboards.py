@@ -42,7 +42,7 @@ def test_links_lead_to_dashboards_that_exist() -> None:
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-def test_an_import_asks_for_the_data_source_and_says_what_else_is_needed(path: Path) -> None:
+def test_dashboards_declare_their_inputs_and_requirements(path: Path) -> None:
     made = json.loads(path.read_text())
     (asked,) = made["__inputs"]
     assert made["templating"]["list"][0]["current"]["value"] == f"${{{asked['name']}}}"
@@ -54,7 +54,7 @@ def test_an_import_asks_for_the_data_source_and_says_what_else_is_needed(path: P
     assert (rules is not None) == ("recording rules" in made["description"])
 
 
-def test_the_overview_begins_with_the_jobs_that_wait() -> None:
+def test_overview_begins_with_user_impact() -> None:
     row, first, *_ = json.loads((ROOT / "dashboards" / "fleet-overview.json").read_text())["panels"]
     assert (row["title"], first["title"]) == ("User impact", "Longest current wait")
 
@@ -122,7 +122,7 @@ def test_no_line_of_panels_leaves_a_gap(path: Path) -> None:
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-def test_a_choice_is_offered_where_panels_heed_it(path: Path) -> None:
+def test_variables_are_visible_only_if_panels_use_them(path: Path) -> None:
     dashboard = json.loads(path.read_text())
     asked = " ".join(target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", ()))
     for variable in dashboard["templating"]["list"]:

@@ -38,12 +38,12 @@ def through_grafana(dashboard: dict[str, Any]) -> Any:
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-def test_grafana_knows_all_that_a_dashboard_says(path: Path) -> None:
+def test_dashboards_match_the_grafana_schema(path: Path) -> None:
     dashboard = json.loads(path.read_text())
     assert set(lost(dashboard, through_grafana(dashboard))) <= OF_PROMETHEUS | OF_IMPORT
 
 
-def test_what_grafana_does_not_know_is_found() -> None:
+def test_unknown_dashboard_fields_are_detected() -> None:
     dashboard = json.loads(FILES[0].read_text())
     dashboard["panels"][1]["titel"] = "misspelt"
     assert ".panels[].titel" in set(lost(dashboard, through_grafana(dashboard)))

@@ -84,7 +84,7 @@ def prometheus(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]
             yield found
 
 
-def test_it_takes_every_rule(prometheus: Prometheus) -> None:
+def test_prometheus_evaluates_every_rule(prometheus: Prometheus) -> None:
     def evaluated() -> list[Any]:
         groups = prometheus.get("/api/v1/rules")["groups"]
         return [rule for group in groups for rule in group["rules"]]

@@ -45,8 +45,8 @@ CALLS = sorted(set(calls()), key=str)
 
 def test_the_page_has_calls_for_each_gate() -> None:
     assert len(CALLS) > 15
-    told = {(method, re.sub(r"/\d+", "/N", path)) for method, path, _ in CALLS}
-    assert told >= {
+    found_calls = {(method, re.sub(r"/\d+", "/N", path)) for method, path, _ in CALLS}
+    assert found_calls >= {
         ("PUT", "/orgs/acme/actions/runner-groups/N/repositories/N"),
         ("DELETE", "/orgs/acme/actions/runner-groups/N/repositories/N"),
         ("PATCH", "/orgs/acme/actions/runner-groups/N"),
@@ -73,7 +73,7 @@ def test_every_call_is_one_that_github_describes(method: str, path: str, fields:
 
 
 @pytest.mark.real("github-openapi")
-def test_a_call_that_is_none_would_be_found() -> None:
+def test_an_undocumented_call_is_detected() -> None:
     assert _description("api.github.com").find("PUT", "/orgs/acme/actions/runner-group/7/repositories/7") is None
 
 
@@ -85,7 +85,7 @@ def served() -> Iterator[Served]:
 
 @pytest.mark.real("jq")
 @pytest.mark.parametrize("visibility", ["selected", "private", "all"])
-def test_a_move_by_hand_keeps_every_other_setting_and_its_undo_brings_all_back(
+def test_manual_failover_preserves_other_settings_and_can_be_undone(
     served: Served, tmp_path: Path, visibility: str
 ) -> None:
     there = THERE_BY_LIST if visibility == "selected" else THERE_BY_VISIBILITY

@@ -19,7 +19,7 @@ Object = dict[str, Any]
 
 
 class RefusedValues(Exception):  # noqa: N818 - an answer, not a bug
-    """Helm did not render; the message is what it said."""
+    """Helm did not render; the message is its error output."""
 
 
 def template(*values: Path, options: Iterable[str] = (), chart: Path = CHART, major: int = NEWEST) -> str:

@@ -35,7 +35,7 @@ def _set(changes: dict[str, Any]) -> list[str]:
 
 @pytest.mark.parametrize("major", HELMS)
 @pytest.mark.parametrize("values", [None, *VALUES.values()], ids=["defaults", *VALUES])
-def test_strict_lint_has_nothing_to_say(values: Path | None, major: int) -> None:
+def test_strict_lint_passes(values: Path | None, major: int) -> None:
     done = helm("lint", "--strict", str(CHART), *(("--values", str(values)) if values else ()), major=major)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "[WARNING]" not in done.stdout
@@ -48,7 +48,7 @@ def test_every_helm_renders_the_same(values: Path) -> None:
 
 
 @pytest.mark.parametrize("values", VALUES.values(), ids=VALUES)
-def test_the_daemon_takes_the_rendered_configuration(values: Path, tmp_path: Path) -> None:
+def test_the_daemon_accepts_the_rendered_configuration(values: Path, tmp_path: Path) -> None:
     path = tmp_path / "config.yaml"
     path.write_text(config_text(rendered(values)), "utf-8")
     settings = load(path)
@@ -77,7 +77,7 @@ def test_one_file_is_on_a_disk_and_several_replicas_share_their_state() -> None:
 
 
 @pytest.mark.parametrize("values", VALUES.values(), ids=VALUES)
-def test_whatever_selects_the_daemons_pods_takes_them_and_not_that_of_the_test(values: Path) -> None:
+def test_selectors_match_daemon_pods_but_not_the_test_pod(values: Path) -> None:
     found = rendered(values)
     pod = workload(found)["spec"]["template"]["metadata"]["labels"]
     [check] = of_kind(found, "Pod")
@@ -106,7 +106,7 @@ def test_a_changed_configuration_restarts_pods_by_default() -> None:
 
 
 @pytest.mark.parametrize("values", VALUES.values(), ids=VALUES)
-def test_an_upgrade_that_reuses_the_first_releases_values_makes_the_same(values: Path, tmp_path: Path) -> None:
+def test_reusing_values_of_the_first_release_renders_the_same(values: Path, tmp_path: Path) -> None:
     """With ``helm upgrade --reuse-values`` the old defaults replace ours, so that new values are not there at all."""
     chart = tmp_path / "arc-monitor"
     shutil.copytree(CHART, chart)
@@ -127,7 +127,7 @@ def test_the_pod_of_helm_test_runs_where_the_daemon_runs() -> None:
     assert check["metadata"]["annotations"]["helm.sh/hook-delete-policy"] == "before-hook-creation"
 
 
-def test_what_is_written_for_the_endpoint_takes_the_place_of_ours() -> None:
+def test_endpoint_values_override_the_defaults() -> None:
     [monitor] = of_kind(
         rendered(REPLICAS, serviceMonitor__endpoint='{"interval": "1m", "honorLabels": false}'), "ServiceMonitor"
     )
@@ -135,7 +135,7 @@ def test_what_is_written_for_the_endpoint_takes_the_place_of_ours() -> None:
     assert (endpoint["interval"], endpoint["honorLabels"], endpoint["path"]) == ("1m", False, "/metrics")
 
 
-def test_a_store_is_taken_along_before_the_daemon_starts() -> None:
+def test_store_is_copied_before_the_daemon_starts() -> None:
     found = rendered(SINGLE, config__store="null", moveStoreFrom='"/var/lib/arc-monitor/state.db"')
     pod = workload(found)["spec"]["template"]["spec"]
     [move] = pod["initContainers"]
@@ -157,7 +157,7 @@ def test_plain_manifests_apply_where_there_is_no_prometheus_operator() -> None:
         assert not any(version.startswith("monitoring.coreos.com") for version in versions)
 
 
-def test_what_is_mounted_is_what_the_configuration_names() -> None:
+def test_mounts_match_the_paths_in_the_configuration() -> None:
     found = rendered(VALUES["everything"])
     pod = workload(found)["spec"]["template"]["spec"]
     [container] = [one for one in pod["containers"] if one["name"] == "arc-monitor"]
@@ -185,9 +185,7 @@ def test_what_is_mounted_is_what_the_configuration_names() -> None:
 @pytest.mark.parametrize(
     ("status", "passed"), [(Exit.OK, True), (Exit.CHECK_UNKNOWN, True), (Exit.CHECK_FAILED, False), (Exit.ERROR, False)]
 )
-def test_helm_test_fails_for_what_failed_and_not_for_what_is_unknown(
-    tmp_path: Path, status: Exit, passed: bool
-) -> None:
+def test_helm_test_fails_on_failed_checks_but_not_on_unknown_ones(tmp_path: Path, status: Exit, passed: bool) -> None:
     [check] = of_kind(rendered(SINGLE), "Pod")
     program = tmp_path / "arc-monitor"
     program.write_text(f'#!/bin/sh\n[ "$*" = check ] && exit {status.value}\n', "utf-8")
@@ -227,7 +225,7 @@ FROM = '{"enabled": true, "from": [{"podSelector": {}}]}'
 
 
 @pytest.mark.parametrize(
-    ("changes", "open_to", "said"),
+    ("changes", "open_to", "expected"),
     [
         ({}, "local", "only through kubectl port-forward"),
         ({"ingress": INGRESS % "webhook"}, "local", "only through kubectl port-forward"),
@@ -244,17 +242,15 @@ FROM = '{"enabled": true, "from": [{"podSelector": {}}]}'
         ),
     ],
 )
-def test_the_page_is_shown_to_the_cluster_only_if_that_is_wanted(
-    changes: dict[str, Any], open_to: str | None, said: str
-) -> None:
+def test_status_page_is_exposed_only_on_request(changes: dict[str, Any], open_to: str | None, expected: str) -> None:
     web = yaml.safe_load(config_text(rendered(SINGLE, **changes)))["web"]
     assert (web["listen"], web.get("open_to")) == ("0.0.0.0:9630", open_to)
     done = helm("install", "a", str(CHART), "--dry-run=client", "--values", str(SINGLE), *_set(changes))
-    assert said in done.stdout, done.stderr
+    assert expected in done.stdout, done.stderr
 
 
 @pytest.mark.parametrize(
-    ("values", "changes", "said"),
+    ("values", "changes", "expected"),
     [
         (SINGLE, {"replicas": "2"}, "replicas is 2, but config.store.sqlite supports only one replica"),
         (SINGLE, {"persistence__enabled": "false"}, "config.store.sqlite needs a persistent volume"),
@@ -289,16 +285,14 @@ def test_the_page_is_shown_to_the_cluster_only_if_that_is_wanted(
         (SINGLE, {"existingSecrets": '[{"name": "x"}]'}, "/existingSecrets/0"),
     ],
 )
-def test_values_that_cannot_be_right_are_refused_in_one_line(
-    values: Path | None, changes: dict[str, Any], said: str
-) -> None:
+def test_invalid_values_are_rejected_in_one_line(values: Path | None, changes: dict[str, Any], expected: str) -> None:
     with pytest.raises(RefusedValues) as refused:
         rendered(*([values] if values else []), **changes)
-    assert said in str(refused.value)
+    assert expected in str(refused.value)
 
 
 @pytest.mark.parametrize("asked", [True, False])
-def test_listeners_here_are_asked_with_a_right_of_its_own(*, asked: bool) -> None:
+def test_listener_metrics_need_an_extra_permission(*, asked: bool) -> None:
     here = json.dumps({"region": "eu", "in_cluster": True, "listener_metrics": asked})
     roles = of_kind(rendered(REPLICAS, **{"config__clusters__eu-west": here}), "ClusterRole")
     rights = [right for role in roles for rule in role["rules"] for right in rule["resources"]]
@@ -312,7 +306,7 @@ def test_probes_have_the_connections_of_the_metrics() -> None:
     }
 
 
-def test_an_own_configmap_takes_the_place_of_ours() -> None:
+def test_existing_configmap_replaces_the_generated_one() -> None:
     store = '{"kubernetes": {"namespace": "default", "name": "fleet-state", "in_cluster": true}}'
     found = rendered(existingConfigMap='"fleet"', config__store=store, **IMAGE)
     assert of_kind(found, "ConfigMap") == []
@@ -321,6 +315,6 @@ def test_an_own_configmap_takes_the_place_of_ours() -> None:
 
 
 @pytest.mark.parametrize("name", PLAIN)
-def test_the_plain_manifests_are_in_step_with_the_chart(name: str) -> None:
+def test_plain_manifests_are_up_to_date(name: str) -> None:
     path = FOLDER / f"{name}.yaml"
     assert path.read_text("utf-8") == manifests()[path], "out of date: run `make manifests`"

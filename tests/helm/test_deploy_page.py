@@ -33,12 +33,12 @@ def values(tmp_path: Path) -> Path:
     return path
 
 
-def test_the_values_can_be_validated_as_it_says(values: Path) -> None:
-    said = arc_monitor(
+def test_documented_values_are_valid(values: Path) -> None:
+    result = arc_monitor(
         "config", "validate", "-", given=template(values, options=("--show-only", "templates/configmap.yaml"))
     )
-    assert (said.code, said.err) == (0, "")
-    assert "valid: 2 clusters, 1 pool, 2 members" in said.out
+    assert (result.code, result.err) == (0, "")
+    assert "valid: 2 clusters, 1 pool, 2 members" in result.out
     assert workload(objects(template(values)))["kind"] == "Deployment"
 
 
@@ -69,7 +69,7 @@ def test_the_chart_goes_through_a_registry(values: Path, tmp_path: Path) -> None
         assert workload(objects(manifests))["metadata"]["name"] == "arc-monitor"
 
 
-def test_the_image_of_the_plain_manifests_is_replaced_as_it_says() -> None:
+def test_documented_sed_command_replaces_the_image() -> None:
     [text] = [text for _, text in commands(PAGE) if text.startswith("sed ")]
     _, old, new, _ = text.split("'")[1].split("|")
     for name in ("single", "replicas"):

@@ -49,7 +49,7 @@ def pod_of(document: Object) -> Object:
 
 
 @pytest.mark.parametrize("values", VALUES.values(), ids=VALUES)
-def test_what_is_rendered_is_taken_field_by_field(target: Cluster, values: Path) -> None:
+def test_rendered_objects_pass_strict_validation(target: Cluster, values: Path) -> None:
     found = objects(template(values))
     for one in found:
         target.apply(one)
@@ -58,7 +58,7 @@ def test_what_is_rendered_is_taken_field_by_field(target: Cluster, values: Path)
 
 
 @pytest.mark.parametrize("path", MANIFESTS.values(), ids=MANIFESTS)
-def test_every_plain_manifest_is_taken(target: Cluster, path: Path) -> None:
+def test_every_plain_manifest_is_accepted(target: Cluster, path: Path) -> None:
     for one in objects(path.read_text("utf-8")):
         target.apply(one)
 
@@ -107,7 +107,7 @@ def make_token(plane: ControlPlane) -> None:
 
 @pytest.mark.real("kubectl")
 @pytest.mark.parametrize("duration", ["", "2h"])
-def test_the_readers_kubeconfig_reads_and_does_no_more(target: Cluster, tmp_path: Path, duration: str) -> None:
+def test_reader_kubeconfig_is_read_only(target: Cluster, tmp_path: Path, duration: str) -> None:
     mine, readers = target.plane.kubeconfig(tmp_path / "mine", ADMIN), tmp_path / "readers"
     environ = os.environ | {"KUBECONFIG": str(mine), "DURATION": duration, "LISTENER_METRICS": duration and "1"}
     context = yaml.safe_load(mine.read_text("utf-8"))["current-context"]

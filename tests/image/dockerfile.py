@@ -70,7 +70,7 @@ class Image:
                     self._copy(*value.split())
                 case "RUN":
                     self._run(value)
-        # Below / nothing may be written by whom the image runs as: there, the file system is read-only.
+        # The image's root file system is read-only, so its user must not be able to write here.
         for path in (self.root / "opt").rglob("*"):
             if not path.is_symlink():
                 path.chmod(path.stat().st_mode & 0o555)
@@ -87,7 +87,7 @@ class Image:
 
     def _provide_python(self) -> None:
         """Put a Python with pip, as the base image has one, on the image's PATH."""
-        # Root's own Python may be where nobody else looks.
+        # Root's own Python may be in a directory that other users can't read.
         candidates = (f"{sys.base_prefix}/bin/python3", "/usr/bin/python3")
         base = next(filter(_serves, candidates), None)
         if base is None:
@@ -125,7 +125,7 @@ class Image:
         if os.getuid() != 0:
             mapped = mapped.replace(f"-o {USER} -g {USER}", "")
         environ = os.environ | self.environ | {"PATH": f"{self.root}/usr/bin:{os.environ['PATH']}"}
-        # The cache of whoever runs this serves; in the image there is none.
+        # Use the current user's cache. The image itself has none.
         environ.pop("PIP_NO_CACHE_DIR", None)
         done = subprocess.run(
             ["sh", "-ec", mapped], cwd=self._here, env=environ, capture_output=True, text=True, check=False

@@ -31,7 +31,7 @@ clusters:
 """
 
 
-def test_it_runs_without_root_from_a_base_of_one_version_and_looks_after_itself() -> None:
+def test_image_is_non_root_pinned_and_has_a_health_check() -> None:
     found = instructions()
     assert only("USER") == f"{USER}:{USER}"
     [base] = [value for name, value in found if name == "ARG" and value.startswith("PYTHON_IMAGE")]
@@ -45,7 +45,7 @@ def test_it_runs_without_root_from_a_base_of_one_version_and_looks_after_itself(
     assert all("--require-hashes" in value or "--no-index" in value for value in installs)
 
 
-def test_hadolint_has_nothing_to_say() -> None:
+def test_hadolint_passes() -> None:
     done = subprocess.run(
         [str(Path(sys.executable).with_name("hadolint")), str(ROOT / "Dockerfile")],
         capture_output=True,
@@ -55,7 +55,7 @@ def test_hadolint_has_nothing_to_say() -> None:
     assert (done.returncode, done.stdout) == (0, "")
 
 
-def test_what_is_copied_is_what_the_context_lets_in() -> None:
+def test_dockerignore_allows_exactly_the_copied_files() -> None:
     allowed = [line[1:] for line in (ROOT / ".dockerignore").read_text("utf-8").splitlines() if line.startswith("!")]
     copied = [
         part
@@ -89,11 +89,11 @@ def run(image: Image, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.real("image")
-def test_it_holds_what_the_lock_says_and_no_more(image: Image) -> None:
+def test_image_contains_only_locked_packages(image: Image) -> None:
     script = "import json, importlib.metadata as m; print(json.dumps({d.name: d.version for d in m.distributions()}))"
     python = str(Path(image.command()[0]).with_name("python"))
-    told = subprocess.run([python, "-c", script], capture_output=True, text=True, check=True, **image.as_user())
-    installed = {_folded(name): version for name, version in json.loads(told.stdout).items()}
+    result = subprocess.run([python, "-c", script], capture_output=True, text=True, check=True, **image.as_user())
+    installed = {_folded(name): version for name, version in json.loads(result.stdout).items()}
     assert installed.pop("arc-monitor") == __version__
     assert installed.items() <= {_folded(name): version for name, version in pins("otel").items()}.items()
     assert {"aiohttp", "pydantic", "starlette", "opentelemetry-sdk"} <= set(installed)
@@ -106,8 +106,8 @@ def _folded(name: str) -> str:
 @pytest.mark.real("image")
 def test_an_unprivileged_user_runs_it_from_a_read_only_tree(image: Image) -> None:
     before = fingerprint(image.root / "opt")
-    told = run(image, "--version")
-    assert (told.returncode, told.stdout.strip()) == (0, f"arc-monitor {__version__}"), told.stderr
+    result = run(image, "--version")
+    assert (result.returncode, result.stdout.strip()) == (0, f"arc-monitor {__version__}"), result.stderr
     with world(image) as config:
         valid = run(image, "config", "validate", str(config))
         assert valid.returncode == 0, valid.stderr

@@ -16,7 +16,7 @@ EXPOSURE = 20
 pytestmark = pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason="systemd-analyze is not on PATH")
 
 
-def test_systemd_has_nothing_to_say(tmp_path: Path) -> None:
+def test_unit_passes_systemd_analyze(tmp_path: Path) -> None:
     unit = tmp_path / UNIT.name
     # It says so when a program is not there.
     unit.write_text(UNIT.read_text("utf-8").replace("/opt/arc-monitor/bin/arc-monitor", sys.executable), "utf-8")

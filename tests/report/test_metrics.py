@@ -82,7 +82,7 @@ def series(status: Status) -> dict[str, float]:
 @pytest.mark.parametrize(
     "status", [sample.well(), sample.conflict(), sample.blocked(), sample.switching(), sample.blind()]
 )
-def test_the_bytes_are_what_the_library_writes(status: Status) -> None:
+def test_output_matches_the_client_library(status: Status) -> None:
     registry = CollectorRegistry()
     registry.register(Oracle(status))
     exposed = expose(METRICS, samples(status))
@@ -102,13 +102,13 @@ def test_any_label_is_written_as_the_library_writes_it(name: str) -> None:
     assert expose(METRICS, samples(status)).text == expected
 
 
-def test_openmetrics_can_be_parsed_and_ends_well() -> None:
+def test_openmetrics_output_parses_and_is_terminated() -> None:
     families = {family.name for family in parse(render(sample.switching()).openmetrics.decode())}
     assert "arc_monitor_switch_duration_seconds" in families
     assert "process_cpu_seconds" in families
 
 
-def test_what_is_compressed_is_what_is_plain() -> None:
+def test_compressed_and_plain_output_match() -> None:
     rendered = render(sample.well())
     assert gzip.decompress(rendered.text_gzip) == rendered.text
     assert gzip.decompress(rendered.openmetrics_gzip) == rendered.openmetrics
@@ -189,11 +189,11 @@ def test_names_follow_the_conventions() -> None:
         (sample.blind(), "gap{source=cluster/east-1,part=listener_pods}", 1),
     ],
 )
-def test_what_the_status_says_is_exported(status: Status, name: str, value: float) -> None:
+def test_status_values_are_exported(status: Status, name: str, value: float) -> None:
     assert series(status)[name] == value
 
 
-def test_what_is_not_known_is_absent() -> None:
+def test_unknown_values_are_absent() -> None:
     status = sample.well()
     unread = replace(status.snapshot.github["acme"], runners=None, queue=None, groups=None, budget=None, skew=None)
     gates = dict.fromkeys(status.assessment.gates, GateState.UNKNOWN)
@@ -230,7 +230,7 @@ def test_webhooks_are_counted_where_they_are_received() -> None:
     assert not any(name.startswith("webhook") for name in series(status))
 
 
-def test_what_is_gone_is_gone_from_the_next_cycle_on() -> None:
+def test_removed_series_disappear_in_the_next_cycle() -> None:
     assert any(name.startswith("finding{") for name in series(sample.conflict()))
     assert not any(name.startswith("finding{") for name in series(sample.well()))
 
@@ -250,7 +250,7 @@ def test_an_outranked_finding_is_marked_so() -> None:
 
 
 @pytest.mark.real("promtool")
-def test_promtool_has_nothing_to_say() -> None:
+def test_promtool_lint_passes() -> None:
     promtool = shutil.which("promtool")
     if promtool is None:
         pytest.skip("promtool is not installed: the metrics were not linted")
@@ -262,7 +262,7 @@ def test_promtool_has_nothing_to_say() -> None:
 
 @pytest.mark.real("promtool")
 @pytest.mark.parametrize("status", [sample.counted(), sample.drained(), sample.killed()])
-def test_promtool_has_nothing_to_say_of_any_family(status: Status) -> None:
+def test_promtool_lint_passes_for_every_family(status: Status) -> None:
     promtool = shutil.which("promtool")
     assert promtool is not None
     done = subprocess.run([promtool, "check", "metrics"], input=render(status).text, capture_output=True, check=False)
@@ -286,7 +286,7 @@ def test_series_stay_within_bounds_for_a_large_fleet() -> None:
     assert bound / 2 < len(found) <= bound, Counter(found).most_common(8)
 
 
-def test_ephemeral_runners_and_foreign_words_add_no_series() -> None:
+def test_ephemeral_runners_and_arbitrary_reasons_add_no_series() -> None:
     status = sample.large(4, 2)
     few, many = (sum(1 for _ in samples(full(status, troubles=count))) for count in (30, 3000))
     assert many == few

@@ -20,7 +20,7 @@ def piece(*texts: bytes) -> Piece:
 
 
 @given(st.lists(st.lists(st.binary(max_size=40), max_size=4), max_size=6))
-def test_pieces_stand_one_after_the_other(texts: list[list[bytes]]) -> None:
+def test_pieces_are_concatenated_in_order(texts: list[list[bytes]]) -> None:
     assert gzip.decompress(gzipped(piece(*text) for text in texts)) == b"".join(chain.from_iterable(texts))
 
 

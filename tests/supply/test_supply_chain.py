@@ -45,7 +45,7 @@ def build(folder: Path, *, at: float) -> dict[str, str]:
     return {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in (folder / "dist").iterdir()}
 
 
-def test_two_builds_at_two_times_in_two_places_are_the_same(tmp_path: Path) -> None:
+def test_builds_are_reproducible(tmp_path: Path) -> None:
     (tmp_path / "one").mkdir()
     (tmp_path / "another").mkdir()
     first = build(tmp_path / "one", at=1_500_000_000)
@@ -65,7 +65,7 @@ def test_a_wheel_has_everything_that_commands_print_and_write(tmp_path):
     assert {f"monitor/shipped/{name}" for name in shipped_files()} <= set(names)
 
 
-def test_the_sbom_holds_what_is_locked_with_its_hashes(tmp_path: Path) -> None:
+def test_sbom_lists_the_locked_packages_with_their_hashes(tmp_path: Path) -> None:
     made = tmp_path / "sbom.json"
     lock = ROOT / "requirements" / "otel.txt"
     options = ["--pyproject", str(ROOT / "pyproject.toml"), "--mc-type", "application", "--output-reproducible"]
@@ -114,7 +114,7 @@ def _required(package: str) -> list[Requirement]:
     return [one for one in found if one.marker is None or one.marker.evaluate({"extra": ""})]
 
 
-def test_what_runs_has_no_build_tool_in_it() -> None:
+def test_runtime_lock_has_no_build_tools() -> None:
     assert set(pins("otel")).isdisjoint({"hatchling", "editables", "pip", "pytest", "ruff"})
 
 
@@ -132,7 +132,7 @@ FLAW = {"id": "PYSEC-1", "fix_versions": ["2.0"], "aliases": [], "description": 
 
 
 @pytest.mark.parametrize(
-    ("told", "code", "out", "err"),
+    ("output", "code", "out", "err"),
     [
         (answer({"name": "a", "version": "1", "vulns": []}), 0, "1 locked packages, 0 known advisories\n", ""),
         (
@@ -151,6 +151,8 @@ FLAW = {"id": "PYSEC-1", "fix_versions": ["2.0"], "aliases": [], "description": 
     ],
     ids=["clean", "a flaw", "offline", "not looked up"],
 )
-def test_audit_reports_its_result(told: str, code: int, out: str, err: str, capsys: pytest.CaptureFixture[str]) -> None:
-    assert audit.main(lambda _: told) == code
+def test_audit_reports_its_result(
+    output: str, code: int, out: str, err: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert audit.main(lambda _: output) == code
     assert capsys.readouterr() == (out, err)
