@@ -64,7 +64,7 @@ async def long_pause(stage: Stage) -> None:
     await stage.run(rig, 4 * HOUR + 5 * MINUTE)
 
 
-async def reverted_again_and_again(stage: Stage) -> None:
+async def repeatedly_reverted(stage: Stage) -> None:
     rig = stage.rig()
     await stage.run(rig, 5 * MINUTE)
     await stage.ask(rig, Verb.DRAIN, AWAY, reason="maintenance")
@@ -88,7 +88,7 @@ async def no_job_to_verify_by(stage: Stage) -> None:
     await stage.run(rig, 35 * MINUTE)
 
 
-async def drained_region_dies(stage: Stage) -> None:
+async def drained_region_fails(stage: Stage) -> None:
     rig = stage.rig()
     await stage.run(rig, 5 * MINUTE)
     await stage.ask(rig, Verb.DRAIN, AWAY, until=str(rig.clock.now() + 5 * MINUTE), reason="upgrade")
@@ -97,7 +97,7 @@ async def drained_region_dies(stage: Stage) -> None:
     await stage.run(rig, 26 * MINUTE)
 
 
-async def nobody_leads(stage: Stage) -> None:
+async def no_leader(stage: Stage) -> None:
     rig = stage.rig()
     rig.daemon = rig.make_daemon(rig.store, OthersLease(), rig.seams())
     await stage.run(rig, 5 * MINUTE)
@@ -108,14 +108,14 @@ async def disk_full(stage: Stage) -> None:
     await stage.run(rig, 3 * MINUTE)
 
     async def full(*_: object, **__: object) -> None:
-        raise Transient("the disk under the store is full")
+        raise Transient("the store's disk is full")
 
     for name in ("publish", "record", "save_intent", "finish", "save_pool", "begin"):
         stage.patch.setattr(SqliteStore, name, full)
     await stage.run(rig, 5 * MINUTE)
 
 
-async def drilled_no_more(stage: Stage) -> None:
+async def drills_stop(stage: Stage) -> None:
     policy = {"mode": "auto", "drill_every": "1h", "drill_window": "01:00-01:30"}
     rig = stage.rig(changes={**SLOW, "defaults": policy})
     await stage.run(rig, 15 * MINUTE)
@@ -125,13 +125,13 @@ async def drilled_no_more(stage: Stage) -> None:
 
 SCENES: Mapping[str, Callable[[Stage], Awaitable[None]]] = {
     "the standby's group is restricted to other workflows for half an hour": standby_restricted,
-    "the kill switch file is there": kill_switch,
-    "a pause of six hours": long_pause,
-    "another process opens a drained region again and again": reverted_again_and_again,
-    "an operator opens the standby of a pool in mode observe": opened_in_mode_observe,
-    "a switchover without a job to verify it by": no_job_to_verify_by,
-    "a region dies while it is drained": drained_region_dies,
-    "a single replica, and another process holds the lease": nobody_leads,
-    "the disk under the store is full": disk_full,
-    "a drill every hour, and none for three": drilled_no_more,
+    "the kill switch file exists": kill_switch,
+    "a six-hour pause": long_pause,
+    "another process keeps reopening a drained region": repeatedly_reverted,
+    "an operator opens the standby of a pool in observe mode": opened_in_mode_observe,
+    "a switchover with no job to verify it": no_job_to_verify_by,
+    "a region goes down while it is drained": drained_region_fails,
+    "another process holds the only replica's lease": no_leader,
+    "the store's disk is full": disk_full,
+    "hourly drills stop for three hours": drills_stop,
 }
