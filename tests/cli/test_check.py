@@ -108,7 +108,7 @@ def test_a_workflow_that_is_pinned_to_a_group_is_named_where_it_can_be_read(
     finally:
         served.do(lambda world: world.github.workflows.clear())
     assert (rows["pool linux", "pinned workflows"]["result"], code) == ("warn", Exit.OK)
-    assert f"{name}/ci.yml asks for group {group} by name" in rows["pool linux", "pinned workflows"]["text"]
+    assert f"group {group} is hard-coded in {name}/ci.yml" in rows["pool linux", "pinned workflows"]["text"]
 
 
 @pytest.mark.unlike_github  # its description, as far as it is kept for tests, leaves the contents of repositories out
@@ -125,15 +125,15 @@ def test_a_renamed_repository_is_named_with_the_keys_to_change(site: Site, serve
         rename("renamed", name)
     assert (bad(rows), code) == ({("github acme", "renamed repository"): "warn"}, Exit.OK)
     row = rows["github acme", "renamed repository"]
-    assert f"acme/{name} is called acme/renamed now" in row["text"]
+    assert f"acme/{name} was renamed to acme/renamed" in row["text"]
     assert row["hint"] == "write acme/renamed in github.acme.sentinel_repositories"
 
 
 BY_HAND = "on:\n  workflow_dispatch:\n    inputs: {runner_group: {}, runs_on: {}}\njobs: {}\n"
 CANARIES: dict[str, tuple[str | None, bool, tuple[str, str], str]] = {
-    "as it should be": (BY_HAND, False, ("pass", "pass"), "takes runner_group and runs_on"),
-    "not there": (None, False, ("fail", "unknown"), "could not be read"),
-    "disabled": (BY_HAND, True, ("fail", "pass"), "takes runner_group and runs_on"),
+    "as it should be": (BY_HAND, False, ("pass", "pass"), "accepts runner_group and runs_on"),
+    "not there": (None, False, ("fail", "unknown"), "can't read the workflow file"),
+    "disabled": (BY_HAND, True, ("fail", "pass"), "accepts runner_group and runs_on"),
     "not by hand": ("on: push\njobs: {}\n", False, ("pass", "fail"), "has no workflow_dispatch"),
     "without an input": (
         BY_HAND.replace("runs_on", "labels"),
@@ -214,7 +214,7 @@ BROKEN: dict[str, tuple[Break, dict[Key, str], str]] = {
     "a token that may only read": (
         rule("POST .*/registration-token", 403, headers=WANTED),
         {("github acme", "may write"): "fail"},
-        "write to switch",
+        "write to fail over",
     ),
     "a status page that is down": (
         fault("status_unreachable"),
@@ -316,8 +316,8 @@ def test_a_failing_actions_service_is_reported(site: Site, check: Check) -> None
 
 def test_tokens_and_a_certificate_that_a_daemon_could_not_use(site: Site, check: Check) -> None:
     for web, expected in (
-        ({"token_file": "nowhere"}, "web token file"),
-        ({"tls": {"cert_file": "nowhere", "key_file": "nowhere"}}, "certificate"),
+        ({"token_file": "nowhere"}, "can't read web token file"),
+        ({"tls": {"cert_file": "nowhere", "key_file": "nowhere"}}, "can't load certificate"),
     ):
         site.document["web"] = {"listen": f"127.0.0.1:{site.port}", **web}
         _, rows = check()

@@ -53,7 +53,7 @@ def alone(served: Served, tmp_path: Path, here: Here) -> Iterator[tuple[Site, He
 def test_status_shows_every_pool_and_cluster(ask: Here, site: Site) -> None:
     result = ask("status", "--long")
     assert (result.code, result.err) == (0, "")
-    for word in ("Pool linux", "Pool gpu", HOME, AWAY, "Wanted", "Actual", "leader"):
+    for word in ("Pool linux", "Pool gpu", HOME, AWAY, "Desired", "Actual", "leader"):
         assert word in result.out
     lines = ask("status").out.splitlines()
     assert [sum(line.startswith(f"{name} ") for line in lines) for name in ("linux", "gpu")] == [1, 1]
@@ -154,11 +154,11 @@ def test_pausing_all_pools_needs_confirmation(site: Site) -> None:
 
 
 def test_a_pause_is_kept_shown_and_lifted(ask: Here, site: Site) -> None:
-    assert "is paused" in ask("pause", "--reason", "upgrade night", "--dry-run").out
+    assert "Dry run: Automation would be paused for all pools" in ask("pause", "--reason", "upgrade night", "--dry-run").out
     assert ask("pause", "linux", "--reason", "upgrade night", "--for", "30m").code == 0
     site.until(lambda status: [one.reason for one in status.pauses] == ["upgrade night"] or None)
     assert "upgrade night" in ask("history", "linux").out
-    assert "paused: pool linux" in ask("unpause").line
+    assert "paused for pool linux" in ask("unpause").line
     assert ask("unpause", "linux").code == 0
     site.until(lambda status: not status.pauses or None)
 
@@ -253,7 +253,7 @@ def test_a_switch_there_and_back_ends_with_status_0_and_a_report(ask: Here, serv
 
 def test_a_forced_failover_is_undone_exactly(ask: Here, served: Served) -> None:
     plan = granted(ask, "failover", "linux", "--to", AWAY, "--dry-run")
-    assert (plan.code, "overrides: " in plan.out) == (0, True)
+    assert (plan.code, "Overridden warnings: " in plan.out) == (0, True)
     there = granted(ask, "failover", "linux", "--to", AWAY, "--yes", "--reason", "fire", "-o", "json")
     (switch,) = json.loads(there.out)["switches"]
     assert served.serving() == {AWAY}
@@ -267,7 +267,7 @@ def test_a_standby_is_drained_and_resumed_without_a_call(ask: Here, served: Serv
     assert drained.code == 0, drained.err
     assert ask("drain", AWAY, "--reason", "again", "--yes").line.startswith("arc-monitor: refused (nothing-to-do): ")
     resumed = ask("resume", AWAY, "--yes")
-    assert (resumed.code, "is lifted" in resumed.out, served.door.writes) == (0, True, before)
+    assert (resumed.code, "Re-enabled" in resumed.out, served.door.writes) == (0, True, before)
 
 
 def test_what_is_scheduled_is_kept_and_withdrawn(ask: Here, served: Served) -> None:
@@ -315,7 +315,7 @@ def test_a_daemon_that_writes_no_status_any_more_is_not_waited_for(
     store.close()
     monkeypatch.setattr("monitor.cli.submit.TAKEN_UP_WITHIN", 0.1)
     result = run("drill", "linux", "--yes")
-    assert (result.code, "is the daemon running" in result.line) == (Exit.NO_ANSWER, True)
+    assert (result.code, "Check that it is running" in result.line) == (Exit.NO_ANSWER, True)
 
 
 @pytest.mark.parametrize(
@@ -355,7 +355,7 @@ def test_stale_status_is_shown_with_its_age(alone: tuple[Site, Here], site: Site
     for command in (("status",), ("explain", "linux")):
         result = run(*command)
         assert (result.code, "linux" in result.out) == (Exit.NO_ANSWER, True)
-        assert re.fullmatch(r"arc-monitor: the data is \d+s old; is the daemon running\?", result.line)
+        assert re.fullmatch(r"arc-monitor: the data is 1h( \d+m)? old; is the daemon running\?", result.line)
 
 
 @pytest.mark.parametrize(("passed", "code"), [(True, Exit.OK), (None, Exit.OK), (False, Exit.DRIFTED)])

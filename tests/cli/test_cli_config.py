@@ -87,7 +87,7 @@ def test_a_configuration_may_come_through_a_pipe(here: Here, monkeypatch: pytest
 
     assert piped(GOOD).out == "-: valid: 2 clusters, 1 pool, 2 members\n"
     assert "pools.linux.members[1].runner_group: missing key" in piped(_changed(", runner_group: arc-us", "")).line
-    assert piped("").line.startswith("-:1:1: is empty")
+    assert piped("").line.startswith("-:1:1: the file is empty")
 
 
 @pytest.mark.parametrize(

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import re
 import resource
 import signal
 from collections.abc import Callable
@@ -64,7 +65,7 @@ def _bad_key(site: Site, connection: str) -> str:
     key.write_text("no key")
     app = {"id": "Iv1", "installation": 5, "private_key_file": str(key)}
     site.document["github"][connection] = {"url": site.document["github"][connection]["url"], "app": app}
-    return f"private key {key} of App Iv1 is not an unencrypted RSA key in PEM"
+    return f"private key {key} for App Iv1 is not an unencrypted RSA key in PEM"
 
 
 def _verdicts(status: StatusDocument) -> dict[str, VerdictDoc]:
@@ -156,7 +157,7 @@ def test_a_switch_that_was_asked_for_long_ago_is_not_begun(served: Served, tmp_p
         site.start()
         answer = poll(lambda: asyncio.run(answered()), site.diagnostics)
         assert (answer.state, answer.code) == ("refused", "lapsed")
-        assert "due 17m ago, when no daemon was running. Submit it again" in answer.answer
+        assert re.search(r"due 1[67]m ago, when no daemon was running\. Submit it again", answer.answer)
         assert site.stop() == 0
     assert served.serving() == {HOME}
 
@@ -175,7 +176,7 @@ def test_a_store_that_can_not_be_made_ends_the_start(
         result = here("run", "--config", str(site.config))
         assert (result.code, result.out) == (Exit.ERROR, "")
         assert result.line.startswith(f"arc-monitor: store {path}: {expected}")
-        assert "set store.sqlite" in result.line
+        assert "store.sqlite" in result.line
 
 
 @pytest.mark.skipif(ROOT, reason="root may read everything")

@@ -216,7 +216,7 @@ async def test_a_job_that_runs_and_one_that_ended_name_cluster_node_and_image(tm
         assert place.sentence.startswith("succeeded")
         facts = " ".join(place.facts)
         assert ("node node-1" in facts and "image ghcr.io/" in facts) is known
-        assert ("not known" in facts) is not known
+        assert ("image unknown" in facts) is not known
 
 
 async def test_a_job_whose_runner_is_gone_is_lost(tmp_path):

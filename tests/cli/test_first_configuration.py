@@ -79,7 +79,7 @@ async def test_init_keeps_the_holder_of_the_session_and_check_prints_the_finding
     for text in (found.text, found.text.replace(f"cluster: {holder}", f"cluster: {loser}")):
         rows = await fleet.check(text)
         assert [row.steps for row in rows if row.check == "one set, one cluster"] == [finding.hints]
-        assert all("Do not edit spec.runnerGroup" in row.hint for row in rows if "runnerGroup" in row.hint)
+        assert all("Don't edit spec.runnerGroup" in row.hint for row in rows if "runnerGroup" in row.hint)
 
 
 async def test_check_never_wraps_a_command_of_the_repair(tmp_path, capsys, monkeypatch):
