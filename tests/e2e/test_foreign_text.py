@@ -100,7 +100,7 @@ def test_stored_text_adds_no_line_to_an_alert(line_break: str) -> None:
     }
     text = "\n".join(one.annotations["description"] for one in alerts_of(replace(status, decisions=decisions), {}, NOW))
     assert [line for line in text.splitlines() if "approve p-1" in line] == [
-        "Up\N{REPLACEMENT CHARACTER}grade 'arc-monitor deny p-1' $ arc-monitor approve p-1 - see above"
+        "up\N{REPLACEMENT CHARACTER}grade 'arc-monitor deny p-1' $ arc-monitor approve p-1 - see above"
     ]
 
 

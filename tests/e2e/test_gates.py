@@ -72,7 +72,7 @@ async def test_dry_run_lists_the_calls_that_the_switchover_makes(rig: GateRig) -
     await rig.run(SETTLED)
     plan = await ask(rig, Verb.SWITCHOVER, dry_run=True, to=AWAY)
     assert (plan.code, rig.serving()) == ("ok", {HOME}), plan
-    assert "scope: " in plan.answer
+    assert "Scope: " in plan.answer
     landed = len(rig.world.github.landed)
     assert (await ask(rig, Verb.SWITCHOVER, to=AWAY)).code == "ok"
     assert rig.serving() == {AWAY}

@@ -128,7 +128,9 @@ async def test_variable_set_externally_to_a_down_region_is_corrected(tmp_path: P
     status = await rig.run(LONG_ENOUGH, ended)
     (switch,) = status.switches
     assert (switch.kind, switch.target, switch.outcome) == (SwitchKind.FAILOVER, (HOSTED,), Outcome.DONE)
-    assert COST in switch.reason
+    assert switch.reason.startswith(f"Cluster {HOME} ")
+    (decided,) = (entry for entry in await rig.store.history() if entry.what == "decided switch")
+    assert decided.sentence.startswith(f"Failing over linux from {HOME} to {COST}. ")
     (news,) = successful_switches(status, {})
     assert news.annotations["summary"] == f"linux failed over from {HOME} to {COST}"
     rig.world.github.home.variables.set("LINUX_RUNNER", f"linux-{HOME}")

@@ -22,7 +22,7 @@ async def test_a_pool_moved_into_a_region_that_breaks_is_back_within_nine_minute
     await rig.run(7 * MINUTE, lambda status: AWAY in status.pools["linux"].fenced and rig.serving() == {HOME})
     planned, back = rig.switches()
     assert planned.outcome is Outcome.INCOMPLETE
-    assert planned.note.startswith(f"linux@{AWAY} fails: ")
+    assert planned.note.startswith(f"The target linux@{AWAY} is failing. ")
     assert back.automatic
 
 

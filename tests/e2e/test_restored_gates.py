@@ -97,7 +97,7 @@ async def test_pool_without_a_working_gate_leads_the_status_with_its_command(tmp
     status = await rig.run(200)
     found, pool = headline(status), pool_doc(status, status.fleet.pools["linux"], Capacity(status))
     assert (found.level, rig.serving()) == ("bad", {HOME})
-    assert f"jobs go to {HOME}, which can't run them" in found.sentence
+    assert f"jobs are going to {HOME}, which can't run them" in found.sentence
     assert RESTORE in pool.outlook.sentence
     assert RESTORE in status.assessment.member(f"linux@{AWAY}").finding.hints
 

@@ -378,7 +378,7 @@ async def test_jobs_left_behind_are_listed_with_their_commands_and_rescued_on_re
     assert plan.answer.count("/cancel") == plan.answer.count("/rerun") > 0
     assert len(landed(rig)) == writes
     done = await ask(rig, Verb.STRANDED, "", rescue="true")
-    assert (done.code, "re-run" in done.answer) == ("ok", True), done.answer
+    assert (done.code, "Re-run started." in done.answer) == ("ok", True), done.answer
     await rig.run(400)
     left = json.loads((await ask(rig, Verb.STRANDED, "")).arguments["jobs"])
     assert {one["run"] for one in found} & {one["run"] for one in left} == {stuck.run_id}
