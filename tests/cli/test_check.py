@@ -126,7 +126,7 @@ def test_a_renamed_repository_is_named_with_the_keys_to_change(site: Site, serve
     assert (bad(rows), code) == ({("github acme", "renamed repository"): "warn"}, Exit.OK)
     row = rows["github acme", "renamed repository"]
     assert f"acme/{name} was renamed to acme/renamed" in row["text"]
-    assert row["hint"] == "write acme/renamed in github.acme.sentinel_repositories"
+    assert row["hint"] == "change it to acme/renamed in github.acme.sentinel_repositories"
 
 
 BY_HAND = "on:\n  workflow_dispatch:\n    inputs: {runner_group: {}, runs_on: {}}\njobs: {}\n"

@@ -154,11 +154,14 @@ def test_pausing_all_pools_needs_confirmation(site: Site) -> None:
 
 
 def test_a_pause_is_kept_shown_and_lifted(ask: Here, site: Site) -> None:
-    assert "Dry run: Automation would be paused for all pools" in ask("pause", "--reason", "upgrade night", "--dry-run").out
+    assert (
+        "Dry run: Automation would be paused for all pools"
+        in ask("pause", "--reason", "upgrade night", "--dry-run").out
+    )
     assert ask("pause", "linux", "--reason", "upgrade night", "--for", "30m").code == 0
     site.until(lambda status: [one.reason for one in status.pauses] == ["upgrade night"] or None)
-    assert "upgrade night" in ask("history", "linux").out
-    assert "paused for pool linux" in ask("unpause").line
+    assert "upgrade night" in " ".join(ask("history", "linux").out.split())
+    assert "Automation is paused for linux" in ask("unpause").line
     assert ask("unpause", "linux").code == 0
     site.until(lambda status: not status.pauses or None)
 
@@ -253,7 +256,7 @@ def test_a_switch_there_and_back_ends_with_status_0_and_a_report(ask: Here, serv
 
 def test_a_forced_failover_is_undone_exactly(ask: Here, served: Served) -> None:
     plan = granted(ask, "failover", "linux", "--to", AWAY, "--dry-run")
-    assert (plan.code, "Overridden warnings: " in plan.out) == (0, True)
+    assert (plan.code, "  Warning: " in plan.out) == (0, True)
     there = granted(ask, "failover", "linux", "--to", AWAY, "--yes", "--reason", "fire", "-o", "json")
     (switch,) = json.loads(there.out)["switches"]
     assert served.serving() == {AWAY}

@@ -23,7 +23,7 @@ async def test_an_operator_ends_a_pause_from_the_page(served: Served, tmp_path: 
         assert "Automation for linux was paused by bob. Reason: upgrade" in await phone.open("/act")
         await phone.open(phone.content.links[0])
         assert phone.content.fields["by"] == "ann"
-        assert "Automation resumed for linux" in await phone.press()
+        assert "Automation would be resumed for linux" in await phone.press()
         assert "Done Automation resumed for linux. Confirmed by ann" in await phone.press()
         assert site.until(lambda status: not status.pauses or None)
         assert "ann" in site.run("history", "linux").out
