@@ -8,6 +8,7 @@ from contextlib import suppress
 from rich.console import Console
 
 from monitor.assess.checks import FENCE
+from monitor.decide.wording import step_label
 from monitor.demo import scenario_player
 from monitor.demo.environment import POOLS, TOO_BUSY, Stage, set_stage
 from monitor.demo.narrator import Narrator, NotSeen, findings, found, pool, serving, switch
@@ -190,7 +191,7 @@ def _rerun(stage: Stage) -> bool:
 
 def _steps(narrator: Narrator, done: SwitchDoc) -> None:
     for step in done.steps:
-        narrator.note(f"step {step.name}: {step.text}")
+        narrator.note(f"{step_label(step.name)}: {step.text}")
         for call in step.calls:
             narrator.note(f"  {call}")
 
