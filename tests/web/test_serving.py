@@ -323,7 +323,7 @@ def test_invalid_certificate_gives_a_one_line_error(tmp_path: Path) -> None:
     with pytest.raises(Permanent, match=r"can't load certificate .*: No such file or directory; set web\.tls"):
         Certificate(str(tmp_path / "nothing"), str(files[1]))
     files[0].write_text("no PEM")
-    with pytest.raises(Permanent, match=r"can't be used: .*; set web.tls to a pair in PEM"):
+    with pytest.raises(Permanent, match=r"can't load certificate .*; set web.tls to a PEM certificate and key"):
         Certificate(*map(str, files))
 
 
