@@ -74,7 +74,7 @@ class Observer:
         self._late = False
         self._sends, self._lands = judge.sends, judge.lands
         judge.sends = self._sent  # type: ignore[method-assign]
-        judge.lands = self._was_stored  # type: ignore[method-assign]
+        judge.lands = self._landed  # type: ignore[method-assign]
 
     async def _sent(self, name: str, clusters: tuple[str, ...], body: object, store: Store) -> Sent:
         try:
@@ -83,7 +83,7 @@ class Observer:
             self.broke(broken)
             raise
 
-    def _was_stored(self, sent: Sent, before: set[str]) -> None:
+    def _landed(self, sent: Sent, before: set[str]) -> None:
         self._figures.landed += 1
         if self._judge.now - sent.at > self._judge.fleet.timing.request_timeout:
             self._late = True
