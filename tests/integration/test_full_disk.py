@@ -119,7 +119,8 @@ class Stage:
         assert [(one.kind, one.outcome) for one in reversed(status.switches)] == [(kind, "done") for kind in kinds]
         kept = self.history()
         assert [one for one in before if one not in kept] == []
-        ends = [one["intent"] for one in kept if one["intent"]]
+        # Re-runs of stranded jobs are recorded under their switch too.
+        ends = [one["intent"] for one in kept if one["intent"] and not str(one["what"]).startswith("rescue ")]
         assert sorted(map(str, ends)) == sorted(one.id for one in status.switches)
         assert not self.unwritten
 
