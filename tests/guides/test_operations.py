@@ -33,7 +33,7 @@ def test_outage_and_review(guide, served):
         guide.left.sort(key=lambda step: (step not in on_call or "Fail back" in step.section, step not in rescue))
 
         with served.fault("runners_pending", cluster=HOME):
-            poll(lambda: "RunnersPending" in site.run("explain", "linux").out, site.diagnostics)
+            poll(lambda: site.run("explain", "linux").code == Exit.UNHEALTHY, site.diagnostics)
             exits = {"arc-monitor explain": {Exit.UNHEALTHY}, "arc-monitor failover": UNVERIFIED}
             guide.run(until="arc-monitor stranded", exits=exits)
             assert served.serving() == {AWAY}
