@@ -96,8 +96,7 @@ def locate(
     """
     position = position or QueuePosition(queued_at(job))
     verdicts = {}
-    # Among equal verdicts a closed scale set comes first: it had the job before another one was opened in its place.
-    for candidate in sorted(candidates, key=lambda one: one.holding.serves or not one.holding.group):
+    for candidate in sorted(candidates, key=_precedence):
         own = replace(position, known=True) if job.id in candidate.stranded else position
         holding = candidate.holding
         verdicts[holding.name] = stranding(job, holding, candidate.others, queue_age, now, own, scale)
@@ -114,6 +113,17 @@ def locate(
         possible = [one for one in serving if verdicts[one.holding.name].state is not StrandingState.GHOST]
         location = _in_queue(possible, now - position.queued_at)
     return replace(location, suspect=first.get(StrandingState.UNDECIDED, ""), verdicts=verdicts)
+
+
+def _precedence(candidate: Candidate) -> tuple[bool, bool]:
+    """Return the sort key that decides between equal verdicts.
+
+    A closed scale set comes first, because it had the job before another one was opened in its place. One that is
+    healthy and requests no runner comes last.
+    """
+    holding = candidate.holding
+    idle = not holding.failed and holding.demand is not None and not candidate.has_backlog
+    return idle, holding.serves or not holding.group
 
 
 def _in_queue(possible: Sequence[Candidate], waited: float) -> Location:
