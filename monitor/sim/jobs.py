@@ -210,6 +210,7 @@ class Jobs:
         self._live: dict[int, Job] = {}
         self._ended: deque[Job] = deque()
         self._runs: dict[int, dict[str, Job]] = {}
+        self._kept: Counter[int] = Counter()
         self._conclusions: Counter[tuple[str, str]] = Counter()
         self._next = 1001
 
@@ -235,6 +236,7 @@ class Jobs:
         )  # fmt: skip
         self._live[number] = job
         self._runs.setdefault(run_id, {})[name] = job
+        self._kept[run_id] += 1
         return job
 
     def move(self, repository: Repository) -> None:
@@ -253,11 +255,10 @@ class Jobs:
         self._conclusions[job.cluster, conclusion] += 1
 
     def _forget(self, job: Job) -> None:
-        run = self._runs[job.run_id]
-        if run.get(job.name) is job:
-            del run[job.name]
-            if not run:
-                del self._runs[job.run_id]
+        """Drop a run with its last job, so that GitHub never lists a run with only some of its jobs."""
+        self._kept[job.run_id] -= 1
+        if not self._kept[job.run_id]:
+            del self._kept[job.run_id], self._runs[job.run_id]
 
     def live(self) -> tuple[Job, ...]:
         """Return the unfinished jobs, oldest first."""

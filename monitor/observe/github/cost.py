@@ -28,7 +28,7 @@ _RUNNER_CHANGES = 3
 """Changes of a runner list per job: its runner registers, becomes busy and is removed."""
 
 _LIST_CHANGES = 3
-"""Changes of the list of runs in progress per run: it enters, is updated and leaves."""
+"""Fewest changes of the list of runs in progress per run: it enters, is updated when its jobs change, and leaves."""
 
 
 class Kind(StrEnum):
@@ -160,7 +160,7 @@ def active(activity: Activity, timing: Timing, limit: int = LIMIT) -> int:
     others = runners + min(checks, ACCESS_LISTS.fraction * limit) + min(wholes, LONG_ACCESS_LISTS.fraction * limit)
     wanted = sum(
         runs.per_hour * runs.changes
-        + _changed(_LIST_CHANGES * runs.per_hour, timing.poll)
+        + _changed(max(_LIST_CHANGES, runs.changes + 1) * runs.per_hour, timing.poll)
         + _changed(2 * runs.queued * runs.per_hour, timing.poll)
         for runs in activity.runs
     )
