@@ -4,6 +4,8 @@ from pathlib import Path
 
 import pytest
 from e2e.play import play
+from wording.output import Output
+from wording.style import violations
 
 from monitor.assess import RULES
 from monitor.demo.scenario import BadScenario, library, named, read
@@ -35,8 +37,10 @@ async def test_scenario(name: str, tmp_path: Path) -> None:
         with pytest.raises(ConfigError, match=scenario.expect.refused):
             await play(scenario, tmp_path)
         return
-    wrong, rig = await play(scenario, tmp_path)
+    output = Output()
+    wrong, rig = await play(scenario, tmp_path, look=output.see)
     assert wrong == [], rig.describe()
+    assert violations(output.texts) == []
 
 
 def test_every_id_of_the_catalogue_has_a_file_of_its_own() -> None:

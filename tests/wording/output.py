@@ -10,6 +10,9 @@ from monitor.report.explain.text import answer, text
 from monitor.report.incident.report import incident
 from monitor.report.notify.collect import alerts_of
 
+_CODES = frozenset({"attention", "name", "state", "what"})
+"""Fields of the status document whose values are for programs, and can't change."""
+
 
 class Output:
     """Follows the cycles of a daemon, and renders its reports whenever the situation changes.
@@ -48,7 +51,7 @@ def _texts(status: Status) -> Iterator[str]:
 
 def _strings(value: object) -> Iterator[str]:
     if isinstance(value, dict):
-        value = list(value.values())
+        value = [item for key, item in value.items() if key not in _CODES]
     if isinstance(value, list | tuple):
         for item in value:
             yield from _strings(item)

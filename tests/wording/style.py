@@ -17,8 +17,8 @@ AVOIDED = re.compile(
     re.IGNORECASE,
 )
 
-_VERBATIM = re.compile(r"`[^`]*`|\"[^\"]*\"")
-"""Code and quoted text, such as a listener's log line."""
+_VERBATIM = re.compile(r"failed to (create actions|get message).*|`[^`]*`|\"[^\"]*\"")
+"""A listener's log line, code and quoted text."""
 _END = re.compile(r"(?<=[.!?])\s+| \| ")
 
 
@@ -31,11 +31,16 @@ def sentences(texts: Iterable[str]) -> Iterator[str]:
                 yield from (sentence for sentence in _END.split(prose) if " " in sentence)
 
 
+def own_words(sentence: str) -> str:
+    """Return the sentence with a placeholder for each piece of code or quoted text."""
+    return _VERBATIM.sub("X", sentence)
+
+
 def violations(texts: Iterable[str]) -> list[str]:
     """Return each sentence that breaks a rule, with the rule."""
     found = set()
     for sentence in sentences(texts):
-        own = _VERBATIM.sub("X", sentence)
+        own = own_words(sentence)
         if avoided := AVOIDED.search(own):
             found.add(f"{avoided[0]!r} in: {sentence}")
         if (words := len(own.split())) > LONGEST:

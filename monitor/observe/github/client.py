@@ -476,7 +476,7 @@ class GitHubClient:
                 if exhausted(response) or (has_wait and lane is Lane.CONTROL):
                     self._pause(Lane.CONTROL, error.retry_after)
                 if exhausted(response) and self._budget is not None:
-                    error.args = (f"{error}; {self._budget.used_by}",)
+                    error.args = (f"{error}. {self._budget.used_by}",)
         raise error
 
     def _next_back_off(self) -> float:
@@ -499,7 +499,7 @@ class GitHubClient:
         wait = self._closed_until[lane] - self._clock.now()
         budget = self._budget
         if wait > 0:
-            usage = f"; {budget.used_by}" if budget is not None and budget.remaining <= 0 else ""
+            usage = f". {budget.used_by}" if budget is not None and budget.remaining <= 0 else ""
             raise Transient(
                 f"{self.name}: request skipped, rate limited by GitHub for another {duration(wait)}{usage}",
                 retry_after=wait,
@@ -511,7 +511,7 @@ class GitHubClient:
         if wait > 0 and budget.remaining < self.reserve:
             raise Reserved(
                 f"{self.name}: request skipped, the last {budget.remaining} requests are reserved for failover for"
-                f" another {duration(wait)}; {budget.used_by}",
+                f" another {duration(wait)}. {budget.used_by}",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )
