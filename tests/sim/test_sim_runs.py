@@ -83,3 +83,21 @@ def test_webhooks_report_an_approval_in_any_order() -> None:
         assert sorted(statuses) == ["completed", "in_progress", "queued", "queued", "waiting"]
         orders.add(tuple(statuses[:2]))
     assert orders == {("queued", "waiting"), ("waiting", "queued")}
+
+
+def test_old_run_keeps_all_its_jobs_until_it_is_dropped() -> None:
+    world, _ = started(interval=0)
+    jobs, web = world.github.jobs, world.github.repository("web")
+    first = jobs.new(web, ("arc-linux",), 1.0, 0.0)
+    second = jobs.new(web, ("arc-linux",), 1.0, 0.0, run=first, name="test")
+
+    def complete_others():
+        for _ in range(500):
+            jobs.end(jobs.new(web, ("arc-linux",), 1.0, 0.0), "success", 1.0)
+
+    jobs.end(first, "success", 1.0)
+    complete_others()
+    assert jobs.run(first.run_id).jobs == (first, second)
+    jobs.end(second, "success", 1.0)
+    complete_others()
+    assert jobs.run(first.run_id) is None

@@ -18,7 +18,7 @@ BY_ARC = "ARC's listeners are scraped too"
 """Not in the story: panels of metrics that ARC itself exports."""
 
 MOMENTS: Mapping[str, Mapping[str, str]] = {
-    "fleet-overview": {"Findings": CONFLICT, "Job startup time": BY_ARC},
+    "fleet-overview": {"Checklist": CONFLICT, "Findings": CONFLICT, "Job startup time": BY_ARC},
     "pool-detail": {
         "Blocks": RUNNER_OUTAGE,
         "Findings": CONFLICT,
