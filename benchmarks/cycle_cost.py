@@ -166,9 +166,9 @@ def measure(count: int, cycles: int) -> dict[str, Any]:
         situation = Situation(states)
         decisions = timed("decide", decide, watched, assessment, situation, board.at)
         present = Present(watched, memory, board, assessment, situation)
-        told = timed("takeovers", takeovers.renewed, present)
+        forecasts = timed("takeovers", takeovers.renewed, present)
         status = Status(
-            board.at, "0", watched, board, assessment, decisions, states, leader=True, polls=polls, takeovers=told
+            board.at, "0", watched, board, assessment, decisions, states, leader=True, polls=polls, takeovers=forecasts
         )
         made = timed("document", packed, status)
         rendered = timed("metrics", render, status).text

@@ -62,13 +62,13 @@ class Tally:
         async def counted(scope: _Message, receive: Callable[[], Awaitable[_Message]], send: _Send) -> None:
             kind = next(kind for pattern, kind in _KINDS if pattern.search(scope["path"]))
 
-            async def told(message: _Message) -> None:
+            async def counting_send(message: _Message) -> None:
                 if message["type"] == "http.response.start":
                     self.sent[kind] += 1
                     self.counted[kind] += message["status"] != 304 and kind is not Kind.STATUS_PAGE
                 await send(message)
 
-            await app(scope, receive, told)
+            await app(scope, receive, counting_send)
 
         return counted
 

@@ -6,7 +6,9 @@ from monitor.cli.options import print_table
 from monitor.report.document.schema import HistoryDoc
 from monitor.report.status_table import history_table
 
-TOLD = "linux@eu-west is failed: ClusterAccessDenied: the API server lets us in and says no to everything that we ask"
+SENTENCE = (
+    "linux@eu-west is failed: ClusterAccessDenied: the API server lets us in and says no to everything that we ask"
+)
 
 
 @pytest.mark.parametrize(("columns", "whole"), [(None, True), ("80", False)])
@@ -16,8 +18,8 @@ def test_piped_output_wraps_only_with_columns_set(
     monkeypatch.delenv("COLUMNS", raising=False)
     if columns is not None:
         monkeypatch.setenv("COLUMNS", columns)
-    print_table(history_table([HistoryDoc(0.0, "linux", "verdict", TOLD, "s-1795808265-fa29", "arc-monitor")]))
+    print_table(history_table([HistoryDoc(0.0, "linux", "verdict", SENTENCE, "s-1795808265-fa29", "arc-monitor")]))
     out = capsys.readouterr().out
-    assert (TOLD in out) is whole
+    assert (SENTENCE in out) is whole
     assert max(map(len, out.splitlines())) < 200
     assert not [line for line in out.splitlines() if line.endswith(" ")]

@@ -14,7 +14,7 @@ SOON = 0.01
 
 async def test_a_job_that_hangs_delays_no_other_and_is_counted() -> None:
     skipped: list[str] = []
-    ran, told, release = asyncio.Event(), asyncio.Event(), asyncio.Event()
+    ran, reported, release = asyncio.Event(), asyncio.Event(), asyncio.Event()
     hung = 0
 
     async def hang() -> None:
@@ -24,7 +24,7 @@ async def test_a_job_that_hangs_delays_no_other_and_is_counted() -> None:
 
     def skip(name: str) -> None:
         skipped.append(name)
-        told.set()
+        reported.set()
 
     async def work() -> None:
         ran.set()
@@ -34,7 +34,7 @@ async def test_a_job_that_hangs_delays_no_other_and_is_counted() -> None:
     schedule.every(SOON, "works", work)
     schedule.start()
     async with asyncio.timeout(30):
-        await told.wait()
+        await reported.wait()
         ran.clear()
         await ran.wait()
     schedule.stop()
@@ -60,8 +60,8 @@ async def test_a_job_that_fails_is_logged_and_runs_again(capfd: pytest.CaptureFi
         await again.wait()
     schedule.stop()
     schedule.close()
-    told = capfd.readouterr()
-    assert "broken on purpose" in told.out + told.err
+    printed = capfd.readouterr()
+    assert "broken on purpose" in printed.out + printed.err
 
 
 async def test_a_job_that_is_cut_short_at_the_end_has_not_failed() -> None:

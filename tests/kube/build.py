@@ -172,8 +172,8 @@ def installed_etcd() -> Path | None:
     path = shutil.which("etcd")
     if path is None:
         return None
-    told = subprocess.run([path, "--version"], capture_output=True, text=True, check=False).stdout
-    found = re.search(r"etcd Version: (\d+)\.(\d+)", told)
+    printed = subprocess.run([path, "--version"], capture_output=True, text=True, check=False).stdout
+    found = re.search(r"etcd Version: (\d+)\.(\d+)", printed)
     return Path(path) if found and (int(found[1]), int(found[2])) >= OLDEST_ETCD else None
 
 

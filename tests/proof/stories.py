@@ -176,10 +176,10 @@ class Story(RuleBasedStateMachine):
         state = (await house.store.pools())[POOL]
         assert state.phase in {Phase.STABLE, Phase.NEEDS_HUMAN}, f"L6: it is still {state.phase}"
         assert all(one.outcome in {*Outcome, None} for one in await house.switches())
-        TOLD.append(dict(house.tally))
+        TALLIES.append(dict(house.tally))
 
 
-TOLD: list[Mapping[str, int]] = []
+TALLIES: list[Mapping[str, int]] = []
 """The tally of each story that came to its end; whoever tells stories empties it before."""
 
 

@@ -18,7 +18,7 @@ from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 from proof.chapters import Asked, Failovers, Held, Left, Mishaps, Overflowing, People, Processes, PutBack, Returning
 from proof.holds import ELSEWHERE, HOLDS
 from proof.house import Fate
-from proof.stories import TOLD
+from proof.stories import TALLIES
 
 from monitor.model.request import Verb
 from monitor.model.switch import Phase, SwitchKind
@@ -54,7 +54,7 @@ BACK = {**OFTEN, "failback": "auto", "failback_after": "3m"}
 OVERFLOW = {**OFTEN, "overflow": "on-failure"}
 BUSY = {"interval": 10.0, "duration": 30.0}
 FENCE = {"order": "fence-first"}
-DEATHS = {
+CRASHES = {
     Phase.OPENING: (),
     Phase.SHUTTING: (),
     Phase.VERIFYING: (),
@@ -88,7 +88,7 @@ KINDS |= {
     f"left, killed in {phase}": Kind(
         partial(Left, OFTEN, fates, phase), 1, 1, {"automatic: failover": 1, f"killed in {phase}": 1}
     )
-    for phase, fates in DEATHS.items()
+    for phase, fates in CRASHES.items()
 }
 KINDS |= {
     f"left, and a request is {fate}": Kind(
@@ -135,13 +135,13 @@ def profile(kind: Kind) -> settings:
 def test_no_story_breaks_a_rule(name: str) -> None:
     """Processes that are killed leave half-begun looks at listeners behind; that is what the filter is for."""
     kind = KINDS[name]
-    TOLD.clear()
+    TALLIES.clear()
     share = time.monotonic() + MINUTES * 60 / len(KINDS)
     for number in range(ROUNDS):
         if number and time.monotonic() > share:
             break
         run_state_machine_as_test(kind.begin, settings=profile(kind))  # type: ignore[arg-type]  # it takes any maker
-    seen = sum((Counter(one) for one in TOLD), Counter())
+    seen = sum((Counter(one) for one in TALLIES), Counter())
     missing = {what: (seen[what], floor) for what, floor in kind.floor.items() if seen[what] < floor}
     assert not missing, f"seen and wanted: {missing}; all that was seen: {sorted(seen.items())}"
 
@@ -155,7 +155,7 @@ def test_coverage_floors_include_the_essential_cases() -> None:
     """Told every day: automatic switches, every kind of a person's, a death in every phase, every fate of a request."""
     floors = sum((Counter(kind.floor) for kind in KINDS.values()), Counter())
     assert floors["automatic: failover"] >= 15
-    wanted = [f"killed in {phase}" for phase in DEATHS] + [f"a request was {fate}" for fate in Fate]
+    wanted = [f"killed in {phase}" for phase in CRASHES] + [f"a request was {fate}" for fate in Fate]
     wanted += ["automatic: failback", "left in time"]
     wanted += [f"{'automatic' if kind.routine else 'by hand'}: {kind}" for kind in SwitchKind]
     assert not [what for what in wanted if not floors[what]]

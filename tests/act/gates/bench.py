@@ -109,7 +109,7 @@ def access_of_organization(folder: Path) -> Bench:
     """``runner-group-access`` over the runner groups of an organisation."""
     world, clock, door, client = _world(folder)
     github = world.github
-    web, api, canary, stranger = github.repositories_of(github.home)
+    web, api, canary, unrelated = github.repositories_of(github.home)
     github.add_group("arc-eu", (web, api, canary))
     github.add_group("arc-us", (canary,))
     return Bench(
@@ -118,8 +118,8 @@ def access_of_organization(folder: Path) -> Bench:
         {EU: GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "acme", "acme", "arc-eu"),
          US: GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "acme", "acme", "arc-us")},
         serves=lambda cluster: {web.id, api.id} <= _group(github.home, cluster).repositories,
-        disturb=lambda: _edit(github.home, EU, add={stranger.id}, public=True),
-        undisturbed=lambda: stranger.id in _group(github.home, EU).repositories
+        disturb=lambda: _edit(github.home, EU, add={unrelated.id}, public=True),
+        undisturbed=lambda: unrelated.id in _group(github.home, EU).repositories
         and _group(github.home, EU).allows_public_repositories,
         access=Access(Visibility.SELECTED, (Repository(web.id, "acme/web"), Repository(api.id, "acme/api"))),
         canary=frozenset({"acme/canary"}),
@@ -130,7 +130,7 @@ def access_of_enterprise(folder: Path) -> Bench:
     """``runner-group-access`` over the runner groups of an enterprise, which list organisations."""
     world, clock, door, client = _world(folder, "https://github.example/enterprises/globex")
     github = world.github
-    one, two, canary, stranger = (github.add_organization(name) for name in ("one", "two", "canary", "stranger"))
+    one, two, canary, unrelated = (github.add_organization(name) for name in ("one", "two", "canary", "stranger"))
     globex = github.add_enterprise("globex", "one", "two", "canary", "stranger")
     github.add_group("arc-eu", account=globex, organizations=(one, two, canary))
     github.add_group("arc-us", account=globex, organizations=(canary,))
@@ -140,8 +140,8 @@ def access_of_enterprise(folder: Path) -> Bench:
         make_gates({"acme": client}, clock)[GateStrategy.RUNNER_GROUP_ACCESS],
         {EU: ref, US: replace(ref, group="arc-us")},
         serves=lambda cluster: {one.id, two.id} <= _group(globex, cluster).organizations,
-        disturb=lambda: _edit(globex, EU, organizations={stranger.id}, public=True),
-        undisturbed=lambda: stranger.id in _group(globex, EU).organizations
+        disturb=lambda: _edit(globex, EU, organizations={unrelated.id}, public=True),
+        undisturbed=lambda: unrelated.id in _group(globex, EU).organizations
         and _group(globex, EU).allows_public_repositories,
         access=Access(Visibility.SELECTED, (Repository(one.id, "one"), Repository(two.id, "two"))),
         canary=frozenset({"canary"}),

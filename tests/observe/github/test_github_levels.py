@@ -6,7 +6,7 @@ from observe.github.scripted import Answer, Bench, bench, group, groups, paged, 
 from monitor.model.fleet import Pool
 from monitor.model.github import Repository, RunnerCounts
 from monitor.model.settings import GitHubAccess
-from monitor.model.signal import Answer as Told
+from monitor.model.signal import Answer as SignalAnswer
 from monitor.model.signal import Path, UnknownCause
 from monitor.model.urls import GitHubUrl
 from monitor.observe.github.probe import note_on, parsed
@@ -95,7 +95,7 @@ async def test_a_token_that_may_not_see_the_enterprise_is_our_fault() -> None:
     scene = connected("https://github.com/enterprises/corp")
     scene.github.on(f"GET {ENTERPRISE}", reply({"message": "Not Found"}, 404))
     seen = await scene.probe(pool("eu")).poll()
-    assert (seen.signal.answer, seen.signal.cause) == (Told.UNKNOWN, UnknownCause.UNAUTHORISED)
+    assert (seen.signal.answer, seen.signal.cause) == (SignalAnswer.UNKNOWN, UnknownCause.UNAUTHORISED)
     assert "the credentials lack access" in seen.signal.detail
 
 
@@ -108,7 +108,7 @@ async def test_a_repository_has_runners_and_no_groups() -> None:
     scene.github.on("GET /repos/acme/web/actions/runs", reply({"total_count": 0, "workflow_runs": []}))
     seen = await scene.probe(pool("default")).poll()
     assert (seen.groups, seen.gaps) == (None, ())
-    assert (seen.signal.path, seen.signal.answer) == (Path.GITHUB, Told.OK)
+    assert (seen.signal.path, seen.signal.answer) == (Path.GITHUB, SignalAnswer.OK)
     assert seen.runners == {"default": RunnerCounts("default", 2, 1, 0, frozenset({1}), frozenset({1, 2}))}
     assert len(scene.github.asked("GET /repos/acme/web/actions/runners")) == 1
 
@@ -124,7 +124,7 @@ async def test_a_repository_that_fails_leaves_no_gap_for_groups_it_does_not_have
     scene = connected("https://github.com/acme/web")
     scene.github.on("GET /repos/acme/web/actions/runners", reply({}, 503))
     seen = await scene.probe(pool("default")).poll()
-    assert seen.signal.answer is Told.BAD
+    assert seen.signal.answer is SignalAnswer.BAD
     assert [gap.part for gap in seen.gaps] == ["runners"]
 
 
@@ -169,5 +169,5 @@ async def test_old_ghes_is_reported_as_unsupported() -> None:
     scene.github.on("GET /api/v3/orgs/acme/actions/runner-groups", tagged(groups()))
     scene.github.on("GET /api/v3/meta", reply({"installed_version": "3.12.4"}))
     seen = await scene.probe(pool("eu")).poll()
-    assert seen.signal.answer is Told.OK
+    assert seen.signal.answer is SignalAnswer.OK
     assert "GHES 3.12 is older than 3.17" in seen.signal.detail

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from observe.github.scripted import GROUPS, TOKEN, Answer, bench, group, groups, pool, reply, repositories, runner
 
 from monitor.model.github import GitHubObservation
-from monitor.model.signal import Answer as Told
+from monitor.model.signal import Answer as SignalAnswer
 from monitor.model.signal import UnknownCause
 from monitor.observe.github.probe import RestProbe
 
@@ -66,7 +66,7 @@ def sane(seen: GitHubObservation) -> None:
 
 async def test_the_answers_are_sane_when_nothing_is_odd() -> None:
     seen = await odd("/nothing", reply({})).poll()
-    assert (seen.gaps, seen.signal.answer) == ((), Told.OK)
+    assert (seen.gaps, seen.signal.answer) == ((), SignalAnswer.OK)
     sane(seen)
 
 
@@ -92,9 +92,9 @@ async def test_an_answer_that_is_none_leaves_a_gap_and_nothing_else(path: str, b
     seen = await odd(path, reply(body)).poll()
     sane(seen)
     if path == GROUPS:
-        assert (seen.signal.answer, seen.signal.cause) == (Told.UNKNOWN, UnknownCause.UNREADABLE)
+        assert (seen.signal.answer, seen.signal.cause) == (SignalAnswer.UNKNOWN, UnknownCause.UNREADABLE)
     else:
-        assert seen.signal.answer is Told.OK
+        assert seen.signal.answer is SignalAnswer.OK
         assert [(gap.part, gap.cause) for gap in seen.gaps] == [(PARTS[path], UnknownCause.UNREADABLE)]
         assert "(request REQ:" in seen.gaps[0].reason
 

@@ -30,9 +30,9 @@ async def test_a_server_that_hangs(desk: Desk, plain: Server) -> None:
 
 
 async def test_an_authority_that_we_do_not_know(desk: Desk, secure: Server) -> None:
-    stranger = base64ed(make_pair("stranger").certificate)
+    other_ca = base64ed(make_pair("stranger").certificate)
     with pytest.raises(Transient, match="not trusted") as caught:
-        await list_pods(desk.open({"server": secure.url, "certificate-authority-data": stranger}, {"token": TOKEN}))
+        await list_pods(desk.open({"server": secure.url, "certificate-authority-data": other_ca}, {"token": TOKEN}))
     assert not isinstance(caught.value, Unreachable)
     assert caught.value.cause is UnknownCause.LOCAL
 
