@@ -31,7 +31,7 @@ POLICIES = {"default": {}, "tuned": {"overflow": "on-load", "rescue": "auto"}}
 """Pool keys of the two columns with a daemon, both in mode ``auto``."""
 
 COLUMNS = {
-    NOBODY: "nobody acts",
+    NOBODY: "no action",
     NATIVE: "GitHub's HA",
     "default": "arc-monitor",
     "tuned": "on-load + rescue",
