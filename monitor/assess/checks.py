@@ -486,7 +486,7 @@ def _repositories(member: MemberView) -> Result:
 def _credential(member: MemberView) -> Result:
     """Return whether GitHub accepts the daemon's credentials, and the listener's according to its newest exit."""
     if member.github is not None and member.github.signal.cause is UnknownCause.UNAUTHORISED:
-        return False, f"{member.name}: GitHub rejected arc-monitor's credentials: {member.github.signal.detail}"
+        return False, f"{member.name}: arc-monitor can't access GitHub: {member.github.signal.detail}"
     if member.listeners is None:
         return None, f"{member.name}: no data on listeners"
     exit_info = exit_caused_by(member, *LOGIN_REFUSED)

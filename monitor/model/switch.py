@@ -255,7 +255,7 @@ class GateImage:
         if self.variable is not None:
             return self.variable.value
         number = len(self.repositories)
-        who = count(number, "organisation") if self.gate.enterprise else count(number, "repository", "repositories")
+        who = count(number, "organization") if self.gate.enterprise else count(number, "repository", "repositories")
         return who if self.visibility is Visibility.SELECTED else str(self.visibility)
 
 

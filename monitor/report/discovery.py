@@ -373,7 +373,7 @@ def _closed_groups(found: Discovery) -> Iterator[Problem]:
     for gate, members in closed.items():
         pools = [fleet.pools[member.pool] for member in members if fleet]
         standby = all(any(other.name not in closed_members for other in pool.members) for pool in pools)
-        kind = "organisations" if gate.enterprise else "repositories"
+        kind = "organizations" if gate.enterprise else "repositories"
         places = name_list([f"{member.scale_set} in {member.cluster}" for member in members])
         yield Problem(
             f"Runner group {gate.group} has no {kind}",

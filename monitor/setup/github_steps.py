@@ -123,7 +123,7 @@ def _settings(url: GitHubUrl, gate: Gate, canary: str, branch: str) -> dict[str,
 def _describe(gate: Gate, present: RunnerGroup | None, canary: str) -> str:
     name, model = inline(gate.name), inline(gate.model.name)
     if not gate.open:
-        serves = "only the canary repository" if canary else "no organisations"
+        serves = "only the canary repository" if canary else "no organizations"
         text = f"`{name}` is a standby. It serves {serves} until arc-monitor opens it."
     elif gate.visibility is Visibility.SELECTED:
         names = [inline(entry.full_name) for entry in gate.entries]

@@ -344,7 +344,7 @@ class TestClusterAccessDenied:
         seen = story(lambda at: snapshot(at, denied_obs("east", at)), START + 1800.0)
         finding = found(seen, "ClusterAccessDenied", "east")
         assert (finding.reaction, finding.health) == (Reaction.HOLD, Health.BLIND)
-        assert "rejected arc-monitor's credentials" in finding.sentence
+        assert "arc-monitor can't access" in finding.sentence
         assert "RegionDark" not in {code for code, _ in codes(seen)}
 
 

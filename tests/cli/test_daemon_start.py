@@ -99,7 +99,7 @@ def test_local_problem_is_reported_as_no_data(
             assert verdict.health == "blind"
             assert verdict.findings[0].code in {"ClusterAccessDenied", "GitHubAccessDenied"}
             assert sentence in verdict.findings[0].sentence
-            assert "rejected arc-monitor's credentials" in verdict.findings[0].sentence
+            assert "arc-monitor can't access" in verdict.findings[0].sentence
         decision = pool(status).decision
         assert decision is not None
         assert decision.kind in {"none", "hold", "alert"}

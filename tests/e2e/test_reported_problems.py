@@ -142,7 +142,7 @@ async def test_check_names_an_enterprise_group_that_admits_no_organisation(site)
     site.jobs("linux")
     site.wait(10 * MINUTE)
     await site.check()
-    assert "Runner group second has no organisations Jobs can't reach linux in south." in site.text
+    assert "Runner group second has no organizations Jobs can't reach linux in south." in site.text
 
 
 async def test_check_reads_github_with_a_token_from_the_environment(site, monkeypatch):

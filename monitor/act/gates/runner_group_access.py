@@ -55,7 +55,7 @@ def open_calls(image: GateImage, access: Access) -> tuple[Call, ...]:
     return _write(
         image,
         listed | added,
-        f"give {count(len(added), 'more repository', 'more repositories')} access to {image.gate.group}",
+        f"give {_entries(image, len(added), 'more ')} access to {image.gate.group}",
     )
 
 
@@ -80,11 +80,14 @@ def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tupl
     wanted = kept if access.visibility is not Visibility.SELECTED else (listed - served) | kept
     if wanted == listed:
         return ()
-    why = (
-        f"close {image.gate.group}: remove {count(len(listed - wanted), 'repository', 'repositories')},"
-        f" keep {len(wanted)}"
-    )
+    why = f"close {image.gate.group}: remove {_entries(image, len(listed - wanted))}, keep {len(wanted)}"
     return _write(image, wanted, why)
+
+
+def _entries(image: GateImage, number: int, adjective: str = "") -> str:
+    """Return a number of list entries with their noun: ``2 more repositories``, ``1 organization``."""
+    one, several = ("organization", "organizations") if image.gate.enterprise else ("repository", "repositories")
+    return count(number, adjective + one, adjective + several)
 
 
 def restore_calls(image: GateImage, before: GateImage, access: Access | None = None) -> tuple[Call, ...]:

@@ -184,7 +184,7 @@ def _cluster_access_denied(view: View) -> Iterator[Finding]:
             yield from _denied_in_part(cluster)
             continue
         text = signal.detail or "401 or 403"
-        sentence = f"Cluster {name} rejected arc-monitor's credentials ({text}). The cluster itself may be fine."
+        sentence = f"arc-monitor can't access cluster {name} ({text}). The cluster itself may be fine."
         evidence = (Evidence(cluster.at, Path.KUBERNETES, text), *recent_job_starts(view, cluster))
         yield CLUSTER_ACCESS_DENIED.finding(name, sentence, evidence, health=Health.BLIND, names=cluster.names)
 

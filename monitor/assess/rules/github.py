@@ -202,7 +202,7 @@ def _github_access_denied(view: View) -> Iterator[Finding]:
             continue
         text = signal.detail or "401 or 403"
         sentence = (
-            f"GitHub rejected arc-monitor's credentials for connection {name}. Failover is unavailable until this is "
+            f"arc-monitor can't access GitHub through connection {name}. Failover is unavailable until this is "
             f"fixed. Error: {text.rstrip('.')}."
         )
         evidence = (Evidence(signal.at, Path.GITHUB, text),)

@@ -253,7 +253,7 @@ def _wanted(response: HttpResponse) -> str:
     if "x-github-sso" in response.headers:
         hints.append("authorise the token for single sign-on")
     if _ALLOW_LIST.search(_message(response)):
-        hints.append("add this host's public IP address to the organisation's IP allow list")
+        hints.append("add this host's public IP address to the organization's IP allow list")
     return "".join(f"; {hint}" for hint in hints)
 
 

@@ -164,7 +164,7 @@ def _listeners(area: Area, facts: ClusterFacts) -> Row:
 
 EXPIRES_SOON = 14.0 * DAY
 _RIGHTS = (
-    "A GitHub App needs the 'Self-hosted runners' organisation permission (read to monitor, write to fail over). "
+    "A GitHub App needs the 'Self-hosted runners' organization permission (read to monitor, write to fail over). "
     "A classic token needs the admin:org scope."
 )
 

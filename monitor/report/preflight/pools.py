@@ -118,7 +118,7 @@ def _scope(area: Area, one: ScaleSet) -> Iterator[Row]:
         return
     if url.scope is Scope.REPOSITORY:
         text = f"{one.name} is registered to repository {url.owner}/{url.repository}, which can't have runner groups"
-        yield area.failed("scope", text, "register it to the organisation, or use the runs-on-variable gate")
+        yield area.failed("scope", text, "register it to the organization, or use the runs-on-variable gate")
 
 
 def _limits(area: Area, member: MemberView, one: ScaleSet) -> Iterator[Row]:
@@ -284,7 +284,7 @@ def _exists(area: Area, member: Member, group: RunnerGroup | None, url: GitHubUr
         return area.passed(check, f"{member.name}: ID {group.id}, visibility {group.visibility}")
     if group.inherited:
         text = f"{member.name}: the group is inherited from the enterprise, so this connection can't change it"
-        return area.failed(check, text, "create an organisation-level group, or connect to the enterprise")
+        return area.failed(check, text, "create an organization-level group, or connect to the enterprise")
     if group.default:
         text = f"{member.name}: this is the default group, which includes every new runner and repository"
         return area.warned(check, text, _OWN_GROUP)

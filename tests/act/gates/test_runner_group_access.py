@@ -186,6 +186,14 @@ def test_an_open_group_needs_no_call(shown: GateImage, access: Access) -> None:
     assert open_calls(shown, access) == ()
 
 
+def test_enterprise_group_is_described_in_organizations() -> None:
+    enterprise = replace(image(SELECTED, 1, 8), gate=replace(GATE, enterprise=True))
+    (opening,) = open_calls(enterprise, Access(SELECTED, some(2, 3)))
+    (closing,) = shut_calls(enterprise, Access(SELECTED, some(1)), canaries(8))
+    assert opening.why == "give 2 more organizations access to arc-eu"
+    assert closing.why == "close arc-eu: remove 1 organization, keep 1"
+
+
 def test_closing_removes_only_the_repositories_of_the_pool() -> None:
     (call,) = shut_calls(image(SELECTED, 1, 2, 3, 8), Access(SELECTED, some(1, 2)), canaries(8))
     assert call.body == {"selected_repository_ids": [3, 8]}
@@ -283,15 +291,15 @@ def test_closing_a_group_never_grants_extra_access(
 ) -> None:
     states = run(Group.of(shown, hidden), shut_calls(shown, access, canary))
     end = states[-1]
-    told = {number for number in range(1, 9) if f"acme/r{number}" in canary}
+    stated = {number for number in range(1, 9) if f"acme/r{number}" in canary}
     if shown.visibility is PRIVATELY and shown.allows_public_repositories:
-        told |= hidden - PRIVATE  # the one case that the code tells of
+        stated |= hidden - PRIVATE  # the one case that the code tells of
     assert state_of(end.image, access, canary) in {GateState.SHUT, GateState.UNKNOWN}
     if access.repositories and not {item.full_name for item in access.repositories} <= canary:
         assert state_of(end.image, access, canary) is GateState.SHUT
     assert shut_calls(end.image, access, canary) == ()
     for state in states:
-        assert {number for number, _ in state.grants - states[0].grants} <= told
+        assert {number for number, _ in state.grants - states[0].grants} <= stated
     assert (end.public, end.restricted, end.workflows) == (
         shown.allows_public_repositories, shown.restricted_to_workflows, shown.selected_workflows,
     )  # fmt: skip
@@ -398,8 +406,8 @@ def gate_of(scene: Bench) -> RunnerGroupAccess:
 
 @pytest.mark.anyio
 async def test_reading_takes_the_whole_group_past_the_cache(scene: Bench) -> None:
-    told = group(7, "arc-eu", allows_public_repositories=True, restricted_to_workflows=True, selected_workflows=["a"])
-    scene.github.on(f"GET {GROUPS}", paged("runner_groups", [group(1, "Default", "all"), told], linked=False))
+    stated = group(7, "arc-eu", allows_public_repositories=True, restricted_to_workflows=True, selected_workflows=["a"])
+    scene.github.on(f"GET {GROUPS}", paged("runner_groups", [group(1, "Default", "all"), stated], linked=False))
     scene.github.on(f"GET {GROUPS}/7/repositories", paged("repositories", repositories(*range(250)), linked=False))
     gate = gate_of(scene)
     for _ in range(2):
@@ -425,7 +433,7 @@ async def test_recreated_group_is_found_by_name(scene: Bench) -> None:
 
 @pytest.mark.anyio
 @pytest.mark.parametrize(
-    ("told", "code"),
+    ("stated", "code"),
     [
         (groups(group(7, "other")), "gate-unknown"),
         (groups(group(7, "ARC-eu")), "gate-unknown"),
@@ -433,8 +441,8 @@ async def test_recreated_group_is_found_by_name(scene: Bench) -> None:
         (groups(group(7, "arc-eu", "somehow")), "gate-unknown"),
     ],
 )
-async def test_unusable_group_is_refused(scene: Bench, told: dict[str, object], code: str) -> None:
-    scene.github.on(f"GET {GROUPS}", reply(told))
+async def test_unusable_group_is_refused(scene: Bench, stated: dict[str, object], code: str) -> None:
+    scene.github.on(f"GET {GROUPS}", reply(stated))
     with pytest.raises(Refused) as caught:
         await gate_of(scene).read(GATE)
     assert caught.value.code == code
@@ -443,8 +451,8 @@ async def test_unusable_group_is_refused(scene: Bench, told: dict[str, object], 
 
 @pytest.mark.anyio
 async def test_own_group_takes_precedence_over_an_enterprise_group_of_the_same_name(scene: Bench) -> None:
-    told = groups(group(5, "arc-eu", "all", inherited=True), group(7, "arc-eu", "all"))
-    scene.github.on(f"GET {GROUPS}", reply(told))
+    stated = groups(group(5, "arc-eu", "all", inherited=True), group(7, "arc-eu", "all"))
+    scene.github.on(f"GET {GROUPS}", reply(stated))
     assert (await gate_of(scene).read(GATE)).group_id == 7
 
 
