@@ -324,8 +324,9 @@ def route(intent: Intent) -> str:
     if intent.course is Course.VISIT:
         return f"{pools} on standby {target}"
     if intent.kind.routine:
-        changes = (f"{verb} in {clusters}" for verb, clusters in (("opened", target), ("closed", source)) if clusters)
-        return f"{pools} {' and '.join(changes)}"
+        if not target:
+            return f"Closed {source} for {pools}"
+        return f"Opened {target} and closed {source} for {pools}" if source else f"Opened {target} for {pools}"
     if not source:
         return f"{pools} in {target}"
     return f"{pools} from {source} to {target}" if target else f"{pools} in {source}"

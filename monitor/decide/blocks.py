@@ -162,8 +162,7 @@ def _github_recovering(case: Case, verdict: Verdict) -> Block | None:
     if verdict.health not in {Health.FAILED, Health.DEGRADED}:
         return None
     clears_at = verdict.seen_since + case.pool.policy.confirm_after
-    text = f"GitHub recovered only {span(case.now - verdict.seen_since)} ago."
-    return Block(BlockCode.GITHUB_UNWELL, text, clears_at)
+    return Block(BlockCode.GITHUB_UNWELL, "GitHub has only just recovered.", clears_at)
 
 
 def correlated(case: Case) -> Block | None:

@@ -90,7 +90,7 @@ async def test_each_step_takes_one_write_and_the_gates_end_as_they_began(stage):
         gate: {*one.repositories} for gate, one in before.items()
     }
     entry = (await stage.process().store.history())[-1]
-    assert (entry.what, entry.sentence) == ("overflow done", "linux opened in us-east: Jobs are queued.")
+    assert (entry.what, entry.sentence) == ("overflow done", "Opened us-east for linux: Jobs are queued.")
 
 
 @pytest.mark.parametrize("done", range(len(COURSE)), ids=COURSE)
