@@ -141,7 +141,8 @@ def _standby_not_ready(view: View) -> Iterator[Finding]:
         failed = [check for check in ready.checks if check.passed is False]
         if not failed:
             continue
-        sentence = f"Standby {member.name} is not ready: {'; '.join(check.text for check in failed)}."
+        sentence = f"Standby {member.name} is not ready: {'; '.join(check.text for check in failed[:2])}."
+        sentence += "".join(f" Also, {check.text}." for check in failed[2:])
         evidence = tuple(_check_evidence(member, check, f"{check.name}: {check.text}") for check in failed)
         # The ticket of the pool says the same.
         severity = Severity.INFO if member.pool.name in alone else None
