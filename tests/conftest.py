@@ -26,8 +26,9 @@ from monitor.observe.open_files import allow_many
 if TYPE_CHECKING:
     from sim.published import Witness
 
-hypothesis.settings.register_profile("untimed", deadline=None)  # no test times itself, on a busy machine least of all
-hypothesis.settings.load_profile("untimed")
+# Property tests are seeded and have no deadline, so that a result depends on the commit alone.
+hypothesis.settings.register_profile("seeded", deadline=None, derandomize=True)
+hypothesis.settings.load_profile("seeded")
 
 # A traceback with the values of every variable, as is structlog's default, takes seconds.
 structlog.get_config()["processors"][-1].exception_formatter = structlog.dev.plain_traceback

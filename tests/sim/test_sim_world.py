@@ -1,10 +1,9 @@
 """The simulated world as a whole: jobs through faults and back, what always holds, and that it repeats itself."""
 
 from collections import Counter
+from random import Random
 
 import pytest
-from hypothesis import HealthCheck, given, settings
-from hypothesis import strategies as st
 from sim.asking import GROUPS, GitHub, run, started
 
 from monitor.sim.faults.injector import FaultName
@@ -365,6 +364,7 @@ def test_copied_id_and_patched_group_recover_in_any_order(
         [("name_clash", "us", 409, 784), ("cluster_rebuilt", "us", 544, 652)],
         [("session_stuck", "us", 180, 73), ("scale_set_id_copied", "us", 189, 507)],
         [("listener_hang", "eu", 0, 15), ("runner_group_patched", "eu", 0, 15)],
+        [("session_conflict", "eu", 80, 15), ("cluster_rebuilt", "eu", 82, 15)],
     ],
     ids=lambda plan: " and ".join(name for name, *_ in plan),
 )
@@ -390,13 +390,13 @@ def test_fixing_one_scale_set_does_not_fix_another() -> None:
     assert well(world)
 
 
-FAULTS = st.sampled_from(FaultName)
-CLUSTERS = st.sampled_from(["eu", "us"])
-
-
-@settings(max_examples=12, deadline=None, suppress_health_check=[HealthCheck.too_slow])
-@given(st.lists(st.tuples(FAULTS, CLUSTERS, st.integers(0, 600), st.integers(15, 900)), max_size=5))
-def test_world_recovers_from_any_faults(plan: list[tuple[FaultName, str, int, int]]) -> None:
+@pytest.mark.parametrize("seed", range(12))
+def test_world_recovers_from_any_faults(seed: int) -> None:
+    random = Random(seed)
+    plan = [
+        (random.choice(list(FaultName)), random.choice(["eu", "us"]), random.randint(0, 600), random.randint(15, 900))
+        for _ in range(random.randint(2, 5))
+    ]
     world, clock = started_for(*(name for name, *_ in plan))
     taken = set()
     for name, cluster, at, lasts in plan:

@@ -234,14 +234,7 @@ class ClusterFaults(FaultGroup):
         if number in self._world.github.scale_sets:
             self._world.github.delete_scale_set(number)
         yield
-        # It is registered again in every cluster that used its id.
-        dead = self._arc(cluster).scale_set(scale_set).scale_set_id
-        if dead in self._world.github.scale_sets:
-            return
-        for arc in self._world.arcs.values():
-            for one in tuple(arc.scale_sets.values()):
-                if one.scale_set_id == dead:
-                    one.register_anew()
+        self._register_again(self._arc(cluster).scale_set(scale_set).scale_set_id)
 
     def bad_credentials(self, *, cluster: str = ALL, answer: str = "401 Unauthorized: Bad credentials") -> Lasting:
         """Refuse the logins of listeners; GitHub refuses valid credentials too, with another answer."""

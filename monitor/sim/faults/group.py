@@ -32,6 +32,15 @@ class FaultGroup:
             return (world.arcs[place],)
         return tuple(world.arcs[name] for name in world.regions[place])
 
+    def _register_again(self, scale_set_id: int | None) -> None:
+        """If GitHub no longer has this id, register every scale set that uses it again, in every cluster."""
+        if scale_set_id in self._world.github.scale_sets:
+            return
+        for arc in self._world.arcs.values():
+            for scale_set in tuple(arc.scale_sets.values()):
+                if scale_set.scale_set_id == scale_set_id:
+                    scale_set.register_anew()
+
     def _fail_listeners(self, arc: Arc, after: float = 0.0) -> None:
         trouble = arc.trouble()
         for listener in arc.listeners():

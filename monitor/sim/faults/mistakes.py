@@ -214,15 +214,21 @@ class Mistakes(FaultGroup):
         arc.install(scale_set, self._displaced.pop((cluster, scale_set)))
 
     def cluster_rebuilt(self, *, cluster: str) -> Lasting:
-        """Reinstall all scale sets, with new pods and new ids at GitHub."""
+        """Reinstall all scale sets, with new pods and new ids at GitHub.
+
+        Another cluster that shared one of the old ids loses its scale set until the fault is cleared.
+        """
         arc = self._arc(cluster)
+        old_ids = [one.scale_set_id for one in arc.scale_sets.values() if one.scale_set_id is not None]
         for (namespace, name), one in tuple(arc.scale_sets.items()):
             arc.uninstall(name, namespace=namespace)
             arc.install(
                 name, one.group, namespace=namespace, organization=one.account.login,
                 min_runners=one.min_runners, max_runners=one.max_runners,
             )  # fmt: skip
-        yield  # it is a one-time event
+        yield
+        for old_id in old_ids:
+            self._register_again(old_id)
 
     # Changes that an administrator makes at GitHub.
 
