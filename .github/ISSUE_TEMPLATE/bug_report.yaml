@@ -7,7 +7,7 @@ body:
       value: |
         Don't report vulnerabilities here. Use **Report a vulnerability** on this repository's **Security** tab.
 
-        Output can name your organisation, repositories and clusters. Remove anything private before you paste it.
+        Output can name your organization, repositories and clusters. Remove anything private before you paste it.
   - type: textarea
     id: problem
     attributes:

@@ -235,7 +235,7 @@ class Enforcer:
 
 
 def _times(reverts: int) -> str:
-    return f"{count(reverts, 'time')} since the last switch"
+    return f"{'once' if reverts == 1 else count(reverts, 'time')} since the last switch"
 
 
 def _late_shut(situation: Situation, state: PoolState, gate: GateRef, now: float) -> str:

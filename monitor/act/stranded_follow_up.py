@@ -29,7 +29,7 @@ from monitor.decide.stranded_jobs import (
 from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError
-from monitor.model.fleet import Fleet, Member
+from monitor.model.fleet import HOSTED, Fleet, Member
 from monitor.model.github import Run
 from monitor.model.ports import Clock, Store
 from monitor.model.request import Request, RequestState, Verb
@@ -207,7 +207,7 @@ class StrandedJobFollowUp:
         unread = found.unread | {(job.repository, job.run_id) for job in before if job.member in gone}
         unknown = [
             *([TOO_SOON] if now < conclusive else []),
-            *(f"Can't check the jobs of {name}, which is no longer configured." for name in sorted(gone)),
+            *map(_unchecked, sorted(gone)),
             *found.unknown,
         ]
         needed = conclusive if now >= conclusive else closed_at(intent) - self._fleet.timing.freshness
@@ -254,3 +254,10 @@ class StrandedJobFollowUp:
 
 def _request_id(intent: Intent, number: int) -> str:
     return f"rescue-{intent.id}-{number + 1}"
+
+
+def _unchecked(member: str) -> str:
+    """Return why the jobs of a member that the configuration does not list are not searched."""
+    if member.rpartition("@")[2] == HOSTED:
+        return "Jobs sent to GitHub-hosted runners were not checked."
+    return f"Can't check the jobs of {member}, which is no longer configured."

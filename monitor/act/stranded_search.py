@@ -225,7 +225,7 @@ class StrandedJobSearch:
                 else []
             ),
             *(
-                [f"{count(len(closed_ghosts), 'job')} queued before the outage never started, cause unknown."]
+                [f"{count(len(closed_ghosts), 'job')} queued before the outage never started. The cause is unknown."]
                 if closed_ghosts
                 else []
             ),

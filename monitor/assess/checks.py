@@ -21,7 +21,7 @@ from monitor.assess.view import ClusterView, GitHubView, MemberView, View, heard
 from monitor.model.fleet import Member, Pool
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.kubernetes import LOGIN_REFUSED, NO_ROOM, Controller
-from monitor.model.signal import Answer, Signal, UnknownCause
+from monitor.model.signal import Answer, Path, Signal, UnknownCause
 from monitor.model.text import count, listed, span
 from monitor.model.verdict import Check, Readiness
 
@@ -213,7 +213,9 @@ def _fence(member: MemberView) -> Check:
     fence = member.fence
     if fence is None:
         return _NOT_FENCED
-    return Check(FENCE, False, f"disabled by {fence.intent or 'a switch'}: {fence.reason}", fence.since)
+    switch = f"{fence.kind or 'switch'} {fence.intent}" if fence.intent else "a switch"
+    reason = f". Reason: {fence.reason}" if fence.reason else ""
+    return Check(FENCE, False, f"disabled by {switch}{reason}", fence.since)
 
 
 def _api(cluster: ClusterView) -> Check:
@@ -226,7 +228,9 @@ def _responding(name: str, api: str, signal: Signal) -> Check:
     text = signal.detail or f"{api}: {signal.answer}"
     if passed is False:
         state = "unreachable" if signal.answer is Answer.UNREACHABLE else "returning errors"
-        text = f"the {api} is {state}" + (f" ({signal.detail})" if signal.detail else "")
+        # GitHub's errors are long, and the connection's own finding quotes them.
+        brief = signal.detail and signal.path is not Path.GITHUB
+        text = f"the {api} is {state}" + (f" ({signal.detail})" if brief else "")
     return checked(name, passed, text, signal.at)
 
 
@@ -275,7 +279,7 @@ def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check
     if stuck is not None and member.memory.progress_at < member.at:
         pending, failed = (sum(getattr(one, state) for one in member.runner_sets) for state in ("pending", "failed"))
         lasted = member.at - max(stuck.since, member.memory.progress_at, member.last_job_at or 0.0)
-        text = f"no runner has started in {span(lasted)}"
+        text = f"no runner has started in {span(lasted)}" if lasted >= 1 else "new runners haven't started yet"
         text += f" ({pending} pending, {failed} failed)" if pending or failed else ""
         if lasted >= member.thresholds.pending_after and not flow.progressing:
             return checked("runners", False, text, member.at)
@@ -406,7 +410,7 @@ def _all(name: str, passed_text: str, results: Iterable[Result], at: float | Non
         return Check(name, True, passed_text, at)
     wrong = [text for passed, text in found if passed is False]
     texts = list(dict.fromkeys(wrong or [text for _, text in found]))
-    more = f" and {len(texts) - _NAMED} more" if len(texts) > _NAMED else ""
+    more = f"; and {len(texts) - _NAMED} more" if len(texts) > _NAMED else ""
     return Check(name, False if wrong else None, "; ".join(texts[:_NAMED]) + more, at)
 
 

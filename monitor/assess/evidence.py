@@ -86,7 +86,10 @@ def describe(view: View, member: MemberView) -> str:
         problem = f"{pool} jobs aren't starting in {cluster}"
     else:
         problem = f"{pool} jobs are starting slowly in {cluster}"
-    return f"{problem} ({backlog.count} queued, oldest {span(backlog.waited)})" if backlog else problem
+    if not backlog:
+        return problem
+    oldest = f", oldest {span(backlog.waited)}" if backlog.waited >= 1 else ""
+    return f"{problem} ({backlog.count} queued{oldest})"
 
 
 def reported_flow(view: View, member: MemberView) -> Flow:

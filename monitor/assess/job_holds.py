@@ -4,7 +4,7 @@ from functools import partial
 
 from monitor.model.fleet import Thresholds
 from monitor.model.job_place import Approval, JobPlace, JobReading, JobState, Stage
-from monitor.model.text import span
+from monitor.model.text import span, span_ago
 
 LONG_QUEUE = 3600.0
 """Seconds after which waiting for other jobs is no longer a reason to expect a start soon."""
@@ -39,7 +39,7 @@ def explain_hold(reading: JobReading, limits: Thresholds, now: float) -> JobPlac
     late = now - since >= limits.pending_after
     return _held(
         Stage.CREATED,
-        f"created {span(now - since)} ago but not queued yet",
+        f"created {span_ago(now - since)} but not queued yet",
         following="GitHub usually queues a job within seconds.",
         step=("Check GitHub's status page: https://www.githubstatus.com",) if late else (),
     ).expected(since + limits.pending_after, now)

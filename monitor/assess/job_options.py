@@ -220,8 +220,8 @@ def remedy(prospect: Prospect) -> tuple[str, ...]:
         )
         return (
             (
-                "The runners may have stale registrations. Ask the platform team to replace them. Running jobs are "
-                "not affected:"
+                "The runners may have stale registrations. Ask the platform team to replace them (running jobs are "
+                "not affected):"
             ),
             command,
         )

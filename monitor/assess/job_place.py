@@ -20,7 +20,7 @@ from monitor.model.fleet import Thresholds
 from monitor.model.github import Job
 from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobPlace, JobReading, JobState, Stage
 from monitor.model.switch import free_line
-from monitor.model.text import count, listed, quoted, span
+from monitor.model.text import count, listed, quoted, span, span_ago
 from monitor.model.urls import gh
 
 _HOSTED = re.compile(r"(ubuntu|windows|macos)-(latest|slim|\d)")
@@ -235,7 +235,7 @@ class _Queued:
         groups = {group_of(prospect.installed.scale_set).casefold() for prospect in self.found}
         last = next(iter(self.reading.similar), None)
         if last is not None and last.group.casefold() not in groups:
-            ran = f"A similar job ran in runner group {last.group} {span(self.now - (last.started_at or 0.0))} ago"
+            ran = f"A similar job ran in runner group {last.group} {span_ago(self.now - (last.started_at or 0.0))}"
             sentence = (
                 f"no matching scale set was found. {ran}. That scale set was deleted or is in a cluster that wasn't "
                 "checked"
@@ -371,7 +371,7 @@ def _runner_end(reading: JobReading, job: Job, clusters: ClusterReading) -> tupl
 
 def _ended(job: Job, facts: tuple[str, ...], end: str, again: str, repository: str, now: float) -> JobPlace:
     sentence = _RESULTS.get(job.conclusion, f"ended as {job.conclusion.replace('_', ' ')}")
-    sentence += f" {span(now - job.completed_at)} ago" if job.completed_at else ""
+    sentence += f" {span_ago(now - job.completed_at)}" if job.completed_at else ""
     step: tuple[str, ...] = ()
     if not job.runner:
         expired = job.completed_at is not None and job.completed_at - job.created_at >= 23 * 3600

@@ -111,9 +111,12 @@ def _missing(prefix: str, signal: Signal, gaps: tuple[Gap, ...]) -> tuple[str, .
     whole: tuple[str, ...] = ()
     if signal.answer is not Answer.OK:
         whole = (f"{prefix}: {signal.detail or signal.cause.value or signal.answer.value}",)
-    return whole + tuple(
-        f"{prefix}: {gap.part} ({gap.reason})" for gap in gaps if not whole or gap.reason != signal.detail
-    )
+    return whole + tuple(f"{prefix}: {_gap_text(gap)}" for gap in gaps if not whole or gap.reason != signal.detail)
+
+
+def _gap_text(gap: Gap) -> str:
+    """Return an unread part with its reason, without nesting brackets."""
+    return f"{gap.part}: {gap.reason}" if "(" in gap.reason else f"{gap.part} ({gap.reason})"
 
 
 def _cluster(name: str, memory: Memory, snapshot: Snapshot, fleet: Fleet, now: float) -> ClusterView:

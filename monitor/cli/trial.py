@@ -36,7 +36,7 @@ def trial(
     dry_run: DryRunOption = False,
     output: OutputOption = Output.TABLE,
 ) -> None:
-    """Verify that your GitHub behaves the way failover expects.
+    """Verify that GitHub routes jobs the way failover expects.
 
     Uses a temporary runner group. Your existing groups are not changed.
 

@@ -324,9 +324,7 @@ def cool_down(case: Case) -> Block | None:
     until = recent[-1].created_at + case.pool.policy.cooldown
     if case.now >= until:
         return None
-    return Block(
-        BlockCode.COOL_DOWN, f"The last switch was less than {span(case.pool.policy.cooldown)} ago (cooldown).", until
-    )
+    return Block(BlockCode.COOL_DOWN, f"The last switch was less than {span(case.pool.policy.cooldown)} ago.", until)
 
 
 def budget_spent(case: Case) -> Block | None:
@@ -359,9 +357,7 @@ def other_region(case: Case) -> Block | None:
         return None
     name = max(others, key=lambda other: (others[other], other))
     until = others[name] + case.fleet.pace.region_gap
-    return Block(
-        BlockCode.OTHER_REGION, f"Another region ({name}) has just failed over, so the cause may lie elsewhere.", until
-    )
+    return Block(BlockCode.OTHER_REGION, f"Region {name} has just failed over, so this may be a wider problem.", until)
 
 
 def store_unwritable(case: Case) -> Block | None:

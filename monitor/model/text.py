@@ -14,17 +14,22 @@ def decoded(content: bytes, errors: str = "strict") -> str:
 
 
 def span(seconds: float) -> str:
-    """Return a duration in its largest units: ``45s``, ``6m``, ``2h 5m``, ``3d``."""
+    """Return a duration in its largest units: ``45s``, ``6m``, ``2h 5m``, ``3d``. The page has the same rules."""
     whole = max(0, round(seconds))
-    if whole < 120:
+    if whole < 120 and whole != 60:
         return f"{whole}s"
     minutes = whole // 60
-    if minutes < 120:
+    if minutes < 60:
         return f"{minutes}m"
     hours, minutes = divmod(minutes, 60)
     if hours < 48:
         return f"{hours}h {minutes}m" if minutes else f"{hours}h"
     return f"{hours // 24}d"
+
+
+def span_ago(seconds: float) -> str:
+    """Return an age as rounded by `span`: ``just now``, ``6m ago``."""
+    return f"{span(seconds)} ago" if round(seconds) > 0 else "just now"
 
 
 def count(number: int, noun: str, plural: str = "") -> str:
@@ -98,7 +103,9 @@ def ago(at: float | None, now: float) -> str:
     """Return how long ago a time is, or how soon it comes; ``unknown`` for None."""
     if at is None:
         return "unknown"
-    return f"in {duration(at - now)}" if at > now else f"{duration(now - at)} ago"
+    if at > now:
+        return f"in {duration(max(1.0, at - now))}"
+    return f"{duration(now - at)} ago" if round(now - at) else "just now"
 
 
 def is_command(hint: str) -> bool:

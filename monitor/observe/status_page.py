@@ -134,7 +134,7 @@ def _states(watched: Iterable[_Component], problems: list[str]) -> Mapping[str, 
         try:
             state = ServiceStatus(component.status)
         except ValueError:
-            problems.append(f"unrecognised status {clean(component.status)!r} for {name}")
+            problems.append(f"unrecognized status {clean(component.status)!r} for {name}")
             continue
         states[name] = max(state, states.get(name, state), key=_SEVERITY.index)
     return states

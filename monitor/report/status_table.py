@@ -10,7 +10,7 @@ from rich.console import Console, ConsoleOptions, Group, RenderableType, RenderR
 from rich.table import Table
 from rich.text import Text
 
-from monitor.model.text import ago, count, duration, name_list, plain, span
+from monitor.model.text import ago, count, duration, name_list, plain, span, span_ago
 from monitor.report.document.schema import FindingDoc, HistoryDoc, MemberDoc, PoolDoc, StatusDocument, VerdictDoc
 from monitor.report.layout import GAP, ROOM, Line, Listing, clock, date, page, rule
 from monitor.report.problems import checklist_lines, incident_lines
@@ -393,7 +393,7 @@ def _pool(pool: PoolDoc, now: float) -> _Members:
             _ready(member),
             _signals(member.verdict),
             _cell(_queue(member, now)),
-            _cell("? unknown" if member.last_job_at is None else f"{span(max(0.0, now - member.last_job_at))} ago"),
+            _cell("? unknown" if member.last_job_at is None else span_ago(now - member.last_job_at)),
         )
         for member in pool.members
     ]

@@ -49,7 +49,7 @@ def _describe(target: Target, member: Member) -> str:
     if member.missing:
         return f"`{name}` is copied from {member.source.cluster.name}. The copy is {place}."
     if member.duplicate:
-        return f"`{name}` shares its scale set with another cluster, which causes the 409. It gets its own, {place}."
+        return f"`{name}` shares its scale set with another cluster, which causes the 409. It gets a new one, {place}."
     return f"`{name}` moves from `{inline(member.source.group)}` to `{group}`. It keeps its GitHub ID."
 
 

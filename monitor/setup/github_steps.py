@@ -124,7 +124,7 @@ def _describe(gate: Gate, present: RunnerGroup | None, canary: str) -> str:
     name, model = inline(gate.name), inline(gate.model.name)
     if not gate.open:
         serves = "only the canary repository" if canary else "no organizations"
-        text = f"`{name}` is a standby. It serves {serves} until arc-monitor opens it."
+        text = f"`{name}` is a standby. It allows {serves} until arc-monitor opens it."
     elif gate.visibility is Visibility.SELECTED:
         names = [inline(entry.full_name) for entry in gate.entries]
         text = f"`{name}` gets the same access list as `{model}` ({name_list(names) or 'empty'})."
@@ -169,7 +169,7 @@ def variables_step(survey: Survey, target: Target, progress: Progress) -> Step:
     )
     text = (
         "The variable names the scale set that gets the jobs. A failover changes its value. On GitHub Free, private "
-        "repositories can't read an organisation's variables."
+        "repositories can't read an organization's variables."
     )
     alternative = f"If Terraform manages your variables, use `{terraform.FILE}` instead, with its `ignore_changes`."
     files = {terraform.FILE: terraform.variables(url, target)}

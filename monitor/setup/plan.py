@@ -140,7 +140,7 @@ def _summary(target: Target) -> str:
 
 
 def _markdown(plan: Plan) -> Iterator[str]:
-    yield "# Plan for tested failover"
+    yield "# Failover setup plan"
     yield (
         f"{_summary(plan.target)}. Do the steps in order, and run the commands in this folder. You need `kubectl`, "
         "Helm 3.13 or later, `jq`, and `gh` with the `admin:org` scope. To see which steps are done:"

@@ -176,7 +176,7 @@ class TestStatusPage:
         seen = daemon.walk(snapshot(at, status=unread(at)))
         assert (("GitHubUnwell", CONNECTION) in codes(seen)) is holds
         if holds:
-            assert "status page last reported major outage for Actions" in found(seen, "GitHubUnwell").sentence
+            assert "status page last reported a major outage for Actions" in found(seen, "GitHubUnwell").sentence
 
     def test_green_status_page_clears_the_incident(self) -> None:
         daemon = Daemon()

@@ -443,7 +443,7 @@ def test_a_refusal_beside_a_scale_set_that_fits_is_listed_after_it():
 
 def test_usual_queue_time_and_unknowns_are_reported():
     found = place(similar=(similar(100), similar(200)), unknown=("this",), clusters={"unread": {"west": "403"}})
-    assert found.facts == ("queued for 60s (median of 2 similar jobs: 20s)",)
+    assert found.facts == ("queued for 1m (median of 2 similar jobs: 20s)",)
     assert found.unknown == ("this", "cluster west: 403")
 
 

@@ -141,7 +141,7 @@ async def test_a_page_that_cannot_be_read_is_unknown(page: Page, words: str) -> 
 async def test_a_word_that_is_not_known_loses_us_nothing_else() -> None:
     seen = await probe(Page(summary({"Actions": "on\nfire", "API Requests": "major_outage"}))).poll()
     assert (seen.signal.answer, seen.signal.cause) == (Answer.OK, UnknownCause.NONE)
-    assert "unrecognised status 'on fire' for Actions" in seen.signal.detail
+    assert "unrecognized status 'on fire' for Actions" in seen.signal.detail
     assert seen.components == {"API Requests": ServiceStatus.MAJOR_OUTAGE}
 
 

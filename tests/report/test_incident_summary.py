@@ -45,7 +45,7 @@ BEGAN = "at 2026-09-21 14:12:50Z"
         (
             switch(SwitchKind.DRAIN, **OUT, **BY_KIM),
             RECORDED,
-            f"kim started closing east-1 to linux-x64 jobs {BEGAN}. It completed in 30s.",
+            f"kim started closing east-1 for linux-x64 {BEGAN}. It completed in 30s.",
         ),
         (
             switch(

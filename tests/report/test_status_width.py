@@ -20,7 +20,7 @@ def test_no_cell_is_lost_or_broken(width, situation):
     assert max(map(len, lines)) <= width
     queues = [line for line in lines if "2, 14s" in line]
     assert len(queues) == 3
-    assert sum("12s ago" in line or "90m ago" in line for line in lines) >= 6
+    assert sum("12s ago" in line or "1h 30m ago" in line for line in lines) >= 6
 
 
 def test_seven_pools_fit_one_screen_worst_first():

@@ -10,7 +10,7 @@ from report import samples
 from rich.console import Console, RenderableType
 
 from monitor.model.switch import HistoryEntry, Outcome
-from monitor.model.text import ago, duration, plain
+from monitor.model.text import ago, duration, plain, span_ago
 from monitor.report.document.build import document
 from monitor.report.explain import answer, page
 from monitor.report.explain import text as explained
@@ -136,6 +136,18 @@ def test_foreign_text_stays_text_in_markdown() -> None:
 )
 def test_spans_have_at_most_two_units(seconds: float, words: str) -> None:
     assert duration(seconds) == words
+
+
+@pytest.mark.parametrize(
+    ("seconds", "words"),
+    [(-3, "just now"), (0.4, "just now"), (1, "1s ago"), (60, "1m ago"), (90, "90s ago"), (3600, "1h ago")],
+)
+def test_ages_are_rounded_and_never_zero(seconds: float, words: str) -> None:
+    assert span_ago(seconds) == words
+
+
+def test_instants_within_a_second_are_never_zero() -> None:
+    assert (ago(10.0, 10.2), ago(10.2, 10.0)) == ("just now", "in 1s")
 
 
 def test_instants_are_before_after_or_unknown() -> None:

@@ -91,7 +91,7 @@ async def test_the_status_is_the_document() -> None:
     ("status", "late", "title", "words"),
     [
         (samples.well(), 0.0, "All healthy", "<strong>gpu-a100</strong>: jobs are running; active in north-1."),
-        (samples.well(), 60.0, "No updates for 60s", "Last status: All healthy."),
+        (samples.well(), 60.0, "No updates for 1m", "Last status: All healthy."),
         (samples.half_dead(), 0.0, "new jobs are queuing", "<code>arc-monitor approve p-2ea862f8</code>"),
         (
             samples.hostile("<script>x</script>"),

@@ -9,7 +9,7 @@ from monitor.assess.rule import CONTROLLER_LOG, RESTART_CONTROLLER, Rule
 from monitor.assess.view import ClusterView, View
 from monitor.model.kubernetes import Controller
 from monitor.model.signal import Answer, Path, UnknownCause
-from monitor.model.text import name_list, span
+from monitor.model.text import name_list, span, span_ago
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind, Trait
 
 
@@ -139,8 +139,8 @@ def _cluster_unreachable(view: View) -> Iterator[Finding]:
         # A start is dated by the poll that sees it, so one from before the cluster went silent may look later.
         starts = tuple(fact for fact in recent_job_starts(view, cluster) if fact.at > since + view.fleet.timing.poll)
         if starts:
-            ago = span(max(0.0, view.now - max(fact.at for fact in starts)))
-            outlook = f"A job started there {ago} ago, so the cluster itself may be fine."
+            ago = span_ago(view.now - max(fact.at for fact in starts))
+            outlook = f"A job started there {ago}, so the cluster itself may be fine."
         else:
             outlook = "GitHub hasn't confirmed an outage."
         sentence = f"Can't reach cluster {name} ({error}). {outlook} This alone won't trigger a failover."

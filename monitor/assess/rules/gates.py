@@ -10,7 +10,7 @@ from monitor.assess.view import MemberView, View
 from monitor.model.fleet import GateStrategy, Serve
 from monitor.model.signal import Path
 from monitor.model.switch import Fence
-from monitor.model.text import listed, span
+from monitor.model.text import listed, span, span_ago
 from monitor.model.verdict import Evidence, Finding, GateState, Health, Reaction, Severity, SubjectKind, Trait
 
 _STATES = {GateState.OPEN: "open", GateState.SHUT: "closed", GateState.PARTIAL: "partly open"}
@@ -247,7 +247,7 @@ BOTH_OPEN = Rule(
 
 _INSPECT_FENCE = (
     "arc-monitor explain {pool}",
-    "Check the audit log to see who reopened it, such as Terraform or an administrator:",
+    "Check the audit log to see who or what reopened it:",
     "{gh_api}/'audit-log?phrase=runner_group'",
     "To put it back in service:",
 )
@@ -271,7 +271,7 @@ def _fenced_member_serving(view: View) -> Iterator[Finding]:
         others_open = any(one.gate is not GateState.SHUT for one in view.pools[member.pool.name] if one is not member)
         others = "Other clusters are still open." if others_open else "No other cluster is open."
         sentence = (
-            f"{member.name} was disabled {span(view.now - fence.since)} ago and should be closed, but is accepting "
+            f"{member.name} was disabled {span_ago(view.now - fence.since)} and should be closed, but is accepting "
             f"jobs again. {as_sentence(facts[0].text)} {others} Reason for disabling it: {fence.reason.rstrip('.')}."
         )
         yield FENCED_MEMBER_SERVING.finding(

@@ -33,6 +33,14 @@ _COMMON = {
 }
 
 
+_STATES = {
+    ServiceStatus.MAINTENANCE: "maintenance",
+    ServiceStatus.DEGRADED: "degraded performance",
+    ServiceStatus.PARTIAL_OUTAGE: "a partial outage",
+    ServiceStatus.MAJOR_OUTAGE: "a major outage",
+}
+
+
 def _github_unwell(view: View) -> Iterator[Finding]:
     """Report that GitHub has a problem, based on its API, its status page, or identical errors in most listeners."""
     for name in sorted(view.github):
@@ -88,7 +96,7 @@ def _api(github: GitHubView) -> tuple[Evidence, ...]:
             if signal.answer is Answer.UNREACHABLE
             else "the GitHub API is returning errors"
         )
-        text = what + (f" ({signal.detail})" if signal.detail else "")
+        text = what + (f". Last error: {signal.detail}" if signal.detail else "")
         return (Evidence(signal.at, Path.GITHUB, text),)
     return ()
 
@@ -103,12 +111,12 @@ def _page(view: View) -> tuple[Evidence, ...]:
         return ()
     page = "the GitHub status page " + ("reports" if current else "last reported")
     affected = {name: state for name, state in status.components.items() if state is not ServiceStatus.OPERATIONAL}
+    incidents = f". Details: {'; '.join(status.incidents)}" if status.incidents else ""
     if affected:
-        names = listed([f"{affected[name].value.replace('_', ' ')} for {name}" for name in sorted(affected)])
-        incidents = f" ({'; '.join(status.incidents)})" if status.incidents else ""
+        names = listed([f"{_STATES[affected[name]]} for {name}" for name in sorted(affected)])
         return (Evidence(status.at, Path.STATUS, f"{page} {names}{incidents}"),)
     if status.incidents and not status.components:
-        return (Evidence(status.at, Path.STATUS, f"{page} an incident ({'; '.join(status.incidents)})"),)
+        return (Evidence(status.at, Path.STATUS, f"{page} an incident{incidents}"),)
     return ()
 
 
@@ -242,8 +250,8 @@ def _github_budget(view: View) -> Iterator[Finding]:
             yield from _running_low(view, github)
             continue
         sentence = (
-            f"The GitHub rate limit for connection {name} is exhausted ({text}). arc-monitor has no data from GitHub "
-            "until it resets."
+            f"The GitHub rate limit for connection {name} is exhausted. arc-monitor has no data from GitHub "
+            f"until it resets. Details: {text.rstrip('.')}."
         )
         evidence = (Evidence(github.signal.at, Path.GITHUB, text),)
         yield GITHUB_BUDGET.finding(name, sentence, evidence, health=Health.BLIND, names={"connection": name})

@@ -376,8 +376,8 @@ UNEXPLAINED = Rule(
         "kubectl --context {context} -n {namespace} get ephemeralrunners -o wide",
         "kubectl --context {context} -n {listener_namespace} logs {listener} --tail=50 --timestamps",
         (
-            "Runners that stay idle while jobs are queued may have stale registrations (ARC#4396). Have ARC replace "
-            "them. Running jobs are not affected:"
+            "Runners that stay idle while jobs are queued may have stale registrations (ARC#4396). Replace them "
+            "(running jobs are not affected):"
         ),
         REMOVE_IDLE,
         "arc-monitor stranded {pool}",

@@ -99,7 +99,7 @@ _CAUSES: Mapping[ExitCause, tuple[str, tuple[str, ...]]] = {
     ExitCause.SESSION_LOST: ("GitHub keeps dropping its session.", _GITHUB),
     ExitCause.NO_QUEUE: ("GitHub is returning sessions without a message queue URL.", _GITHUB),
     ExitCause.RATE_LIMIT: ("Its credentials have hit GitHub's rate limit.", _LIMIT),
-    ExitCause.GITHUB_ERROR: ("GitHub is returning errors or rate limiting it.", _GITHUB),
+    ExitCause.GITHUB_ERROR: ("GitHub is returning errors or rate limiting its requests.", _GITHUB),
     ExitCause.API_PROXY: (
         (
             "A proxy is blocking its requests to the Kubernetes API in {cluster}, because the API address is missing "

@@ -28,8 +28,8 @@ _NONE = (
     "If there is no AutoscalingListener, check the controller log for the reason:",
     CONTROLLER_LOG,
     (
-        "The controller may be waiting for idle runners from the previous spec. Have ARC remove them. Running jobs "
-        "continue:"
+        "The controller may be waiting for idle runners from the previous spec. Remove them (running jobs are not "
+        "affected):"
     ),
     REMOVE_IDLE,
     *RESTART_CONTROLLER,

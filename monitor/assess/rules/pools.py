@@ -14,7 +14,7 @@ from monitor.model.flow import QUARTER
 from monitor.model.runner_versions import NEWEST, oldest_accepted
 from monitor.model.signal import Path
 from monitor.model.switch import SwitchKind
-from monitor.model.text import DAY, count, listed, span
+from monitor.model.text import DAY, count, listed, span, span_ago
 from monitor.model.verdict import Check, Evidence, Finding, GateState, Health, Reaction, Severity, SubjectKind, Trait
 
 
@@ -76,7 +76,7 @@ def _no_healthy_member(view: View) -> Iterator[Finding]:
         for member in members:
             finding = next(one for one in view.of(member) if one.health is healths[member.name])
             reported.append(
-                Evidence(finding.evidence[0].at, finding.evidence[0].path, f"{member.name}: {finding.sentence}")
+                Evidence(finding.evidence[0].at, finding.evidence[0].path, _naming(member, finding.sentence))
             )
         states = ", ".join(
             f"{member.member.cluster}: {'down' if healths[member.name] is Health.FAILED else 'no data'}"
@@ -98,6 +98,11 @@ def _no_healthy_member(view: View) -> Iterator[Finding]:
         )
 
 
+def _naming(member: MemberView, sentence: str) -> str:
+    """Return a sentence about a member, preceded by its name unless it contains it."""
+    return sentence if member.name in sentence else f"{member.name}: {sentence}"
+
+
 def _may_work(member: MemberView, health: Health) -> bool:
     """Return whether a member works, as far as is known; GitHub shows it where the cluster can't be read."""
     return health not in {Health.FAILED, Health.BLIND} or (
@@ -117,7 +122,7 @@ NO_HEALTHY_MEMBER = Rule(
     find=_no_healthy_member,
     hints=(
         "arc-monitor explain {pool}",
-        "Start with the cluster that is easiest to fix. Its own finding lists the steps.",
+        "Start with the cluster that is easiest to fix. Each cluster's finding lists the steps.",
     ),
     sources=("Redis Sentinel: no-good-slave",),
     runbook="no-healthy-member",
@@ -143,7 +148,7 @@ def _standby_not_ready(view: View) -> Iterator[Finding]:
             continue
         sentence = f"Standby {member.name} is not ready: {'; '.join(check.text for check in failed[:2])}."
         sentence += "".join(f" Also, {check.text}." for check in failed[2:])
-        evidence = tuple(_check_evidence(member, check, f"{check.name}: {check.text}") for check in failed)
+        evidence = tuple(_check_evidence(member, check) for check in failed)
         # The ticket of the pool says the same.
         severity = Severity.INFO if member.pool.name in alone else None
         yield STANDBY_NOT_READY.finding(
@@ -151,9 +156,9 @@ def _standby_not_ready(view: View) -> Iterator[Finding]:
         )
 
 
-def _check_evidence(member: MemberView, check: Check, text: str) -> Evidence:
+def _check_evidence(member: MemberView, check: Check) -> Evidence:
     path = Path.GITHUB if check.name in _CHECKED_AT_GITHUB else Path.KUBERNETES
-    return Evidence(member.at if check.at is None else check.at, path, text)
+    return Evidence(member.at if check.at is None else check.at, path, check.text)
 
 
 def _without_standby(view: View, members: Sequence[MemberView]) -> Mapping[str, tuple[MemberView, Evidence]]:
@@ -174,7 +179,7 @@ def _without_standby(view: View, members: Sequence[MemberView]) -> Mapping[str, 
         if member.fence is not None and member.gate is GateState.SHUT and fit(ready):
             why = member.cluster_fact("the standby looks healthy but is disabled until failback")
         elif member.fence is None and failed is not None:
-            why = _check_evidence(member, failed, failed.text)
+            why = _check_evidence(member, failed)
         else:
             return {}
         reasons[member.member.cluster] = member, why
@@ -185,7 +190,7 @@ def _no_standby_ready(pool: str, reasons: Mapping[str, tuple[MemberView, Evidenc
     why = " ".join(
         f"{cluster} looks healthy but is disabled until failback."
         if member.fence is not None
-        else f"In {cluster}, {fact.text}."
+        else f"Standby {cluster} is not ready: {fact.text}."
         for cluster, (member, fact) in reasons.items()
     )
     fenced = next((member for member, _ in reasons.values() if member.fence is not None), None)
@@ -400,7 +405,7 @@ def _returned_member(view: View) -> Iterator[Finding]:
         if worst(view.of(member)) is not Health.HEALTHY:
             continue
         until = "you resume it" if member.resumable else "failback"
-        disabled = f"It was taken out of service {span(view.now - fence.since)} ago and stays disabled until {until}."
+        disabled = f"It was taken out of service {span_ago(view.now - fence.since)} and stays disabled until {until}."
         names, hints = member.names | {"intent": fence.intent}, _RESUME if member.resumable else RETURNED_MEMBER.hints
         if view.memory.flows[member.name].stalled_at > (member.last_job_at or 0.0):
             fact = member.cluster_fact("no job has started there since the outage")

@@ -196,7 +196,7 @@ def _slots_lost(view: View) -> Iterator[Finding]:
         why = troubles[0].message or troubles[0].reason or "no reason reported"
         yield SLOTS_LOST.finding(
             member.name,
-            f"{member.name} has lost {failed} of {count(slots, 'runner slot')} to runners that can't start (for "
+            f"{member.name} has lost {failed} of {count(slots, 'runner slot')} to runners that can't start (oldest "
             f"{span(lasted)}). Cause: {why.rstrip('.')}.",
             (member.cluster_fact(f"{count(failed, 'runner')} can't start: {why}"),),
             health=Health.DEGRADED if overdue(view, member) else Health.HEALTHY,
@@ -321,7 +321,7 @@ RUNNERS_IDLE = Rule(
     kind=SubjectKind.MEMBER,
     find=_runners_idle,
     hints=(
-        "Scale down the idle runners. Running jobs are not affected:",
+        "Scale down the idle runners (running jobs are not affected):",
         REMOVE_IDLE,
         "If ARC recreates them, GitHub's job count is stuck. The only fix is to recreate the scale set.",
         *REINSTALL,

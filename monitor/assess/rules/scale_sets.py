@@ -13,7 +13,7 @@ from monitor.assess.runner_facts import busy_runners, unknown_to_github
 from monitor.assess.view import MemberView, View
 from monitor.model.kubernetes import ExitCause, Listener, ScaleSet, listener_names
 from monitor.model.signal import Path
-from monitor.model.text import count, span
+from monitor.model.text import count, span, span_ago
 from monitor.model.verdict import Evidence, Finding, Health, Reaction, Severity, SubjectKind
 
 _DELETE_LISTENER = "kubectl --context {{context}} -n {one.namespace} delete autoscalinglistener {one.name}"
@@ -188,7 +188,8 @@ def _deletion_stuck(view: View) -> Iterator[Finding]:
         if own is None:
             continue
         since = view.memory.sightings.get((member.subject, DELETION_STUCK.code), view.now)
-        text = f"AutoscalingRunnerSet {own.namespace}/{own.name} has been terminating for {span(view.now - since)}"
+        state = f"has been terminating for {span(view.now - since)}" if view.now - since >= 1 else "is terminating"
+        text = f"AutoscalingRunnerSet {own.namespace}/{own.name} {state}"
         why, hints = DELETION_CAUSES[own.namespace_deleting]
         yield DELETION_STUCK.finding(
             member.name,
@@ -232,7 +233,7 @@ DELETION_STUCK = Rule(
 )
 
 
-_IDLE = ("Idle runners don't exit on their own. Have ARC remove them. Running jobs continue:", REMOVE_IDLE)
+_IDLE = ("Idle runners don't exit on their own. Remove them (running jobs are not affected):", REMOVE_IDLE)
 _JOBS = (
     "List the jobs that the rollout is waiting for:",
     (
@@ -259,7 +260,7 @@ def _scale_set_rollout(view: View) -> Iterator[Finding]:
         number = sum(one.running + one.pending for one in member.runner_sets)
         left = count(number, "runner")
         sentence = (
-            f"{member.name} has no listener because of a rollout that started {span(member.at - period.since)} ago. "
+            f"{member.name} has no listener because of a rollout that started {span_ago(member.at - period.since)}. "
             f"ARC is waiting for {left} from the previous spec to finish. {_outlook(member, period, idle)}"
         )
         others = [one.cluster for one in member.pool.members if one.eligible and one is not member.member]
@@ -377,7 +378,7 @@ SCALE_SET_GONE = Rule(
     hints=(
         "First, check that the GitHub App still has access:",
         "{gh_holder}/actions/runners",
-        "Idle runners from the deleted scale set delay the new listener. Have ARC remove them. Running jobs continue:",
+        "Idle runners from the deleted scale set delay the new listener. Remove them (running jobs are not affected):",
         REMOVE_IDLE,
         "Remove the old ID so that ARC registers a new scale set:",
         "kubectl --context {context} -n {namespace} annotate autoscalingrunnerset {scale_set} runner-scale-set-id-",

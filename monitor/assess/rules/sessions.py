@@ -316,7 +316,7 @@ SHARED_SCALE_SET_ID = Rule(
 )
 
 
-DELETE_ORPHAN = "Delete the orphaned listener so that the current one can get the session. Running jobs continue:"
+DELETE_ORPHAN = "Delete the orphaned listener so that the current one can connect (running jobs are not affected):"
 
 
 def _orphan_listener(view: View) -> Iterator[Finding]:
@@ -548,7 +548,7 @@ SESSION_STUCK = Rule(
     hints=(
         (
             "Check whether another cluster has the same scale set. If {label} jobs are still starting in runner group "
-            "{group}, one does. To find it, check every cluster in your kubeconfig:"
+            "{group}, that confirms it. To find it, check every cluster in your kubeconfig:"
         ),
         COMPARE_CLUSTERS,
         KEEP_SCALE_SET,

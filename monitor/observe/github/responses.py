@@ -251,7 +251,7 @@ def _wanted(response: HttpResponse) -> str:
     if wanted:
         hints.append(f"requires {clean(wanted)}")
     if "x-github-sso" in response.headers:
-        hints.append("authorise the token for single sign-on")
+        hints.append("authorize the token for single sign-on")
     if _ALLOW_LIST.search(_message(response)):
         hints.append("add this host's public IP address to the organization's IP allow list")
     return "".join(f"; {hint}" for hint in hints)

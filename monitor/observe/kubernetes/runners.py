@@ -58,7 +58,7 @@ MOST_SETS = 5
 PAGE = 250
 """With 8 KB per EphemeralRunner, a page has 2 MB."""
 
-NOT_CREATED = "ARC can't create the pod; check the controller log for the cause, such as an exhausted ResourceQuota"
+NOT_CREATED = "ARC can't create the pod, possibly because of a ResourceQuota; see the controller log"
 
 MOST_PAGES = 40
 EXAMPLES = 3

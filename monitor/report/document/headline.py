@@ -313,9 +313,21 @@ def _fleet_problem(status: Status, verdicts: Iterable[Verdict], health: Health, 
         return None
     first = unhealthy[0]
     if first.finding is None:
-        return _awaiting_recovery(status, unhealthy)
+        unreachable = health is Health.DEGRADED and _cluster_lost(status) and _no_data(status)
+        return unreachable or _awaiting_recovery(status, unhealthy)
+    if health is Health.DEGRADED and first.seen is Health.FAILED:
+        # A subject that had no data counts as degraded until its failure is confirmed.
+        return _suspects(unhealthy)
     same = [verdict.subject for verdict in unhealthy if _code(verdict) == _code(first)]
     return HeadlineDoc(level, US, _problem_title(first.finding, same), first.finding.sentence)
+
+
+def _cluster_lost(status: Status) -> bool:
+    """Return whether a cluster can't be read, which matters more than a recovery elsewhere."""
+    return any(
+        verdict.subject.kind is SubjectKind.CLUSTER and verdict.health is Health.BLIND and verdict.finding is not None
+        for verdict in status.assessment.verdicts.values()
+    )
 
 
 def _weight(finding: Finding | None) -> tuple[bool, bool, int]:
@@ -351,6 +363,8 @@ def _recovery_progress(status: Status, unhealthy: Iterable[Verdict]) -> str:
 
 
 def _stable_for(seconds: float, needed: float) -> str:
+    if seconds < 1:
+        return f"Recovery will be confirmed in {span(needed)} if this continues."
     return f"Stable for {span(seconds)}; recovery is confirmed after {span(needed)}."
 
 

@@ -9,7 +9,7 @@ from monitor.decide.drains import next_drill
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Phase, PoolState, StepAction, SwitchKind
-from monitor.model.text import full_stop, name_list, quoted
+from monitor.model.text import count, full_stop, name_list, quoted
 from monitor.model.verdict import BlockCode, Decision, DecisionKind, GateState, Health
 from monitor.report.document.schema import MemberDoc, OutlookDoc
 from monitor.report.wording import IF_IT_CONTINUES, health_name, kind_name, route
@@ -177,8 +177,8 @@ def _of_readings(pool: Pool, members: Sequence[MemberDoc]) -> OutlookDoc | None:
         run = member.verdict.run
         if run is None:
             continue
-        checks = f"check {min(run.readings, run.needed)} of {run.needed}"
-        sentence = f"{member.cluster} will be marked {health_name(run.towards)}{IF_IT_CONTINUES} ({checks})."
+        checks = f" ({run.readings} of {count(run.needed, 'check')} so far)" if run.readings < run.needed else ""
+        sentence = f"{member.cluster} will be marked {health_name(run.towards)}{IF_IT_CONTINUES}{checks}."
         if run.towards != Health.HEALTHY.word and pool.policy.mode is not Mode.AUTO:
             sentence = f"Failover is not automatic in {pool.policy.mode} mode. {sentence}"
         return OutlookDoc(sentence, run.due_at)

@@ -137,14 +137,14 @@ def _flow_sentences(flow: PoolFlowDoc, now: float, *, is_open: bool) -> Iterator
     elif flow.usual_within is not None:
         yield f"Usual {measure}: {span(flow.usual_within)}."
     if flow.waiting:
-        oldest = f", oldest {span(flow.oldest)}" if flow.oldest is not None else ""
+        oldest = f", oldest {span(flow.oldest)}" if flow.oldest and flow.oldest >= 1 else ""
         yield f"At least {count(flow.waiting, 'job')} queued{oldest}."
         if stalled and flow.started_at is not None:
             yield f"No job has started in {span(now - flow.started_at)}."
     elif is_open:
         yield "Queue length unknown." if flow.waiting is None else "No jobs queued."
     if flow.succeeded is not None and flow.failed is not None and (ended := flow.succeeded + flow.failed):
-        yield f"{flow.failed} of {count(ended, 'job')} failed in the last {span(flow.window)}."
+        yield f"{flow.failed} of {ended} jobs failed in the last {span(flow.window)}."
 
 
 _LEFT_AS = {StepAction.OPEN: GateState.OPEN, StepAction.SHUT: GateState.SHUT}

@@ -39,7 +39,9 @@ def title(name: str, verdict: VerdictDoc, now: float) -> Line:
     """Return the most important line: name, health, and since when."""
     word = health_name(verdict.health)
     word = word.upper() if verdict.health in {"failed", "blind"} else word
-    lasted = f"for {duration(now - verdict.since)}, since {clock(verdict.since)}"
+    lasted = f"since {clock(verdict.since)}"
+    if now - verdict.since >= 1:
+        lasted = f"for {duration(now - verdict.since)}, {lasted}"
     turning = f"; {trend(verdict.run)}" if verdict.run else ""
     return Line(f"{word} {lasted}{turning}", lead=f"{name}  ", style=STYLES.get(verdict.health, ""), lead_style=HEAD)
 
@@ -73,10 +75,10 @@ def why(verdict: VerdictDoc, now: float, above: Collection[str] = (), *, brief: 
     """
     if verdict.run is not None:
         run = verdict.run
-        progress = f"{min(run.readings, run.needed)} of {count(run.needed, 'check')}"
+        progress = f", {run.readings} of {count(run.needed, 'check')}" if run.readings < run.needed else ""
         state = health_name(run.towards).capitalize()
         due = ago(run.due_at, now) if run.due_at > now else "shortly"
-        text = f"{state} since {clock(run.since)} (unconfirmed, {progress}). Confirmation is due {due}."
+        text = f"{state} since {clock(run.since)} (unconfirmed{progress}). Confirmation is due {due}."
         yield Line(text, indent=2, style=STYLES.get(run.towards, ""))
     for number, finding in enumerate(verdict.findings):
         chosen = number == 0

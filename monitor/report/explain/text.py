@@ -209,7 +209,7 @@ def _pool_title(pool: PoolDoc) -> Line:
     members = "all clusters healthy"
     if worst != "healthy":
         scope = f"in {affected} of {count(len(pool.members), 'cluster')}" if affected else "pool-wide"
-        members = f"{health_name(worst)} {scope}"
+        members = f"{health_name(worst)} {scope}" if len(pool.members) > 1 else health_name(worst)
     turning = [f"{one.cluster} {trend(one.verdict.run)}" for one in pool.members if one.verdict.run]
     closed = {one.cluster for one in pool.members if one.actual == "shut"}
     opened = dict.fromkeys((*pool.open, *(one.cluster for one in pool.members if one.actual == "open")))
@@ -253,7 +253,9 @@ def _overview(members: Iterable[MemberDoc], now: float) -> Iterator[Line]:
     width = max(len(member.name) for member in members)
     for member in members:
         health = member.verdict.health
-        gate = f"gate {_marked_gate(member)}"
+        gate = f"gate {gate_name(member.actual)}"
+        if member.differs and member.wanted is not None:
+            gate += f" (should be {gate_name(member.wanted)})"
         ready = {True: ", ready", False: ", not ready", None: ""}[member.ready] if member.role != "active" else ""
         text = (
             f"{health_name(health):<9} {role_name(member.role)}, {gate}{ready}, last job {ago(member.last_job_at, now)}"
@@ -300,16 +302,11 @@ def _readiness(member: MemberDoc, now: float, *, all_of_them: bool = True) -> It
     yield from checks(member.checks, now, all_of_them=all_of_them)
 
 
-def _marked_gate(member: MemberDoc) -> str:
-    mark = "! " if member.differs else "? " if member.actual == "unknown" else ""
-    return mark + gate_name(member.actual)
-
-
 def _facts(member: MemberDoc, now: float) -> Iterator[Line]:
     desired = "not set" if member.wanted is None else gate_name(member.wanted)
     yield Line(
-        f"Role: {role_name(member.role)}. Region: {member.region}. Gate: {_marked_gate(member)} (desired: {desired}). "
-        f"Last job: {ago(member.last_job_at, now)}.",
+        f"Role: {role_name(member.role)}. Region: {member.region}. "
+        f"Gate: {gate_name(member.actual)} (desired: {desired}). Last job: {ago(member.last_job_at, now)}.",
         indent=2,
         style="" if member.differs else QUIET,
     )
@@ -348,7 +345,7 @@ def _flow(flow: FlowDoc) -> str:
     state = _FLOW_STATES.get(flow.state, flow.state) if flow.service == "unknown" else flow.service
     parts = [f"State: {state}"]
     if flow.waiting:
-        oldest = f", oldest {span(flow.oldest)}" if flow.oldest is not None else ""
+        oldest = f", oldest {span(flow.oldest)}" if flow.oldest and flow.oldest >= 1 else ""
         parts.append(f"{flow.waiting} queued{oldest}")
     if flow.running:
         parts.append(f"{flow.running} running")

@@ -218,14 +218,15 @@ def _move(intent: Intent) -> str:
     if intent.kind.routine and not source:
         return f"{who} started opening {target} as extra capacity for {pools} {at}."
     if not target:
-        return f"{who} started closing {source} to {pools} jobs {at}."
+        return f"{who} started closing {source} for {pools} {at}."
     return f"{who} started moving {pools} {f'from {source} ' if source else ''}to {target} {at}."
 
 
 def _end(intent: Intent) -> str:
     if intent.outcome is None or intent.finished_at is None:
         return "The switch is still in progress."
-    return _ENDS[intent.outcome].format(took=duration(intent.finished_at - intent.created_at))
+    took = intent.finished_at - intent.created_at
+    return _ENDS[intent.outcome].format(took=duration(took) if took >= 1 else "less than a second")
 
 
 def _waits(intent: Intent, course: RecordedTimeline | None) -> Iterator[str]:

@@ -154,7 +154,7 @@ def move(switch: Intent) -> str:
         return f"test standby {target} for {pools}"
     if source and target:
         return f"move {pools} from {source} to {target}"
-    return f"open {target} to {pools} jobs" if target else f"close {source} to {pools} jobs"
+    return f"start sending {pools} jobs to {target}" if target else f"stop sending {pools} jobs to {source}"
 
 
 def _returns(later: Intent, switch: Intent) -> bool:

@@ -280,7 +280,7 @@ def _limit(area: Area, facts: ConnectionFacts) -> Row:
     needs = (
         ""
         if facts.hourly is None
-        else f"idle usage is {facts.hourly[0]} requests per hour, plus {facts.hourly[1]} that are free"
+        else f"idle usage is {facts.hourly[0]} requests per hour, plus {facts.hourly[1]} that aren't counted"
     )
     if facts.busy:
         needs = f"about {facts.busy} requests per hour at current load; {needs}".rstrip("; ")

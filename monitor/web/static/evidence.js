@@ -14,7 +14,7 @@ export function health(verdict) {
 export function findings(verdict) {
   const { run, unknown } = verdict;
   return [
-    run ? h("p", { class: "quiet" }, `Latest check: ${term(HEALTH, run.towards)[0].toLowerCase()}. Not confirmed yet (${Math.min(run.readings, run.needed)} of ${run.needed} checks).`) : null,
+    run ? h("p", { class: "quiet" }, `Latest check: ${term(HEALTH, run.towards)[0].toLowerCase()}. Not confirmed yet${run.readings < run.needed ? ` (${run.readings} of ${run.needed} checks)` : ""}.`) : null,
     verdict.findings.map(finding),
     verdict.outranked.length ? h("p", { class: "quiet" }, `Also detected: ${verdict.outranked.join(", ")}`) : null,
     unknown.length ? h("p", { class: "quiet" }, `${count(unknown.length, "check")} skipped (no data): ${unknown.join(", ")}`) : null,

@@ -39,9 +39,11 @@ export function day(at) {
   return `${MONTHS[date.getUTCMonth()]} ${date.getUTCDate()}`;
 }
 
-function relative(at) {
+/** Return an age or a countdown. A time that `isDue` never reads as past. */
+function relative(at, isDue = false) {
   const distance = now() - at;
-  if (Math.abs(distance) < 1.5) return "now";
+  if (isDue && distance > -1.5) return "now";
+  if (Math.abs(distance) < 1.5) return "just now";
   return distance > 0 ? `${span(distance)} ago` : `in ${span(-distance)}`;
 }
 
@@ -61,13 +63,14 @@ export function stamp(at) {
 export function due(at) {
   const element = when(Math.max(at, now()));
   element.dataset.due = at;
+  element.textContent = relative(at, true);
   return element;
 }
 
 /** Update every relative time on the page. */
 export function tick() {
   for (const element of document.querySelectorAll("time[data-at]")) {
-    const text = relative(Math.max(Number(element.dataset.at), element.dataset.due ? now() : 0));
+    const text = relative(Number(element.dataset.at), "due" in element.dataset);
     if (element.textContent !== text) element.textContent = text;
   }
 }

@@ -145,7 +145,7 @@ def test_a_token_is_asked_for_with_no_more_than_its_use_needs(
     ("headers", "message", "words"),
     [
         ({"x_github_sso": "required; url=https://github.com/orgs/acme/sso?authorization_request=AZSECRET"},
-         "Resource protected by organization SAML enforcement.", "authorise the token for single sign-on"),
+         "Resource protected by organization SAML enforcement.", "authorize the token for single sign-on"),
         ({}, "Although you appear to have correct credentials, the `acme` organization has an IP allow list enabled",
          "IP address to the organization's IP allow list"),
         ({"x_accepted_github_permissions": "organization_self_hosted_runners=read"},
