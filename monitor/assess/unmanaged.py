@@ -37,13 +37,13 @@ def unmanaged(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tu
         online = {owner for name in counts.versions for owner in owners_of(name)} if counts else set[str]()
         seen = view.memory.groups[group].owners if group in view.memory.groups else {}
         own = [
-            UnmanagedScaleSet(one.name, one.cluster, well=one.well or owner in online)
+            UnmanagedScaleSet(one.name, one.cluster, healthy=one.healthy or owner in online)
             for owner, one in installed[group].items()
             if one is not None
         ]
         known = installed[group].keys() | named[group]
         unknown = {owners_of(name)[0] for name in seen if known.isdisjoint(owners_of(name))}
-        own += [UnmanagedScaleSet(owner, "", well=True) for owner in unknown]
+        own += [UnmanagedScaleSet(owner, "", healthy=True) for owner in unknown]
         if own:
             found[group] = tuple(sorted(own, key=lambda one: (one.name, one.cluster)))
     return found
@@ -72,5 +72,9 @@ def _installed(
                     continue
                 title = scale_set.scale_set_name
                 ours = (*group, title.casefold()) in pools
-                well = works and (scale_set.namespace, scale_set.name) not in stuck
-                yield group, None if ours else UnmanagedScaleSet(title, name, well=well), scale_set.name.casefold()
+                healthy = works and (scale_set.namespace, scale_set.name) not in stuck
+                yield (
+                    group,
+                    None if ours else UnmanagedScaleSet(title, name, healthy=healthy),
+                    scale_set.name.casefold(),
+                )

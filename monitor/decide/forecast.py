@@ -193,7 +193,7 @@ def _without(fleet: Fleet, states: Mapping[str, PoolState], unmanaged: Unmanaged
             member.name: Readiness(member.name, (Check("assumed", True, "assumed", None),)) for member in fleet.places
         },
         unmanaged={
-            group: tuple(one._replace(well=one.cluster != cluster) for one in found)
+            group: tuple(one._replace(healthy=one.cluster != cluster) for one in found)
             for group, found in unmanaged.items()
         },
     )

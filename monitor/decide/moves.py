@@ -311,8 +311,8 @@ def _unmanaged(opens: Iterable[GateRef], shuts: Iterable[GateRef], assessment: A
             one for gate in groups for one in assessment.unmanaged.get((gate.connection, gate.group.casefold()), ())
         ]
 
-    instead = {one.name.casefold() for one in behind(opens) if one.well}
-    return tuple(str(one) for one in behind(shuts) if one.well and one.name.casefold() not in instead)
+    instead = {one.name.casefold() for one in behind(opens) if one.healthy}
+    return tuple(str(one) for one in behind(shuts) if one.healthy and one.name.casefold() not in instead)
 
 
 def _kept(fleet: Fleet, member: Member, arriving: frozenset[str], left: frozenset[str], assessment: Assessment) -> bool:

@@ -72,7 +72,7 @@ def unready_behind(fleet: Fleet, assessment: Assessment, gate: GateRef, ignored:
         if failure := {verdict.seen, verdict.health} & {Health.FAILED, Health.BLIND}:
             return health_of(member.name, min(failure))
     unmanaged = assessment.unmanaged.get((gate.connection, gate.group.casefold()), ()) if gate.carries_access else ()
-    return next((f"The unmanaged scale set {one} is not ready." for one in unmanaged if not one.well), "")
+    return next((f"The unmanaged scale set {one} is not ready." for one in unmanaged if not one.healthy), "")
 
 
 def requested_overflow(fleet: Fleet, pool: Pool, target: str, assessment: Assessment, situation: Situation) -> Move:

@@ -256,12 +256,12 @@ class UnmanagedScaleSet(NamedTuple):
 
     Attributes:
         cluster: where it is installed; empty if no watched cluster has it.
-        well: whether it runs jobs, or could as far as is known.
+        healthy: whether it runs jobs, or could as far as is known.
     """
 
     name: str
     cluster: str
-    well: bool
+    healthy: bool
 
     def __str__(self) -> str:
         return f"{self.name} in {self.cluster or 'an unmonitored cluster'}"

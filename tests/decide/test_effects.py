@@ -164,14 +164,14 @@ def test_active_active_keeps_a_gate_that_another_pool_needs() -> None:
 @pytest.mark.parametrize(
     ("there", "named"),
     [
-        ({"arc-eu": (UnmanagedScaleSet("tools", AP, well=True),)}, ("tools in ap-south",)),
-        ({"arc-eu": (UnmanagedScaleSet("tools", "", well=True),)}, ("tools in an unmonitored cluster",)),
-        ({"arc-eu": (UnmanagedScaleSet("tools", EU, well=False),)}, ()),
-        ({"arc-us": (UnmanagedScaleSet("tools", AP, well=True),)}, ()),
+        ({"arc-eu": (UnmanagedScaleSet("tools", AP, healthy=True),)}, ("tools in ap-south",)),
+        ({"arc-eu": (UnmanagedScaleSet("tools", "", healthy=True),)}, ("tools in an unmonitored cluster",)),
+        ({"arc-eu": (UnmanagedScaleSet("tools", EU, healthy=False),)}, ()),
+        ({"arc-us": (UnmanagedScaleSet("tools", AP, healthy=True),)}, ()),
         (
             {
-                "arc-eu": (UnmanagedScaleSet("tools", AP, well=True),),
-                "arc-us": (UnmanagedScaleSet("Tools", US, well=True),),
+                "arc-eu": (UnmanagedScaleSet("tools", AP, healthy=True),),
+                "arc-us": (UnmanagedScaleSet("Tools", US, healthy=True),),
             },
             (),
         ),

@@ -76,7 +76,7 @@ def test_forecast_matches_the_decision_when_the_cluster_fails(name: str) -> None
 
 
 def test_a_scale_set_of_no_pool_counts_where_it_would_lose_its_jobs() -> None:
-    beside, gone = UnmanagedScaleSet("builds", US, well=True), UnmanagedScaleSet("builds", EU, well=True)
+    beside, gone = UnmanagedScaleSet("builds", US, healthy=True), UnmanagedScaleSet("builds", EU, healthy=True)
     assert obstacles(fleet(), None, {GROUP: (gone,)}) == {}
     assert "builds in us-east" in obstacles(fleet(), None, {GROUP: (beside,)})["linux"].sentence
 

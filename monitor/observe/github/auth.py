@@ -287,8 +287,8 @@ class AppCredentials:
         async with self._locks[rights]:
             held = self._held.get(rights)
             left = held.expires_at - self._time.now() if held else 0.0
-            tried_lately = left > 0 and self._clock.now() < self._again_at
-            if held is None or (left < REFRESH_AHEAD and not tried_lately):
+            tried_recently = left > 0 and self._clock.now() < self._again_at
+            if held is None or (left < REFRESH_AHEAD and not tried_recently):
                 try:
                     held = self._held[rights] = await self._mint(rights)
                 except Transient:

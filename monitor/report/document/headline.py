@@ -35,10 +35,10 @@ from monitor.report.wording import kind_name
 
 T = TypeVar("T")
 
-NOBODY = "nobody"
+NO_PROBLEM = "nobody"
 US = "us"
 GITHUB = "github"
-OURSELVES = "observer"
+OBSERVER = "observer"
 
 
 NOW, WORKING_HOURS, NO_ATTENTION = "now", "working hours", "none"
@@ -104,7 +104,7 @@ def _first(status: Status) -> HeadlineDoc:
         or _decided(status)
         or _remarks(status)
         or _barred(status)
-        or HeadlineDoc("ok", NOBODY, "All healthy", _healthy_summary(status))
+        or HeadlineDoc("ok", NO_PROBLEM, "All healthy", _healthy_summary(status))
     )
 
 
@@ -114,7 +114,7 @@ def _observer(status: Status) -> HeadlineDoc | None:
         return None
     why = verdict.finding.sentence if verdict.finding else "arc-monitor's own data is unreliable."
     if verdict.health is Health.DEGRADED:
-        return HeadlineDoc("warn", OURSELVES, "arc-monitor is degraded", why)
+        return HeadlineDoc("warn", OBSERVER, "arc-monitor is degraded", why)
     away = [
         pool
         for pool in status.fleet.pools.values()
@@ -124,7 +124,7 @@ def _observer(status: Status) -> HeadlineDoc | None:
     if away:  # with every cluster down, none can be read
         title = f"{name_list([pool.name for pool in away])} failed over to {away[0].hosted}"
         return HeadlineDoc("warn", US, title, why)
-    return HeadlineDoc("blind", OURSELVES, "arc-monitor has lost visibility", why)
+    return HeadlineDoc("blind", OBSERVER, "arc-monitor has lost visibility", why)
 
 
 def _running(status: Status) -> HeadlineDoc | None:
@@ -152,7 +152,7 @@ def _github(status: Status) -> HeadlineDoc | None:
     back = f"GitHub ({worst.subject.name}) is responding again. Waiting to confirm that it is stable."
     why = worst.finding.sentence if worst.finding else back
     if worst.health is Health.BLIND:
-        return HeadlineDoc("blind", OURSELVES, "No data from GitHub", why)
+        return HeadlineDoc("blind", OBSERVER, "No data from GitHub", why)
     level = "bad" if worst.health is Health.FAILED else "warn"
     return HeadlineDoc(level, GITHUB, "GitHub is having problems", why, WORKING_HOURS)
 
@@ -297,7 +297,7 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
 def _lost_source(status: Status) -> HeadlineDoc | None:
     lost = next((chore for chore in status.records.checklist if chore.code == SOURCE_LOST), None)
     return (
-        HeadlineDoc("warn", OURSELVES, f"{lost.title}: {name_list(lost.subjects)}", full_stop(lost.detail))
+        HeadlineDoc("warn", OBSERVER, f"{lost.title}: {name_list(lost.subjects)}", full_stop(lost.detail))
         if lost
         else None
     )
@@ -425,10 +425,10 @@ def _no_data(status: Status) -> HeadlineDoc | None:
         jobs = jobs_of(status, pools, "")
         title = f"{what} from the standby: {_places(standbys)}{f'; {jobs} in {serving}' if jobs else ''}"
         why += " The standby won't be used for failover until it can be checked."
-        return HeadlineDoc("blind", OURSELVES, title, why, attention)
+        return HeadlineDoc("blind", OBSERVER, title, why, attention)
     subjects = _outermost([verdict.subject for verdict in blind])
     title = f"{what} from {name_list([_subject(subject) for subject in subjects])}"
-    return HeadlineDoc("blind", OURSELVES, title, why, attention)
+    return HeadlineDoc("blind", OBSERVER, title, why, attention)
 
 
 def _outermost(subjects: Sequence[Subject]) -> list[Subject]:
@@ -475,7 +475,7 @@ def _stopped(status: Status) -> HeadlineDoc | None:
 
 def _refused(status: Status) -> HeadlineDoc | None:
     why = status.snapshot.observer.config.refused
-    return HeadlineDoc("warn", OURSELVES, "The new configuration was rejected", why) if why else None
+    return HeadlineDoc("warn", OBSERVER, "The new configuration was rejected", why) if why else None
 
 
 def _unconfigured(status: Status) -> HeadlineDoc | None:
@@ -484,7 +484,7 @@ def _unconfigured(status: Status) -> HeadlineDoc | None:
     pool, switch = next(iter(status.unconfigured.items()))
     return HeadlineDoc(
         "warn",
-        OURSELVES,
+        OBSERVER,
         f"A switch for {pool} is stuck: the pool is not configured",
         "The pool is missing from this replica's configuration. Restart it with the same configuration as the other"
         f" replicas, or cancel the switch: arc-monitor undo {switch}",
@@ -494,7 +494,7 @@ def _unconfigured(status: Status) -> HeadlineDoc | None:
 def _differs(status: Status) -> HeadlineDoc | None:
     differs = status.snapshot.observer.config.differs
     title = "This replica's configuration differs from the leader's"
-    return HeadlineDoc("warn", OURSELVES, title, f"{name_list(differs)}.") if differs else None
+    return HeadlineDoc("warn", OBSERVER, title, f"{name_list(differs)}.") if differs else None
 
 
 def _decided(status: Status) -> HeadlineDoc | None:

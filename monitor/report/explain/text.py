@@ -44,7 +44,7 @@ from monitor.report.explain.sections import (
 from monitor.report.layout import Line, clock, date
 from monitor.report.wording import gate_name, health_name, role_name
 
-OURSELVES = ("arc-monitor", "observer")
+DAEMON_NAMES = ("arc-monitor", "observer")
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,9 +119,9 @@ def answer(document: StatusDocument, name: str) -> Answer:
         return Answer(name, "cluster" if name in clusters else "region", document, concerned, own, found)
     if name in connections:
         return Answer(name, "connection", document, connections=(connections[name],))
-    if name in OURSELVES:
+    if name in DAEMON_NAMES:
         return Answer(name, "daemon", document)
-    known = ", ".join(dict.fromkeys([*pools, *clusters, *regions, *connections, OURSELVES[0]]))
+    known = ", ".join(dict.fromkeys([*pools, *clusters, *regions, *connections, DAEMON_NAMES[0]]))
     raise Permanent(f"{name!r} is not a known pool, pool@cluster, cluster, region or connection. Valid names: {known}")
 
 
