@@ -126,7 +126,7 @@ def test_failing_queue_listing_alerts_once_queued_jobs_could_be_hidden(
 
 
 def test_queue_that_github_fails_to_list_is_reported_after_queue_age() -> None:
-    daemon, at, told_after = Daemon(), START, 315.0
+    daemon, at, reported_after = Daemon(), START, 315.0
     daemon.walk(snapshot(START))
     gap, reported = Gap("queue", "unreadable response", UnknownCause.UNREADABLE), dict[float, bool]()
     while at < START + 360.0:
@@ -136,7 +136,7 @@ def test_queue_that_github_fails_to_list_is_reported_after_queue_age() -> None:
         if reported[at - START]:
             finding = found(seen, "GitHubUnwell")
             assert finding.reaction is Reaction.ALERT
-    assert reported == {after: after >= told_after for after in reported}
+    assert reported == {after: after >= reported_after for after in reported}
     assert "GitHubUnwell" not in github_codes(daemon.walk(snapshot(at + POLL)))
 
 

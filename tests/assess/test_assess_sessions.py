@@ -137,7 +137,7 @@ class TestRecognition:
         assert "GitHub keeps dropping its session" in found(seen, "ListenerCrashLoop").sentence
 
 
-class TestLonelyConflicts:
+class TestIsolatedConflicts:
     def test_conflict_within_grace_holds_and_names_the_killed_listener(self) -> None:
         def boards(at: float) -> list[ClusterObservation]:
             exits = (

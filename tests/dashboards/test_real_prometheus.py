@@ -28,7 +28,7 @@ pytestmark = [pytest.mark.real("prometheus"), pytest.mark.xdist_group("prometheu
 
 def troubled(at: float) -> Status:
     """A trouble of each severity."""
-    status = samples.well(at)
+    status = samples.all_healthy(at)
     for severity, cluster in zip(Severity, status.snapshot.clusters, strict=False):
         trouble = samples.finding("RegionDegraded", Subject(SubjectKind.CLUSTER, cluster), at, severity=severity)
         status = with_finding(status, trouble, since=at - 60.0)

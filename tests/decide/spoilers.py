@@ -13,7 +13,7 @@ from monitor.model.signal import Path
 from monitor.model.switch import Fence, Pause, Phase, PoolState, Proposal
 from monitor.model.verdict import BlockCode, GateState, Health, Reaction, SubjectKind
 
-SICK = f"linux@{EU}"
+FAILING = f"linux@{EU}"
 SPARE = f"linux@{US}"
 
 
@@ -75,7 +75,7 @@ def same_everywhere(scene: Scene) -> Scene:
 
 
 def only_suspected(scene: Scene) -> Scene:
-    held = scene.verdicts[scene.assessment.member(SICK).subject]
+    held = scene.verdicts[scene.assessment.member(FAILING).subject]
     scene.put(replace(held, health=Health.HEALTHY, seen_since=NOW - 47, readings=3))
     return scene
 
@@ -89,7 +89,7 @@ def no_impact(scene: Scene) -> Scene:
 
 
 def source_gate_unread(scene: Scene) -> Scene:
-    scene.gates[SICK] = GateState.UNKNOWN
+    scene.gates[FAILING] = GateState.UNKNOWN
     return scene
 
 
@@ -228,28 +228,28 @@ def asks_first(scene: Scene) -> Scene:
     return scene.fail(reaction=Reaction.PROPOSE)
 
 
-def newly_urged(scene: Scene) -> Scene:
+def new_cause(scene: Scene) -> Scene:
     """It has been failed for long, by something that moves nothing; what would move it has just been seen."""
-    held = scene.assessment.member(SICK)
+    held = scene.assessment.member(FAILING)
     scene.put(replace(held, findings=tuple(replace(one, since=NOW - 15) for one in held.findings)))
     return scene
 
 
-def newly_urged_while_asked(scene: Scene) -> Scene:
+def new_cause_while_asked(scene: Scene) -> Scene:
     """As above, where a person is asked already about what it has been failed by."""
-    held = newly_urged(scene).assessment.member(SICK)
-    scene.put(replace(held, findings=(*held.findings, fault(SICK, reaction=Reaction.PROPOSE))))
+    held = new_cause(scene).assessment.member(FAILING)
+    scene.put(replace(held, findings=(*held.findings, fault(FAILING, reaction=Reaction.PROPOSE))))
     return scene
 
 
-def never_urged(scene: Scene) -> Scene:
-    held = scene.assessment.member(SICK)
+def only_new_causes(scene: Scene) -> Scene:
+    held = scene.assessment.member(FAILING)
     scene.put(replace(held, findings=tuple(replace(one, since=NOW) for one in held.findings)))
     return scene
 
 
 def small_standby(scene: Scene) -> Scene:
-    return scene.flow(SICK, Service.STALLED, running=6, started_at=NOW - 100).flow(SPARE, Service.IDLE, limit=1)
+    return scene.flow(FAILING, Service.STALLED, running=6, started_at=NOW - 100).flow(SPARE, Service.IDLE, limit=1)
 
 
 SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
@@ -289,7 +289,7 @@ SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
     (busy, BlockCode.MANY_AT_ONCE),
     (another_region_left, BlockCode.OTHER_REGION),
     (asks_first, BlockCode.ASK_FIRST),
-    (newly_urged, BlockCode.NOT_CONFIRMED),
-    (newly_urged_while_asked, BlockCode.ASK_FIRST),
-    (never_urged, BlockCode.NOT_CONFIRMED),
+    (new_cause, BlockCode.NOT_CONFIRMED),
+    (new_cause_while_asked, BlockCode.ASK_FIRST),
+    (only_new_causes, BlockCode.NOT_CONFIRMED),
 )

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 from decide.scene import AP, EU, NOW, US, Scene, decided, intent, pool, verdict
 from decide.spoilers import (
-    SICK,
+    FAILING,
     SPARE,
     asks_first,
     cooling,
@@ -56,7 +56,7 @@ def test_finding_that_needs_approval_never_fails_over_automatically(mode: Mode, 
 
 def test_denial_holds_when_another_finding_leads() -> None:
     scene = denied(Scene().fail())
-    held = scene.assessment.member(SICK)
+    held = scene.assessment.member(FAILING)
     scene.put(replace(held, findings=(replace(held.findings[0], code="ControllerDown"), *held.findings)))
     assert [block.code for block in decided(scene).blocks] == [BlockCode.DENIED]
 
@@ -101,7 +101,7 @@ def test_a_healthy_target_is_preferred_to_a_troubled_one() -> None:
 def test_proposal_needs_the_same_evidence_as_a_failover() -> None:
     for spoil in (only_suspected, one_path, no_impact, github_failing, target_not_ready):
         scene = spoil(Scene().fail())
-        held = scene.assessment.member(SICK)
+        held = scene.assessment.member(FAILING)
         asking = tuple(replace(one, reaction=Reaction.PROPOSE) for one in held.findings)
         scene.put(replace(held, findings=asking))
         assert decided(scene).kind is DecisionKind.HOLD, spoil.__name__
@@ -109,7 +109,7 @@ def test_proposal_needs_the_same_evidence_as_a_failover() -> None:
 
 def test_automatic_failover_does_not_wait_for_a_finding_that_needs_approval() -> None:
     scene = Scene().fail()
-    held = scene.assessment.member(SICK)
+    held = scene.assessment.member(FAILING)
     first = replace(held.findings[0], code="JobsNotScaled", reaction=Reaction.PROPOSE)
     scene.put(replace(held, findings=(first, *held.findings)))
     decision = decided(scene)
@@ -134,7 +134,7 @@ def test_failing_standby_triggers_no_failover() -> None:
 
 def test_resolved_outage_triggers_no_failover() -> None:
     scene = Scene().fail()
-    scene.put(replace(scene.assessment.member(SICK), seen=Health.HEALTHY))
+    scene.put(replace(scene.assessment.member(FAILING), seen=Health.HEALTHY))
     assert not decided(scene).wanted
 
 

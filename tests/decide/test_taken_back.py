@@ -11,7 +11,7 @@ from monitor.model.fleet import Failback, Mode, Policy, Serve
 from monitor.model.switch import Fence, Outcome, PoolState, SwitchKind
 from monitor.model.verdict import DecisionKind, GateState
 
-SICK = f"linux@{EU}"
+FAILING = f"linux@{EU}"
 HOUR = 3600.0
 LEFT = intent(created_at=NOW - 1.5 * HOUR)
 """The failover that came before the return."""
@@ -44,7 +44,7 @@ def moved(kind=SwitchKind.FAILBACK, ago=300.0, **changes):
 def test_which_switches_limit_the_next_failover(switches, blocks):
     scene = Scene().fail()
     situation = replace(scene.with_states(), intents=switches)
-    served = replace(scene.assessment, last_job_at={SICK: NOW - 100.0})
+    served = replace(scene.assessment, last_job_at={FAILING: NOW - 100.0})
     decision = decide(scene.fleet, served, situation, NOW)["linux"]
     assert [block.code for block in decision.blocks] == blocks
     assert decision.kind is (DecisionKind.PROPOSE if blocks else DecisionKind.SWITCH)
@@ -58,7 +58,7 @@ def test_which_switches_limit_the_next_failover(switches, blocks):
 def test_a_failover_to_a_member_that_starts_no_job_does_not_delay_the_next(started, blocks):
     scene = Scene().fail()
     situation = replace(scene.with_states(), intents=(moved(SwitchKind.FAILOVER, 900.0, source=(AP,), automatic=True),))
-    served = replace(scene.assessment, last_job_at={SICK: started, f"linux@{US}": NOW - HOUR})
+    served = replace(scene.assessment, last_job_at={FAILING: started, f"linux@{US}": NOW - HOUR})
     assert [block.code for block in decide(scene.fleet, served, situation, NOW)["linux"].blocks] == blocks
 
 

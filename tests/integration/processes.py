@@ -85,7 +85,7 @@ def environment(region: Region, where: Path, config: dict[str, object]) -> dict[
 def listener_pod(arc: Arc, listener: str, environ: dict[str, str]) -> Iterator[ListenerPod]:
     """Run a listener's pod until the block ends; its process is then told to stop, and its session closed."""
     program = os.environ.get("ARC_LISTENER") or str(programs() / "listener")
-    pod, told_to_stop = ListenerPod(), threading.Event()
+    pod, stop_requested = ListenerPod(), threading.Event()
     running: list[subprocess.Popen[str]] = []
 
     def read(process: subprocess.Popen[str]) -> str:
@@ -97,7 +97,7 @@ def listener_pod(arc: Arc, listener: str, environ: dict[str, str]) -> Iterator[L
         return last
 
     def live() -> None:
-        while not told_to_stop.is_set():
+        while not stop_requested.is_set():
             arc.listener_running(listener)
             pod.lines.clear()
             process = subprocess.Popen(
@@ -109,26 +109,26 @@ def listener_pod(arc: Arc, listener: str, environ: dict[str, str]) -> Iterator[L
                 text=True,
             )
             running[:] = [process]
-            if told_to_stop.is_set():
+            if stop_requested.is_set():
                 process.terminate()
             with process:
                 last = read(process)
             code = process.returncode
-            if told_to_stop.is_set():
+            if stop_requested.is_set():
                 return
             arc.listener_failed(listener, "", exit_code=code)
             pod.exits.append(last)
-            told_to_stop.wait(PAUSE)
+            stop_requested.wait(PAUSE)
             arc.delete_pod(listener)
             arc.create_pod(listener)
-            told_to_stop.wait(PAUSE)
+            stop_requested.wait(PAUSE)
 
     thread = threading.Thread(target=live, name=f"process of {listener}")
     thread.start()
     try:
         yield pod
     finally:
-        told_to_stop.set()
+        stop_requested.set()
         for process in running:
             process.terminate()
         thread.join()

@@ -185,7 +185,7 @@ class Region:
         """
         arc = replace(self.arc, fallback_to_logs=termination_message)
         chain = self.texts.conflict(SCALE_SET, scale_set_id)
-        told_to_stop, died = threading.Event(), threading.Event()
+        stop_requested, died = threading.Event(), threading.Event()
 
         def die() -> None:
             arc.listener_failed(listener, self.texts.fatal(time.time(), chain))
@@ -200,7 +200,7 @@ class Region:
                 with self._lock:
                     act()
                 # The pod's own short lives: until it is refused, until the controller sees it, until it is started.
-                if told_to_stop.wait(MOMENT):
+                if stop_requested.wait(MOMENT):
                     return
 
         with self._lock:
@@ -212,7 +212,7 @@ class Region:
                 raise TimeoutError(f"the listener {listener} does not die")
             yield
         finally:
-            told_to_stop.set()
+            stop_requested.set()
             thread.join()
 
     # What breaks.

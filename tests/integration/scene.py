@@ -202,10 +202,10 @@ def scene(regions: dict[str, Region], port: int, version: str = "0.14.2", warm: 
     with start_blocking_portal() as portal, portal.wrap_async_context_manager(serve(world, port)) as places:
         made = Scene(regions, places, portal, world)
         made.install(version, warm)
-        told_to_stop = threading.Event()
+        stop_requested = threading.Event()
 
         def follow() -> None:
-            while not told_to_stop.wait(FOLLOW):
+            while not stop_requested.wait(FOLLOW):
                 made.follow()
 
         follower = threading.Thread(target=follow, name="follower")
@@ -213,5 +213,5 @@ def scene(regions: dict[str, Region], port: int, version: str = "0.14.2", warm: 
         try:
             yield made
         finally:
-            told_to_stop.set()
+            stop_requested.set()
             follower.join()

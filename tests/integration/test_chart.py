@@ -76,8 +76,8 @@ def reads_everything(regions: dict[str, Region]) -> Any:
     def look(status: StatusDocument) -> StatusDocument | None:
         seen = [one for region in status.regions for one in region.clusters if one.scale_sets]
         whole = len(seen) == len(regions) and not status.observer.gaps
-        well = whole and status.headline.level == "ok"
-        return status if well and status.leader and pool(status).open == [HOME] else None
+        healthy = whole and status.headline.level == "ok"
+        return status if healthy and status.leader and pool(status).open == [HOME] else None
 
     return look
 

@@ -39,7 +39,8 @@ def daemon(stage: Scene, tmp_path: Path) -> Iterator[Daemon]:
 
 def test_everything_is_read_with_read_only_rights_and_adopted(stage: Scene, daemon: Daemon) -> None:
     status = daemon.until(
-        lambda doc: None if doc.observer.gaps else well(doc), "both clusters and GitHub are read whole, and all is well"
+        lambda doc: None if doc.observer.gaps else all_healthy(doc),
+        "both clusters and GitHub are read whole, and all is well",
     )
 
     assert status.headline.level == "ok"
@@ -73,7 +74,7 @@ def test_everything_is_read_with_read_only_rights_and_adopted(stage: Scene, daem
 def test_a_session_conflict_is_named_within_a_few_polls_and_nothing_is_switched(
     stage: Scene, daemon: Daemon, serving_one_loses: bool, termination_message: bool
 ) -> None:
-    daemon.until(well, "all is well")
+    daemon.until(all_healthy, "all is well")
     with stage.conflict(serving_one_loses=serving_one_loses, termination_message=termination_message) as loser:
         before = polls(daemon.now(), f"cluster/{loser}")
         status = daemon.until(lambda doc: doc if explained(doc) else None, "the conflict is named with its cause")
@@ -102,7 +103,7 @@ def test_a_session_conflict_is_named_within_a_few_polls_and_nothing_is_switched(
 def test_a_dead_region_is_left_for_the_standby_and_come_back_to_by_the_printed_command(
     stage: Scene, daemon: Daemon
 ) -> None:
-    daemon.until(well, "all is well")
+    daemon.until(all_healthy, "all is well")
     daemon.until(lambda doc: runs_jobs(doc, HOME), "jobs run in the serving region")
     stage.dark(HOME)
 
@@ -125,9 +126,9 @@ def test_a_dead_region_is_left_for_the_standby_and_come_back_to_by_the_printed_c
     assert report.stdout.startswith(f"# Failover for {SCALE_SET}: complete")
 
     stage.light(HOME)
-    mended_at = time.time()
+    repaired_at = time.time()
     daemon.until(
-        lambda doc: returned(doc, HOME, mended_at), "the region is well again, and only its fence keeps it shut"
+        lambda doc: returned(doc, HOME, repaired_at), "the region is well again, and only its fence keeps it shut"
     )
     command = re.search(r"`arc-monitor (switchover --back \S+)`", report.stdout)
     assert command is not None
@@ -141,7 +142,7 @@ def test_a_dead_region_is_left_for_the_standby_and_come_back_to_by_the_printed_c
 
 @pytest.mark.parametrize("cut", ["freeze", "kill"])
 def test_a_region_that_only_we_cannot_see_is_not_left(stage: Scene, daemon: Daemon, cut: str) -> None:
-    daemon.until(well, "all is well")
+    daemon.until(all_healthy, "all is well")
     daemon.until(lambda doc: runs_jobs(doc, HOME), "jobs run in the serving region")
     getattr(stage.regions[HOME], cut)()
 
@@ -167,12 +168,12 @@ def test_a_region_that_only_we_cannot_see_is_not_left(stage: Scene, daemon: Daem
     assert not any("failed" in entry.what for entry in status.history)
 
     stage.regions[HOME].heal()
-    status = daemon.until(well, "all is well again")
+    status = daemon.until(all_healthy, "all is well again")
     assert untouched(stage, status)
 
 
 def test_a_daemon_killed_in_the_middle_of_a_switch_finishes_it_once(stage: Scene, daemon: Daemon) -> None:
-    daemon.until(well, "all is well")
+    daemon.until(all_healthy, "all is well")
     stage.start("github_slow", seconds=0.3)
     stage.start("runners_pending", cluster=HOME)
     until(lambda: stage.landed, "the switch has begun to change GitHub")
@@ -191,7 +192,7 @@ def test_a_daemon_killed_in_the_middle_of_a_switch_finishes_it_once(stage: Scene
     assert [entry.intent for entry in status.history if entry.intent] == [switch.id]
 
 
-def well(status: StatusDocument) -> StatusDocument | None:
+def all_healthy(status: StatusDocument) -> StatusDocument | None:
     """All is read, adopted and well, a job was seen to start, and the standby is proven ready."""
     members = pool(status).members
     steady = all(one.verdict.health == one.verdict.seen == "healthy" for one in members)

@@ -22,7 +22,7 @@ has started since (``Beginning.waited``): for users it lasts."""
 ROUTINE_PER_HOUR = 24
 """Most routine switches of one pool within an hour; more is flapping."""
 
-UNWELL = frozenset({"github_errors", "github_slow", "github_unreachable", "status_incident"})
+GITHUB_TROUBLES = frozenset({"github_errors", "github_slow", "github_unreachable", "status_incident"})
 EVERYWHERE = frozenset({"conflict_everywhere"})
 BLINDING = frozenset({"region_dark", "api_unreachable"})
 FAILURES = frozenset(
@@ -181,8 +181,10 @@ def _own_pace(it: Beginning) -> None:
     mine = it.limits
     # A failover to a member that has started no job since has helped nobody: the next one need not wait for it.
     idle = bool(mine) and {*mine[-1].target} >= {*it.intent.source} and mine[-1].outcome is Outcome.INCOMPLETE
-    vain = bool(mine) and mine[-1].outcome is Outcome.ROLLED_BACK and not {*mine[-1].target} & {*it.intent.target}
-    if mine and not idle and not vain and it.now - mine[-1].created_at < it.policy.cooldown:
+    rolled_back = (
+        bool(mine) and mine[-1].outcome is Outcome.ROLLED_BACK and not {*mine[-1].target} & {*it.intent.target}
+    )
+    if mine and not idle and not rolled_back and it.now - mine[-1].created_at < it.policy.cooldown:
         raise Broken("S14", f"{it.now - mine[-1].created_at:.0f}s after {mine[-1].id}")
     if len(mine) >= it.policy.max_switches_per_day:
         raise Broken("S14", f"the automatic switch number {len(mine) + 1} of a day")
@@ -190,7 +192,7 @@ def _own_pace(it: Beginning) -> None:
 
 def _sight(it: Beginning) -> None:
     for trouble in it.troubles:
-        if trouble.kind in UNWELL and trouble.lasts(it.now):
+        if trouble.kind in GITHUB_TROUBLES and trouble.lasts(it.now):
             raise Broken("S10", f"began by itself while GitHub had {trouble.kind}")
     dark = {one.cluster for one in it.troubles if one.kind in BLINDING and one.lasts(it.now)}
     if dark >= it.clusters:
@@ -263,11 +265,11 @@ def _way_back(it: Beginning) -> None:
                 raise Broken("S15", f"went back to {other.target} again, where {other.id} has failed")
     if it.policy.failback is not Failback.AUTO:
         raise Broken("S15", "went back by itself, which nobody asked for")
-    well_since = it.now - it.policy.failback_after
+    healthy_since = it.now - it.policy.failback_after
     for cluster in it.intent.target:
         for trouble in _of(it.troubles, cluster):
             until = it.now if trouble.until is None else trouble.until
-            if until - trouble.since >= SURELY_SEEN_AFTER and until > well_since:
+            if until - trouble.since >= SURELY_SEEN_AFTER and until > healthy_since:
                 raise Broken("S15", f"went back to {cluster}, which had {trouble.kind} just before")
 
 

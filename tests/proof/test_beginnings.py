@@ -58,11 +58,11 @@ async def test_the_judge_reads_at_github_where_jobs_wait(tmp_path: Path) -> None
     await house.run(300.0)
     served = house.judge.waited().get(HOME, house.clock.now())
     house.fault("runners_pending", HOME)
-    fell_sick = house.clock.now()
+    failed_at = house.clock.now()
     await house.run(400.0)
-    assert house.judge.waited()[HOME] <= fell_sick + 60.0
+    assert house.judge.waited()[HOME] <= failed_at + 60.0
     assert AWAY not in house.judge.waited()
-    assert served > fell_sick - 100.0
+    assert served > failed_at - 100.0
     house.heal()
     await house.run(300.0)
-    assert house.judge.waited().get(HOME, house.clock.now()) > fell_sick + 400.0
+    assert house.judge.waited().get(HOME, house.clock.now()) > failed_at + 400.0

@@ -132,23 +132,23 @@ class Flaky:
 
 
 async def test_slots_are_written_after_a_store_recovers_and_when_the_leader_stops():
-    store, well = Flaky(), samples.well()
-    keeper, begin = Keeper(store), well.at
+    store, healthy = Flaky(), samples.all_healthy()
+    keeper, begin = Keeper(store), healthy.at
     for second in range(0, 901, 20):
         store.full = second < 700
-        await keeper.update(replace(well, at=begin + second))
+        await keeper.update(replace(healthy, at=begin + second))
     await keeper.flush()
     assert (await reviewed(store, begin + 900)).pools[0].watched_hours == 0.25
 
 
 async def test_a_follower_writes_nothing_and_shows_the_leaders_incidents():
-    store, well = Flaky(), samples.well()
+    store, healthy = Flaky(), samples.all_healthy()
     keeper = Keeper(store)
-    following = replace(well, leader=False, follows=True)
+    following = replace(healthy, leader=False, follows=True)
     await keeper.update(following)
     await Archive(store).save_incidents([INCIDENT])
     stored = dict(store.parts)
-    assert (await keeper.update(replace(following, at=well.at + 600))).incidents == (INCIDENT,)
+    assert (await keeper.update(replace(following, at=healthy.at + 600))).incidents == (INCIDENT,)
     assert store.parts == stored
 
 

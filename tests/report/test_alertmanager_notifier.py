@@ -75,8 +75,8 @@ async def test_the_end_of_an_alert_is_sent_once() -> None:
     peer = Peer()
     sent = notifier(peer)
     await send(sent, samples.conflict(), NOW)
-    await send(sent, samples.well(NOW + 5.0), NOW + 5.0)
-    await send(sent, samples.well(NOW + 10.0), NOW + 10.0)
+    await send(sent, samples.all_healthy(NOW + 5.0), NOW + 5.0)
+    await send(sent, samples.all_healthy(NOW + 10.0), NOW + 10.0)
     assert [instant(alert["endsAt"]) for alert in peer.received] == [NOW + ENDS_AFTER, NOW + 5.0]
 
 
@@ -85,9 +85,9 @@ async def test_a_peer_gets_missed_ends_of_alerts_once_it_is_back() -> None:
     peer = Peer(fail=True)
     sent = notifier(peer)
     await send(sent, samples.conflict(), NOW)
-    await send(sent, samples.well(NOW + 5.0), NOW + 5.0)
+    await send(sent, samples.all_healthy(NOW + 5.0), NOW + 5.0)
     peer.fail = False
-    await send(sent, samples.well(NOW + 10.0), NOW + 10.0)
+    await send(sent, samples.all_healthy(NOW + 10.0), NOW + 10.0)
     (alert,) = peer.received
     assert instant(alert["endsAt"]) == NOW + 5.0
 
@@ -129,7 +129,7 @@ async def test_the_token_is_read_anew_each_time(tmp_path: Path) -> None:
     sent = notifier(peer, token_file=str(file))
     await send(sent, samples.conflict(), NOW)
     file.write_text("two\n", encoding="utf-8")
-    await send(sent, samples.well(NOW + 1.0), NOW + 1.0)
+    await send(sent, samples.all_healthy(NOW + 1.0), NOW + 1.0)
     assert [headers["Authorization"] for headers in peer.headers] == ["Bearer one", "Bearer two"]
     file.unlink()
     await send(sent, samples.conflict(NOW + 2.0), NOW + 2.0)
@@ -210,7 +210,7 @@ async def test_a_block_alerts_once_it_has_lasted_for_the_confirmation_time() -> 
     await send(sent, samples.blocked(NOW), NOW)
     await send(sent, samples.blocked(NOW + confirm_after - 1.0), NOW + confirm_after - 1.0)
     assert "ArcMonitorSwitchBlocked" not in pages()
-    await send(sent, samples.well(NOW + confirm_after), NOW + confirm_after)
+    await send(sent, samples.all_healthy(NOW + confirm_after), NOW + confirm_after)
     await send(sent, samples.blocked(NOW + confirm_after + 1.0), NOW + confirm_after + 1.0)
     assert "ArcMonitorSwitchBlocked" not in pages()
     await send(sent, samples.blocked(NOW + 2 * confirm_after + 1.0), NOW + 2 * confirm_after + 1.0)
@@ -227,11 +227,11 @@ async def test_inhibiting_alert_outlasts_the_alerts_it_inhibits() -> None:
         return [instant(alert["endsAt"]) for alert in peer.received]
 
     await send(sent, without_patience(samples.github_down(NOW)), NOW)
-    await send(sent, samples.well(NOW + 5.0), NOW + 5.0)
+    await send(sent, samples.all_healthy(NOW + 5.0), NOW + 5.0)
     await send(sent, without_patience(samples.github_down(NOW + 10.0)), NOW + 10.0)
-    await send(sent, samples.well(NOW + 9.0 + clear_after), NOW + 9.0 + clear_after)
+    await send(sent, samples.all_healthy(NOW + 9.0 + clear_after), NOW + 9.0 + clear_after)
     assert ends()[-1] > NOW + 10.0 + clear_after
-    await send(sent, samples.well(NOW + 10.0 + clear_after), NOW + 10.0 + clear_after)
+    await send(sent, samples.all_healthy(NOW + 10.0 + clear_after), NOW + 10.0 + clear_after)
     assert ends()[-1] == NOW + 10.0 + clear_after
 
 
@@ -244,7 +244,7 @@ async def test_failed_deliveries_are_counted() -> None:
     (receiver,) = sent.receivers
     assert receiver.delivery == Delivery("http://127.0.0.1:0", pending=1, failures=2, last_success_at=None)
     peer.fail = False
-    await send(sent, samples.well(NOW + 10.0), NOW + 10.0)
+    await send(sent, samples.all_healthy(NOW + 10.0), NOW + 10.0)
     assert receiver.delivery == Delivery("http://127.0.0.1:0", pending=0, failures=2, last_success_at=NOW + 10.0)
 
 

@@ -126,7 +126,7 @@ async def test_ticket_that_becomes_an_outage_pages_once_and_is_resolved(tmp_path
 )
 def test_severity_of_a_switch_that_did_not_succeed(kind: SwitchKind, outcome: Outcome, severity: str) -> None:
     end = SwitchEnd("s-1", kind, outcome, ("linux-x64",), NOW, 300.0)
-    (alert,) = alerts_of(replace(samples.well(), ends=SwitchTotals((end,), {"linux-x64": end})), {}, NOW)
+    (alert,) = alerts_of(replace(samples.all_healthy(), ends=SwitchTotals((end,), {"linux-x64": end})), {}, NOW)
     assert alert.severity == severity
 
 

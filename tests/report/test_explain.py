@@ -13,7 +13,17 @@ from monitor.report.document.build import document
 from monitor.report.document.schema import StatusDocument
 from monitor.report.explain import Line, answer, data, page, text
 
-SITUATIONS = ("well", "conflict", "suspect", "blocked", "proposed", "switching", "blind", "github_down", "drained")
+SITUATIONS = (
+    "all_healthy",
+    "conflict",
+    "suspect",
+    "blocked",
+    "proposed",
+    "switching",
+    "blind",
+    "github_down",
+    "drained",
+)
 
 
 def explanation(status: Status, subject: str, width: int | None = None) -> str:
@@ -29,7 +39,7 @@ def subjects(made: StatusDocument) -> list[str]:
 
 def drifting(**checks: bool | None) -> Status:
     """Return a healthy fleet with these drift checks in east-1."""
-    status = samples.well()
+    status = samples.all_healthy()
     made = tuple(Check(name, passed, f"{name} looked at", samples.NOW - 6.0) for name, passed in checks.items())
     return replace(status, assessment=replace(status.assessment, drift={"east-1": made}))
 
@@ -65,7 +75,7 @@ def test_everything_can_be_explained(subject: str, words: list[str]) -> None:
     ("status", "line"),
     [
         (
-            samples.well(),
+            samples.all_healthy(),
             "State: serving; 2 queued, oldest 14s; 6 running; 40 succeeded and 2 failed",
         ),
         (samples.suspect(), "State: stalled; 14 queued, oldest 5m; 2 running"),
@@ -125,11 +135,11 @@ def test_an_unknown_state_is_never_shown_as_healthy() -> None:
 
 def test_unknown_name_is_rejected_with_the_valid_names() -> None:
     with pytest.raises(Permanent, match="linux-x64, linux-arm64"):
-        answer(document(samples.well()), "nonsense")
+        answer(document(samples.all_healthy()), "nonsense")
 
 
 def test_a_finding_that_members_share_is_printed_once() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     pool = Subject(SubjectKind.POOL, "linux-x64")
     shared = samples.finding("SameFaultEverywhere", pool, samples.NOW, sentence="Both crash alike.")
     own = samples.finding("ListenerCrashLoop", pool, samples.NOW, sentence="It starts again and again.")
@@ -172,7 +182,7 @@ def test_pool_without_a_target_shows_no_plan() -> None:
 
 @pytest.mark.parametrize(("late", "line"), [(0.002, "2d 7h ago.\n"), (12.0, "The last cycle started 12s late.")])
 def test_late_cycle_is_shown_only_if_noticeable(late: float, line: str) -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     snapshot = replace(status.snapshot, observer=replace(status.snapshot.observer, cycle_late=late))
     assert line in explanation(replace(status, snapshot=snapshot), "arc-monitor")
 
@@ -221,7 +231,7 @@ class TestData:
         assert set(parts["drift"]) == {"east-1", "west-1", "north-1"}
 
     def test_one_degraded_member_makes_a_cluster_unhealthy(self) -> None:
-        status = samples.well()
+        status = samples.all_healthy()
         subject = Subject(SubjectKind.MEMBER, "linux-x64@east-1")
         degraded = replace(status.assessment.verdicts[subject], health=Health.DEGRADED)
         verdicts = {**status.assessment.verdicts, subject: degraded}

@@ -23,7 +23,7 @@ from monitor.report.status_table import status_table
 @pytest.mark.parametrize(
     ("sample", "level", "whose", "word"),
     [
-        (samples.well, "ok", "nobody", "All healthy"),
+        (samples.all_healthy, "ok", "nobody", "All healthy"),
         (samples.conflict, "warn", "us", "installed twice: linux-x64 in west-1; jobs are going to east-1"),
         (samples.suspect, "warn", "us", "linux-x64 in east-1 (unconfirmed)"),
         (samples.blocked, "bad", "us", "linux-x64 in east-1; new jobs are queuing"),
@@ -42,7 +42,7 @@ def test_headline_locates_the_problem(sample: Callable[[], Status], level: str, 
 @pytest.mark.parametrize(
     ("sample", "attention"),
     [
-        (samples.well, "none"),
+        (samples.all_healthy, "none"),
         (samples.suspect, "none"),
         (samples.switching, "none"),
         (samples.conflict, "working hours"),
@@ -130,7 +130,7 @@ def test_remedy_comes_first_while_jobs_are_queued(status: Callable[[], Status], 
 
 def with_verdict(health: Health, seen: Health, *subjects: Subject, history: tuple[HistoryEntry, ...] = ()) -> Status:
     """Return a healthy fleet in which these subjects have a verdict without a finding."""
-    status = samples.well()
+    status = samples.all_healthy()
     verdicts = dict(status.assessment.verdicts)
     for subject in subjects:
         verdicts[subject] = replace(
@@ -216,7 +216,7 @@ def test_unreadable_cluster_is_named_without_its_scale_sets() -> None:
 
 def test_kill_switch_replaces_the_healthy_headline() -> None:
     assert document(samples.killed()).stopped == "network maintenance until noon, ask sam"
-    quiet = document(replace(samples.well(), stopped="maintenance"))
+    quiet = document(replace(samples.all_healthy(), stopped="maintenance"))
     assert (quiet.headline.level, quiet.headline.title) == ("warn", "The kill switch is on")
     assert "maintenance" in quiet.headline.sentence
 

@@ -10,7 +10,7 @@ from monitor.decide.stranded_jobs import TOO_SOON
 from monitor.model.switch import LeftBehind, StrandedJob, SwitchKind
 from monitor.report.document.headline import headline
 
-NOW = samples.well().at
+NOW = samples.all_healthy().at
 JOB = StrandedJob(
     1, 10, "acme/web", "build", "queued", "", "linux-x64@east-1", "why", NOW - 900, NOW - 900, begun=False
 )
@@ -41,7 +41,7 @@ def with_jobs(status, *jobs, **more):
     ],
 )
 def test_stranded_jobs_replace_the_healthy_headline(jobs, more, title, attention) -> None:
-    found = with_jobs(samples.well(), *jobs, **more)
+    found = with_jobs(samples.all_healthy(), *jobs, **more)
     assert (found.title, found.attention) == (title, attention)
 
 
@@ -57,7 +57,7 @@ def test_stranded_jobs_replace_the_healthy_headline(jobs, more, title, attention
     ],
 )
 def test_remedy_names_a_command_that_works(obstacle, remedy) -> None:
-    assert remedy in with_jobs(samples.well(), replace(JOB, obstacle=obstacle)).remedy
+    assert remedy in with_jobs(samples.all_healthy(), replace(JOB, obstacle=obstacle)).remedy
 
 
 def test_outage_of_new_jobs_stays_in_the_title() -> None:
@@ -68,4 +68,4 @@ def test_outage_of_new_jobs_stays_in_the_title() -> None:
 
 def test_jobs_of_a_pool_that_was_removed_are_not_in_the_headline() -> None:
     switch = replace(samples.ended(NOW), pools=("gone",), stranded=LeftBehind(NOW, (JOB,)))
-    assert headline(replace(samples.well(), switches=(switch,))).title == "All healthy"
+    assert headline(replace(samples.all_healthy(), switches=(switch,))).title == "All healthy"

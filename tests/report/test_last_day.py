@@ -13,17 +13,19 @@ from monitor.report.document.build import packed
 from monitor.report.history import DAY, GAP, MOST, EarlierStatus, LastDay, read_back, with_present
 
 T = samples.NOW
-WELL = samples.well(T)
+ALL_HEALTHY = samples.all_healthy(T)
 
 
 def seen(at: float, before: LastDay, health: Mapping[str, Health], opened: tuple[str, ...] = ("east-1",)) -> LastDay:
     """One cycle that holds so of linux-x64's members, by cluster."""
-    verdicts = dict(WELL.assessment.verdicts)
+    verdicts = dict(ALL_HEALTHY.assessment.verdicts)
     for cluster, held in health.items():
         subject = Subject(SubjectKind.MEMBER, f"linux-x64@{cluster}")
         verdicts[subject] = replace(verdicts[subject], health=held)
-    pools = {**WELL.pools, "linux-x64": replace(WELL.pools["linux-x64"], open=opened)}
-    return with_present(before, WELL.fleet, pools, replace(WELL.assessment, at=at, verdicts=verdicts, flows={}))
+    pools = {**ALL_HEALTHY.pools, "linux-x64": replace(ALL_HEALTHY.pools["linux-x64"], open=opened)}
+    return with_present(
+        before, ALL_HEALTHY.fleet, pools, replace(ALL_HEALTHY.assessment, at=at, verdicts=verdicts, flows={})
+    )
 
 
 @pytest.mark.parametrize(
@@ -54,9 +56,9 @@ def test_a_pool_is_served_as_its_open_clusters_are(east: Health, west: Health, s
 def test_job_flow_takes_precedence_over_health(flow: FlowState, health: Health, state: Service) -> None:
     name = "linux-x64@east-1"
     subject = Subject(SubjectKind.MEMBER, name)
-    verdicts = {subject: replace(WELL.assessment.verdicts[subject], health=health)}
-    assessment = replace(WELL.assessment, verdicts=verdicts, flows={name: Flow(flow)})
-    assert with_present({}, WELL.fleet, WELL.pools, assessment)["linux-x64"][0].state is state
+    verdicts = {subject: replace(ALL_HEALTHY.assessment.verdicts[subject], health=health)}
+    assessment = replace(ALL_HEALTHY.assessment, verdicts=verdicts, flows={name: Flow(flow)})
+    assert with_present({}, ALL_HEALTHY.fleet, ALL_HEALTHY.pools, assessment)["linux-x64"][0].state is state
 
 
 def test_the_last_day_shows_a_failover_and_drops_older_entries() -> None:
@@ -80,7 +82,7 @@ def test_a_pool_that_flaps_keeps_its_newest_stretches() -> None:
 
 
 def stored(day: LastDay) -> bytes:
-    status: Status = replace(WELL, last_day=day, assessment=replace(WELL.assessment, flows={}))
+    status: Status = replace(ALL_HEALTHY, last_day=day, assessment=replace(ALL_HEALTHY.assessment, flows={}))
     return packed(status)
 
 

@@ -15,7 +15,7 @@ OVER_LIMIT = Gap("listener_gauges", "response exceeds 512 MiB", UnknownCause.UNR
 
 def with_gap(subject: str, gap: Gap) -> Status:
     """Return a healthy fleet in which one cluster or GitHub connection has this gap."""
-    status = samples.well()
+    status = samples.all_healthy()
     clusters, github = (
         {name: replace(seen, gaps=(gap,)) if name == subject else seen for name, seen in observations.items()}
         for observations in (status.snapshot.clusters, status.snapshot.github)
@@ -45,7 +45,7 @@ def test_headline_names_a_lost_source_until_it_is_back(subject, gap):
     assert (shown.level, shown.attention) == ("warn", "working hours")
     assert shown.title == f"A job data source is unavailable: {subject}"
     assert gap.reason in shown.sentence
-    assert headline_after(checklist, samples.well(), LOST_AFTER + 15.0).title == "All healthy"
+    assert headline_after(checklist, samples.all_healthy(), LOST_AFTER + 15.0).title == "All healthy"
 
 
 def test_brief_gap_does_not_change_the_headline():

@@ -80,7 +80,7 @@ def series(status: Status) -> dict[str, float]:
 
 
 @pytest.mark.parametrize(
-    "status", [sample.well(), sample.conflict(), sample.blocked(), sample.switching(), sample.blind()]
+    "status", [sample.all_healthy(), sample.conflict(), sample.blocked(), sample.switching(), sample.blind()]
 )
 def test_output_matches_the_client_library(status: Status) -> None:
     registry = CollectorRegistry()
@@ -109,7 +109,7 @@ def test_openmetrics_output_parses_and_is_terminated() -> None:
 
 
 def test_compressed_and_plain_output_match() -> None:
-    rendered = render(sample.well())
+    rendered = render(sample.all_healthy())
     assert gzip.decompress(rendered.text_gzip) == rendered.text
     assert gzip.decompress(rendered.openmetrics_gzip) == rendered.openmetrics
 
@@ -137,8 +137,8 @@ def test_names_follow_the_conventions() -> None:
 @pytest.mark.parametrize(
     ("status", "name", "value"),
     [
-        (sample.well(), "leader", 1),
-        (sample.well(), "github_health{connection=acme}", 0),
+        (sample.all_healthy(), "leader", 1),
+        (sample.all_healthy(), "github_health{connection=acme}", 0),
         (sample.conflict(), "member_health{pool=linux-x64,cluster=west-1,region=us-west}", 2),
         (sample.conflict(), "listener_starts{pool=linux-x64,cluster=west-1}", 6),
         (sample.conflict(), "decision{pool=linux-x64}", 1),
@@ -151,14 +151,14 @@ def test_names_follow_the_conventions() -> None:
         (sample.switching(), "gate_differs{pool=linux-x64,cluster=east-1}", 1),
         (sample.switching(), "switch_running{pool=linux-x64,kind=failover}", 1),
         (sample.switching(), "fenced{pool=linux-x64,cluster=east-1}", 1),
-        (sample.well(), "switches_total{kind=failback,outcome=done}", 1),
-        (sample.well(), "switches_total{kind=failover,outcome=abandoned}", 0),
-        (sample.well(), "runners{connection=acme,group=east-1,status=idle}", 3),
-        (sample.well(), "queued_jobs{connection=acme,label=linux-x64}", 2),
-        (sample.well(), "oldest_queued_job_age_seconds{connection=acme,label=linux-x64}", 10),
+        (sample.all_healthy(), "switches_total{kind=failback,outcome=done}", 1),
+        (sample.all_healthy(), "switches_total{kind=failover,outcome=abandoned}", 0),
+        (sample.all_healthy(), "runners{connection=acme,group=east-1,status=idle}", 3),
+        (sample.all_healthy(), "queued_jobs{connection=acme,label=linux-x64}", 2),
+        (sample.all_healthy(), "oldest_queued_job_age_seconds{connection=acme,label=linux-x64}", 10),
         (sample.blocked(), "pause_end_timestamp_seconds{pool=gpu-a100}", sample.NOW + 5400.0),
         (sample.github_down(), "github_status{component=Actions}", 3),
-        (sample.well(), "kill_switch", 0),
+        (sample.all_healthy(), "kill_switch", 0),
         (sample.killed(), "kill_switch", 1),
         (sample.killed(), "block{pool=linux-x64,code=kill-switch}", 1),
         (sample.drained(), "drill_interval_seconds{pool=linux-x64}", 7 * 86400.0),
@@ -176,9 +176,9 @@ def test_names_follow_the_conventions() -> None:
         ),
         (sample.drained(), "scheduled_requests{verb=switchover}", 1),
         (sample.drained(), "scheduled_request_timestamp_seconds{verb=switchover}", sample.NOW + 5400.0),
-        (sample.well(), "jobs_total{pool=linux-x64,cluster=east-1,result=failed}", 31),
-        (sample.well(), "member_flow{pool=linux-x64,cluster=east-1,state=serves}", 1),
-        (sample.well(), "member_oldest_job_seconds{pool=linux-x64,cluster=east-1}", 14),
+        (sample.all_healthy(), "jobs_total{pool=linux-x64,cluster=east-1,result=failed}", 31),
+        (sample.all_healthy(), "member_flow{pool=linux-x64,cluster=east-1,state=serves}", 1),
+        (sample.all_healthy(), "member_oldest_job_seconds{pool=linux-x64,cluster=east-1}", 14),
         (sample.counted(), "service_jobs{pool=linux-x64,cluster=east-1,state=assigned}", 16),
         (sample.counted(), "service_runners{pool=linux-x64,cluster=east-1,state=registered}", 2),
         (sample.counted(), "listener_jobs{pool=linux-x64,cluster=east-1,state=running}", 2),
@@ -194,7 +194,7 @@ def test_status_values_are_exported(status: Status, name: str, value: float) -> 
 
 
 def test_unknown_values_are_absent() -> None:
-    status = sample.well()
+    status = sample.all_healthy()
     unread = replace(status.snapshot.github["acme"], runners=None, queue=None, groups=None, budget=None, skew=None)
     gates = dict.fromkeys(status.assessment.gates, GateState.UNKNOWN)
     status = replace(
@@ -220,7 +220,7 @@ def test_unknown_values_are_absent() -> None:
 
 
 def test_webhooks_are_counted_where_they_are_received() -> None:
-    status = sample.well()
+    status = sample.all_healthy()
     feed = JobFeed(since=sample.NOW - 90.0, heard_at=sample.NOW - 7.0, deliveries=41, refused=2)
     heard = replace(status.snapshot.github["acme"], feed=feed)
     found = series(replace(status, snapshot=replace(status.snapshot, github={"acme": heard})))
@@ -232,7 +232,7 @@ def test_webhooks_are_counted_where_they_are_received() -> None:
 
 def test_removed_series_disappear_in_the_next_cycle() -> None:
     assert any(name.startswith("finding{") for name in series(sample.conflict()))
-    assert not any(name.startswith("finding{") for name in series(sample.well()))
+    assert not any(name.startswith("finding{") for name in series(sample.all_healthy()))
 
 
 def test_an_outranked_finding_is_marked_so() -> None:
@@ -313,7 +313,7 @@ def full(status: Status, troubles: int = 30) -> Status:
 
 
 def test_only_drift_that_is_known_has_a_sample() -> None:
-    status = sample.well()
+    status = sample.all_healthy()
     checks = tuple(Check(name, passed, "", None) for name, passed in (("a", True), ("b", False), ("c", None)))
     drifted = replace(status, assessment=replace(status.assessment, drift={"east-1": checks}))
     assert [(labels, value) for metric, labels, value in samples(drifted) if metric is DRIFT] == [(("east-1", "b"), 1)]

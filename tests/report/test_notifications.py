@@ -110,11 +110,11 @@ async def test_the_end_of_an_alert_from_before_a_restart_is_sent(installation: I
     await notify(installation.process(), samples.conflict())
     assert len(installation.incidents) == 1
     after = installation.process()
-    await notify(after, samples.well(NOW + 10.0), samples.well(NOW + 9.0 + TIMEOUT))
+    await notify(after, samples.all_healthy(NOW + 10.0), samples.all_healthy(NOW + 9.0 + TIMEOUT))
     assert len(installation.incidents) == 1
-    await notify(after, samples.well(NOW + 10.0 + TIMEOUT))
+    await notify(after, samples.all_healthy(NOW + 10.0 + TIMEOUT))
     assert installation.incidents == []
-    await notify(after, samples.well(NOW + 15.0 + TIMEOUT))
+    await notify(after, samples.all_healthy(NOW + 15.0 + TIMEOUT))
     assert await installation.store.notices() == ()
 
 
@@ -123,7 +123,7 @@ async def test_incident_survives_a_restart_and_resolves_once(installation: Insta
     after = installation.process()
     await notify(after, *(samples.conflict(NOW + at) for at in (10.0, 20.0 + TIMEOUT)))
     assert len(installation.incidents) == 1
-    await notify(after, samples.well(NOW + 30.0 + TIMEOUT), samples.well(NOW + 30.0 + 3 * TIMEOUT))
+    await notify(after, samples.all_healthy(NOW + 30.0 + TIMEOUT), samples.all_healthy(NOW + 30.0 + 3 * TIMEOUT))
     assert [one["event_action"] for one in installation.pagerduty.received] == ["trigger", "trigger", "resolve"]
 
 
@@ -144,9 +144,9 @@ async def test_an_undelivered_end_of_an_alert_is_sent_after_the_next_restart(ins
     before = installation.process()
     await notify(before, samples.conflict())
     installation.pagerduty.fail = True
-    await notify(before, samples.well(NOW + 5.0), samples.well(NOW + 10.0))
+    await notify(before, samples.all_healthy(NOW + 5.0), samples.all_healthy(NOW + 10.0))
     installation.pagerduty.fail = False
-    await notify(installation.process(), samples.well(NOW + 20.0), samples.well(NOW + 20.0 + TIMEOUT))
+    await notify(installation.process(), samples.all_healthy(NOW + 20.0), samples.all_healthy(NOW + 20.0 + TIMEOUT))
     assert installation.incidents == []
 
 
@@ -154,7 +154,10 @@ async def test_new_leader_resolves_alerts_of_the_old_one(installation: Installat
     await notify(installation.process(), samples.conflict())
     other = installation.process()
     await notify(
-        other, following(samples.well(NOW + 5.0)), samples.well(NOW + 70.0), samples.well(NOW + 70.0 + TIMEOUT)
+        other,
+        following(samples.all_healthy(NOW + 5.0)),
+        samples.all_healthy(NOW + 70.0),
+        samples.all_healthy(NOW + 70.0 + TIMEOUT),
     )
     assert installation.incidents == []
 

@@ -93,7 +93,7 @@ async def test_the_begin_and_end_of_an_alert_are_sent(kind: Kind, tmp_path: Path
     for now in (NOW, NOW + 5.0, NOW + RESEND):
         await sender.cycle(samples.conflict(now))
     assert states(kind, peer) == ["on"]
-    await sender.cycle(samples.well(NOW + 90.0))
+    await sender.cycle(samples.all_healthy(NOW + 90.0))
     assert states(kind, peer) == ["on", "over"]
     await sender.close()
     assert peer.closed
@@ -127,9 +127,9 @@ async def test_alert_that_resolved_during_a_receiver_outage_is_not_sent(kind: Ki
     peer = Peer(fail=True)
     sender = Sender((kind.make(tmp_path, peer, Severity.INFO),))
     await sender.cycle(samples.conflict(NOW))
-    await sender.cycle(samples.well(NOW + 5.0))
+    await sender.cycle(samples.all_healthy(NOW + 5.0))
     peer.fail = False
-    await sender.cycle(samples.well(NOW + 10.0))
+    await sender.cycle(samples.all_healthy(NOW + 10.0))
     assert states(kind, peer) == []
 
 
@@ -173,7 +173,7 @@ async def test_follower_is_silent_and_resolves_alerts_after_takeover(kind: Kind,
     sender.leads = True
     await sender.cycle(samples.conflict(NOW + 5.0))
     assert peer.requests == 0
-    await sender.cycle(samples.well(NOW + 10.0))
+    await sender.cycle(samples.all_healthy(NOW + 10.0))
     assert states(kind, peer) == ["over"]
 
 
@@ -439,7 +439,7 @@ def test_slack_takes_a_long_message_whole():
 
 
 def test_a_failover_that_worked_is_one_message_without_an_end():
-    status = samples.well()
+    status = samples.all_healthy()
     intent = samples.ended(status.at)
     end = SwitchEnd(intent.id, SwitchKind.FAILOVER, Outcome.DONE, intent.pools, status.at, 9.0)
     ended = replace(status, switches=(intent,), ends=SwitchTotals((end,)))
@@ -451,7 +451,7 @@ def test_a_failover_that_worked_is_one_message_without_an_end():
 
 
 def test_switches_and_pools_that_need_an_operator_send_alerts():
-    status = samples.well()
+    status = samples.all_healthy()
     state = replace(status.pools["linux-x64"], phase=Phase.NEEDS_HUMAN)
     end = SwitchEnd("s-1", SwitchKind.FAILOVER, Outcome.INCOMPLETE, ("linux-x64",), status.at - 60.0, 9.0)
     stuck = replace(status, pools={**status.pools, "linux-x64": state}, ends=SwitchTotals((end,), {"linux-x64": end}))
@@ -481,5 +481,7 @@ def test_problem_does_not_page_while_failover_is_imminent(blocks, severity):
     verdict = Verdict(member, Health.HEALTHY, NOW, Health.FAILED, NOW, 1, (finding,))
     why = tuple(Block(code, "why") for code in blocks)
     decision = Decision("linux", DecisionKind.HOLD, "RunnersPending", "", NOW, source=("east",), blocks=why)
-    status = replace(samples.well(), assessment=Assessment(NOW, {member: verdict}), decisions={"linux": decision})
+    status = replace(
+        samples.all_healthy(), assessment=Assessment(NOW, {member: verdict}), decisions={"linux": decision}
+    )
     assert severity_of(finding, status) is severity

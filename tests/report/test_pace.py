@@ -18,7 +18,7 @@ def later(status: Status, cycles: int) -> Status:
 def test_cheap_status_is_rendered_in_every_cycle() -> None:
     pace = Pace()
     for turn in range(4):
-        status = later(samples.well(), turn)
+        status = later(samples.all_healthy(), turn)
         assert pace.should_render(status)
         pace.rendered(status.at, 0.02)
 
@@ -27,7 +27,7 @@ def test_expensive_status_is_rendered_in_every_second_cycle() -> None:
     pace = Pace()
     rendered = []
     for turn in range(7):
-        status = later(samples.well(), turn)
+        status = later(samples.all_healthy(), turn)
         rendered.append(pace.should_render(status))
         if rendered[-1]:
             pace.rendered(status.at, 100 * CYCLE)
@@ -36,28 +36,32 @@ def test_expensive_status_is_rendered_in_every_second_cycle() -> None:
 
 def test_a_rendering_is_due_again_once_it_has_rested() -> None:
     pace = Pace()
-    first = samples.well()
+    first = samples.all_healthy()
     assert pace.should_render(first)
     pace.rendered(first.at, 1.0)
     assert not pace.should_render(replace(first, at=first.at + REST - 0.1))
 
 
 def test_important_changes_are_rendered_at_once() -> None:
-    well = samples.well()
-    for news in (replace(well, leader=not well.leader), replace(samples.conflict(), at=well.at), samples.switching()):
+    healthy = samples.all_healthy()
+    for news in (
+        replace(healthy, leader=not healthy.leader),
+        replace(samples.conflict(), at=healthy.at),
+        samples.switching(),
+    ):
         pace = Pace()
-        assert pace.should_render(well)
-        pace.rendered(well.at, 1000.0)
+        assert pace.should_render(healthy)
+        pace.rendered(healthy.at, 1000.0)
         assert pace.should_render(news)
 
 
 def test_a_store_that_failed_is_tried_again_in_the_next_cycle() -> None:
-    well = samples.well()
+    healthy = samples.all_healthy()
     pace = Pace()
-    assert pace.should_render(well)
-    pace.rendered(well.at, 1000.0)
-    observer = replace(well.snapshot.observer, store_writable=False)
-    assert pace.should_render(replace(well, snapshot=replace(well.snapshot, observer=observer)))
+    assert pace.should_render(healthy)
+    pace.rendered(healthy.at, 1000.0)
+    observer = replace(healthy.snapshot.observer, store_writable=False)
+    assert pace.should_render(replace(healthy, snapshot=replace(healthy.snapshot, observer=observer)))
 
 
 def after_two_cycles(status, seconds):
@@ -69,15 +73,15 @@ def after_two_cycles(status, seconds):
 
 
 def with_timing(**changes):
-    status = samples.well()
+    status = samples.all_healthy()
     return replace(status, fleet=replace(status.fleet, timing=replace(status.fleet.timing, **changes)))
 
 
 @pytest.mark.parametrize(
     ("status", "seconds", "may_skip"),
     [
-        pytest.param(samples.well(), 2 * CHEAP, True, id="expensive and quiet"),
-        pytest.param(samples.well(), CHEAP, False, id="cheap"),
+        pytest.param(samples.all_healthy(), 2 * CHEAP, True, id="expensive and quiet"),
+        pytest.param(samples.all_healthy(), CHEAP, False, id="cheap"),
         pytest.param(samples.switching(), 2 * CHEAP, False, id="switch running"),
         pytest.param(with_timing(cycle=7.0, poll=15.0), 2 * CHEAP, False, id="a poll could be missed"),
     ],
@@ -87,14 +91,14 @@ def test_cycle_may_be_skipped_only_if_expensive_and_quiet(status, seconds, may_s
 
 
 def test_cycle_after_a_skipped_one_runs_and_is_rendered():
-    pace = after_two_cycles(samples.well(), 2 * CHEAP)
-    pace.rendered(samples.well().at, 1000.0)
+    pace = after_two_cycles(samples.all_healthy(), 2 * CHEAP)
+    pace.rendered(samples.all_healthy().at, 1000.0)
     pace.skipped()
     assert not pace.may_skip(())
-    assert pace.should_render(later(samples.well(), 3))
+    assert pace.should_render(later(samples.all_healthy(), 3))
 
 
 @pytest.mark.parametrize(("failing_for", "may_skip"), [(0.0, True), (15.0, False), (599.0, False), (600.0, True)])
 def test_no_cycle_is_skipped_early_in_an_outage(failing_for, may_skip):
     poll = PollStats("cluster/eu-west", last_at=1000.0, last_success_at=1000.0 - failing_for)
-    assert after_two_cycles(samples.well(), 2 * CHEAP).may_skip([poll]) is may_skip
+    assert after_two_cycles(samples.all_healthy(), 2 * CHEAP).may_skip([poll]) is may_skip

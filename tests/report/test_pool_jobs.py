@@ -12,7 +12,7 @@ from monitor.report.document.pools import pool_flow_doc
 from monitor.report.history import read_back
 
 T = samples.NOW
-HEALTHY = samples.well(T)
+HEALTHY = samples.all_healthy(T)
 NAME = "linux-x64@east-1"
 
 

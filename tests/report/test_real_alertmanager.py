@@ -46,7 +46,7 @@ async def test_alertmanager_accepts_and_resolves_pushed_alerts(peer: servers.Ale
     await scraped(peer.url, alert["labels"])
     (same,) = peer.alerts()
     assert same["fingerprint"] == alert["fingerprint"]
-    await sender.cycle(samples.well(now), now)
+    await sender.cycle(samples.all_healthy(now), now)
     assert peer.alerts() == []
     await sender.close()
 
@@ -64,7 +64,7 @@ async def test_restarted_alertmanager_gets_active_alerts_again(peer: servers.Ale
     await sender.cycle(samples.conflict(now + RESEND), now + RESEND)
     (again,) = peer.alerts()
     assert (again["fingerprint"], again["startsAt"]) == (alert["fingerprint"], alert["startsAt"])
-    await sender.cycle(samples.well(now + RESEND + 5.0), now + RESEND + 5.0)
+    await sender.cycle(samples.all_healthy(now + RESEND + 5.0), now + RESEND + 5.0)
     assert peer.alerts() == []
     await sender.close()
 

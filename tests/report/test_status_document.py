@@ -21,7 +21,7 @@ from monitor.report.explain import answer, page, text
 from monitor.report.status_table import status_table
 
 SAMPLES = [
-    samples.well,
+    samples.all_healthy,
     samples.conflict,
     samples.suspect,
     samples.blocked,
@@ -52,7 +52,7 @@ def test_the_document_survives_its_json_and_its_packing(sample: Callable[[], Sta
 
 
 def test_a_fleet_without_pools_has_a_document_too() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     empty = replace(status, fleet=replace(status.fleet, pools={}))
     assert decode(packed(empty)).pools == document(empty).pools == []
 
@@ -60,13 +60,13 @@ def test_a_fleet_without_pools_has_a_document_too() -> None:
 @pytest.mark.parametrize("damage", [lambda data: data[:-9], lambda data: data[:40], lambda data: data[:2] + b"x" * 40])
 def test_corrupt_gzip_is_rejected(damage: Callable[[bytes], bytes]) -> None:
     with pytest.raises(msgspec.DecodeError):
-        decode(damage(packed(samples.well())))
+        decode(damage(packed(samples.all_healthy())))
 
 
 @pytest.mark.parametrize(
     ("sample", "pool", "words", "after"),
     [
-        (samples.well, "linux-x64", "No action needed", None),
+        (samples.all_healthy, "linux-x64", "No action needed", None),
         (samples.suspect, "linux-x64", "Failover from east-1 to west-1 will start if this continues", 70.0),
         (samples.blocked, "linux-x64", "from east-1 to west-1 is blocked. west-1: no listener pod for 12m.", None),
         (samples.proposed, "gpu-a100", "approve p-01", 1740.0),
@@ -106,7 +106,7 @@ def test_steps_are_done_current_and_to_do() -> None:
 
 
 def test_missing_data_is_null_not_zero() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     connection = replace(status.snapshot.github["acme"], runners=None, queue=None, groups=None, budget=None, skew=None)
     snapshot = replace(status.snapshot, github={"acme": connection}, clusters={}, status=None)
     assessment = replace(
@@ -128,7 +128,7 @@ def test_missing_data_is_null_not_zero() -> None:
 
 
 def test_before_anything_is_desired_an_open_gate_makes_a_member_active() -> None:
-    made = document(replace(samples.well(), pools={}))
+    made = document(replace(samples.all_healthy(), pools={}))
     assert [member.role for member in pool_of(made, "linux-x64").members] == ["active", "standby", "never"]
     assert pool_of(made, "linux-x64").epoch is None
 
@@ -143,7 +143,7 @@ GONE = Check("listener", passed=False, text="0 listeners instead of one", at=sam
     [((READY,), True), ((READY, YOUNG), None), ((YOUNG, GONE), False), ((), None)],
 )
 def test_unknown_check_makes_readiness_null_not_false(checks: tuple[Check, ...], ready: bool | None) -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     name = "linux-x64@west-1"
     readiness = {**status.assessment.readiness, name: Readiness(name, checks)}
     made = document(replace(status, assessment=replace(status.assessment, readiness=readiness)))
@@ -151,7 +151,7 @@ def test_unknown_check_makes_readiness_null_not_false(checks: tuple[Check, ...],
 
 
 def test_healthy_headline_mentions_an_unconfirmed_standby() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     assert "not confirmed" not in document(status).headline.sentence
     name = "linux-x64@west-1"
     readiness = {**status.assessment.readiness, name: Readiness(name, (READY, YOUNG))}
@@ -161,7 +161,7 @@ def test_healthy_headline_mentions_an_unconfirmed_standby() -> None:
 
 
 def test_a_late_poll_is_reported_by_name_and_not_as_a_fault() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     subject = Subject(SubjectKind.GITHUB, "acme")
     late = replace(
         status.assessment.verdicts[subject], seen=Health.BLIND, unknown=("github acme: ARC-Mirror polled 7s ago",)
@@ -206,7 +206,7 @@ def test_a_gate_that_a_switch_is_about_to_change_is_moving() -> None:
 
 
 def test_the_cool_down_of_an_automatic_switch_is_shown_until_it_ends() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     began = samples.NOW - 900.0
     failover = replace(samples.ended(began), kind=SwitchKind.FAILOVER, automatic=True)
     switch = replace(failover, created_at=began, finished_at=began + 300.0)
@@ -216,7 +216,7 @@ def test_the_cool_down_of_an_automatic_switch_is_shown_until_it_ends() -> None:
 
 
 def test_a_region_serves_the_pools_whose_gates_are_open_in_it() -> None:
-    made = document(samples.well())
+    made = document(samples.all_healthy())
     assert {region.name: region.serves for region in made.regions} == {
         "us-east": ["linux-x64", "linux-arm64"],
         "us-west": ["linux-arm64"],
@@ -225,13 +225,13 @@ def test_a_region_serves_the_pools_whose_gates_are_open_in_it() -> None:
 
 
 def test_a_later_version_with_more_fields_can_be_read() -> None:
-    made = document(samples.well())
-    later = gzip.decompress(packed(samples.well())).replace(b'{"schema":1', b'{"later":true,"schema":1')
+    made = document(samples.all_healthy())
+    later = gzip.decompress(packed(samples.all_healthy())).replace(b'{"schema":1', b'{"later":true,"schema":1')
     assert decode(later) == made
 
 
 def test_the_cool_down_that_is_shown_is_the_one_that_blocks() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     began = samples.NOW - 3500.0
     pool = status.fleet.pools["linux-x64"]
     for outcome in (None, Outcome.DONE):
@@ -266,7 +266,9 @@ def test_runner_counts_come_from_each_source() -> None:
         ("Unschedulable", 12),
         ("QuotaSays: no", 2),
     ]
-    unasked = next(item for item in pool_of(document(samples.well()), "linux-x64").members if item.cluster == "east-1")
+    unasked = next(
+        item for item in pool_of(document(samples.all_healthy()), "linux-x64").members if item.cluster == "east-1"
+    )
     assert (unasked.service, unasked.troubles) == (None, None)
 
 
@@ -285,7 +287,7 @@ def test_runner_counts_come_from_each_source() -> None:
     ],
 )
 def test_member_shows_the_control_of_its_gate(gate: GateRef, control: str) -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     pool = status.fleet.pools["linux-x64"]
     member = replace(pool.members[0], gate=gate)
     fleet = replace(status.fleet, pools={**status.fleet.pools, pool.name: replace(pool, members=(member,))})

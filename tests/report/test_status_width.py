@@ -12,7 +12,7 @@ from monitor.report.status_table import overview, status_table
 
 
 @pytest.mark.parametrize("width", [60, 80, 120])
-@pytest.mark.parametrize("situation", [samples.well, samples.half_dead], ids=["well", "half dead"])
+@pytest.mark.parametrize("situation", [samples.all_healthy, samples.half_dead], ids=["healthy", "half dead"])
 def test_no_cell_is_lost_or_broken(width, situation):
     console = Console(file=io.StringIO(), width=width, color_system=None)
     console.print(status_table(document(situation())))
@@ -25,8 +25,8 @@ def test_no_cell_is_lost_or_broken(width, situation):
 
 def test_seven_pools_fit_one_screen_worst_first():
     made = document(samples.half_dead())
-    failed, *well = made.pools
-    pools = [msgspec.structs.replace(well[0], name=f"pool-{number}") for number in range(6)]
+    failed, *healthy = made.pools
+    pools = [msgspec.structs.replace(healthy[0], name=f"pool-{number}") for number in range(6)]
     console = Console(file=io.StringIO(), width=80, color_system=None)
     console.print(overview(msgspec.structs.replace(made, pools=[*pools, failed])))
     lines = console.file.getvalue().splitlines()
@@ -51,6 +51,6 @@ def test_a_narrow_terminal_has_each_decision_beneath_its_pool():
 def test_a_terminal_without_unicode_gets_ascii_alone(width):
     raw = io.BytesIO()
     console = Console(file=io.TextIOWrapper(raw, encoding="ascii"), width=width, color_system=None)
-    console.print(status_table(document(samples.well())))
+    console.print(status_table(document(samples.all_healthy())))
     console.file.flush()
     assert b"Cluster" in raw.getvalue() or b"desired open" in raw.getvalue()

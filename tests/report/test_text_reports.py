@@ -48,7 +48,7 @@ def test_findings_beside_the_one_that_is_decided_on_are_shown() -> None:
 
 
 def test_unknown_values_are_marked_not_zero() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     github = replace(status.snapshot.github["acme"], queue=None)
     assessment = replace(status.assessment, gates={}, last_job_at={}, readiness={})
     text = printed(
@@ -98,7 +98,7 @@ def test_the_local_time_stands_beside_utc(monkeypatch, zone, shown) -> None:
 
 
 def test_history_is_a_table_or_an_empty_notice() -> None:
-    assert "Failback complete" in printed(history_table(document(samples.well()).history))
+    assert "Failback complete" in printed(history_table(document(samples.all_healthy()).history))
     assert "No events yet" in printed(history_table([]))
 
 

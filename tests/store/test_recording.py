@@ -26,7 +26,7 @@ from monitor.store.recording import SEGMENT_SECONDS, Recorder, _prepare, frames
 
 pytestmark = pytest.mark.anyio
 STORIES = (
-    samples.well,
+    samples.all_healthy,
     samples.conflict,
     samples.suspect,
     samples.blocked,
@@ -74,7 +74,7 @@ def test_a_frame_reads_the_same_whatever_was_written_before_it(stories: list[obj
 
 
 def test_what_is_learned_is_in_key_frames_alone_and_known_in_all() -> None:
-    status = samples.well(T)
+    status = samples.all_healthy(T)
     starts = {f"linux@{number}": StartTimes(number, (15, 480)) for number in range(50)}
     observer = replace(status.snapshot.observer, starts=starts)
     status = replace(status, snapshot=replace(status.snapshot, observer=observer))
@@ -88,7 +88,7 @@ def test_what_is_learned_is_in_key_frames_alone_and_known_in_all() -> None:
 
 def test_a_fleet_at_rest_costs_next_to_nothing() -> None:
     """What says the same again is not written again, only the time at which it did."""
-    writer, first = FrameWriter(), samples.well(T)
+    writer, first = FrameWriter(), samples.all_healthy(T)
     whole = writer.key_frame(first)
     snapshot = first.snapshot
     seen_again = {
@@ -109,7 +109,7 @@ VERSION_1 = {
 def test_version_1_can_read_every_exit_cause(cause: ExitCause) -> None:
     """It refuses a frame with a value that it does not know, and skips fields that it does not know."""
     status, pod = (
-        samples.well(T),
+        samples.all_healthy(T),
         ListenerPod("linux-1-listener", "arc", "u", T, "linux-1-listener", "linux", "arc", ""),
     )
     pods = (pod, replace(pod, exits=(ListenerExit("u", T, cause, "last words", 1),)))
@@ -128,13 +128,13 @@ def test_a_cause_of_a_later_version_has_no_name() -> None:
 
 
 async def test_frames_come_back_in_order(path: str) -> None:
-    await record(path, (samples.well(T + 5.0 * n) for n in range(10)))
+    await record(path, (samples.all_healthy(T + 5.0 * n) for n in range(10)))
     assert [frame.at for frame in frames(path)] == [T + 5.0 * n for n in range(10)]
     assert [frame.at for frame in frames(path, since=T + 20.0, until=T + 30.0)] == [T + 20.0, T + 25.0, T + 30.0]
 
 
 async def test_what_is_too_old_is_forgotten_by_whole_segments(path: str) -> None:
-    await record(path, (samples.well(T + 60.0 * n) for n in range(60)), max_age=1200.0)
+    await record(path, (samples.all_healthy(T + 60.0 * n) for n in range(60)), max_age=1200.0)
     kept = [frame.at for frame in frames(path)]
     newest = T + 60.0 * 59
     assert kept[-1] == newest
@@ -154,7 +154,7 @@ async def test_two_processes_that_write_at_once_can_both_be_read(path: str) -> N
     """Such as one that was started by mistake: the file is one's, and so is every segment."""
     one, two = recorder(path), recorder(path)
     for turn in range(4):
-        one.record(samples.well(T + 10.0 * turn))
+        one.record(samples.all_healthy(T + 10.0 * turn))
         two.record(samples.conflict(T + 10.0 * turn + 5.0))
     await one.close()
     await two.close()
@@ -162,13 +162,13 @@ async def test_two_processes_that_write_at_once_can_both_be_read(path: str) -> N
 
 
 async def test_a_restart_goes_on_in_the_same_file(path: str) -> None:
-    await record(path, iter([samples.well(T)]))
+    await record(path, iter([samples.all_healthy(T)]))
     await record(path, iter([samples.conflict(T + 5.0)]))
     assert [frame.at for frame in frames(path)] == [T, T + 5.0]
 
 
 async def test_a_damaged_frame_ends_its_segment_and_no_more(path: str) -> None:
-    await record(path, (samples.well(T + SEGMENT_SECONDS / 4 * n) for n in range(12)))
+    await record(path, (samples.all_healthy(T + SEGMENT_SECONDS / 4 * n) for n in range(12)))
     with sqlite3.connect(path) as sql:
         sql.execute("UPDATE frame SET body = x'00' WHERE seq = 2")
     sql.close()
@@ -178,9 +178,9 @@ async def test_a_damaged_frame_ends_its_segment_and_no_more(path: str) -> None:
 
 async def test_it_can_be_read_while_it_is_written(path: str) -> None:
     one = recorder(path)
-    one.record(samples.well(T))
+    one.record(samples.all_healthy(T))
     assert [frame.at for frame in frames(path)] == [T]
-    one.record(samples.well(T + 5.0))
+    one.record(samples.all_healthy(T + 5.0))
     assert [frame.at for frame in frames(path)] == [T, T + 5.0]
     await one.close()
 
@@ -188,7 +188,7 @@ async def test_it_can_be_read_while_it_is_written(path: str) -> None:
 async def test_a_disk_that_refuses_costs_the_recording_and_nothing_else(path: str) -> None:
     """One line when it stands still, one when it goes on; the first frame after that is a whole one."""
     one = recorder(path)
-    one.record(samples.well(T))
+    one.record(samples.all_healthy(T))
     with sqlite3.connect(path) as sql:
         sql.execute("CREATE TRIGGER full BEFORE INSERT ON frame BEGIN SELECT RAISE(ABORT, 'disk is full'); END")
     with structlog.testing.capture_logs() as logged:
@@ -207,7 +207,7 @@ async def test_a_disk_that_refuses_costs_the_recording_and_nothing_else(path: st
 async def test_a_full_disk_costs_what_was_recorded_and_is_no_end(path: str) -> None:
     """The store may need the room, and nothing can be deleted from a file that can't grow."""
     one = recorder(path)
-    one.record(samples.well(T))
+    one.record(samples.all_healthy(T))
     assert one._connection is not None
     one._connection.execute("PRAGMA max_page_count = 1")
     with structlog.testing.capture_logs() as logged:
@@ -224,7 +224,7 @@ async def test_a_full_disk_costs_what_was_recorded_and_is_no_end(path: str) -> N
 
 @pytest.mark.parametrize("running", [False, True], ids=["before the start", "while it runs"])
 def test_a_damaged_recording_is_moved_aside_and_begun_anew(path: str, running: bool) -> None:
-    asyncio.run(record(path, (samples.well(T + 5.0 * number) for number in range(50))))
+    asyncio.run(record(path, (samples.all_healthy(T + 5.0 * number) for number in range(50))))
     one = recorder(path) if running else None
     with Path(path).open("r+b") as file:
         file.seek(4096 if running else 0)
@@ -232,7 +232,7 @@ def test_a_damaged_recording_is_moved_aside_and_begun_anew(path: str, running: b
     with structlog.testing.capture_logs() as logged:
         one = one or recorder(path)
         for number in (1, 2):
-            one.record(samples.well(T + 1000.0 * number))
+            one.record(samples.all_healthy(T + 1000.0 * number))
     asyncio.run(one.close())
     assert [frame.at for frame in frames(path)][-1] == T + 2000.0
     assert Path(f"{path}.damaged").exists()
@@ -240,16 +240,16 @@ def test_a_damaged_recording_is_moved_aside_and_begun_anew(path: str, running: b
 
 
 async def test_a_number_that_is_too_large_costs_its_frame_alone(path: str) -> None:
-    one, odd = recorder(path), samples.well(T)
+    one, odd = recorder(path), samples.all_healthy(T)
     one.record(replace(odd, pools={name: replace(state, epoch=2**70) for name, state in odd.pools.items()}))
-    one.record(samples.well(T + 5.0))
+    one.record(samples.all_healthy(T + 5.0))
     await one.close()
     assert [frame.at for frame in frames(path)] == [T + 5.0]
 
 
 async def test_the_thread_writes_what_the_loop_hands_over(path: str) -> None:
     one = Recorder.open(RecordingSettings(path))
-    one.record(samples.well(T))
+    one.record(samples.all_healthy(T))
     await one.close()
     assert [frame.at for frame in frames(path)] == [T]
 
@@ -259,7 +259,7 @@ async def test_a_file_that_a_full_disk_left_half_made_is_made_by_the_next_start(
         sql.execute("PRAGMA max_page_count = 3")
         with pytest.raises(sqlite3.OperationalError, match="full"):
             _prepare(sql, path)
-    await record(path, iter([samples.well(T)]))
+    await record(path, iter([samples.all_healthy(T)]))
     assert [frame.at for frame in frames(path)] == [T]
 
 
@@ -274,7 +274,7 @@ def test_another_program_s_file_is_left_alone(path: str) -> None:
 
 
 async def test_a_newer_version_s_file_is_not_touched(path: str) -> None:
-    await record(path, iter([samples.well(T)]))
+    await record(path, iter([samples.all_healthy(T)]))
     with sqlite3.connect(path) as sql:
         sql.execute("PRAGMA user_version = 99")
     sql.close()

@@ -80,7 +80,7 @@ def small(now: float) -> Status:
 
 def overflowing(now: float) -> Status:
     """Return three healthy pools. linux-x64 is full, so its standby is open and its active member sheds load."""
-    status = loaded(samples.well(now))
+    status = loaded(samples.all_healthy(now))
     state = replace(status.pools["linux-x64"], open=("west-1",), overflow=("west-1",), shed=("east-1",))
     gates = {**status.assessment.gates, "linux-x64@east-1": GateState.SHUT, "linux-x64@west-1": GateState.OPEN}
     loads = {**status.records.loads, "linux-x64": PoolLoad(Service.FULL, 3, 20.0, 26, 40)}
@@ -104,7 +104,7 @@ def healthy_day(now: float) -> Status:
         pools={pool.name: pool for pool in pools},
         connections=(CONNECTION,),
     )
-    return loaded(samples.well(now, fleet))
+    return loaded(samples.all_healthy(now, fleet))
 
 
 def busy_day(now: float) -> Status:

@@ -26,11 +26,11 @@ def _asks(status: Status) -> object:
 
 def _settles(status: Status) -> bool:
     """Whether GitHub counts as healthy again, and members do not yet, though nothing is wrong with them."""
-    well = status.assessment.github("acme").health is Health.HEALTHY
-    return well and not status.assessment.findings and _any_unwell(status)
+    healthy = status.assessment.github("acme").health is Health.HEALTHY
+    return healthy and not status.assessment.findings and _any_unhealthy(status)
 
 
-def _any_unwell(status: Status) -> bool:
+def _any_unhealthy(status: Status) -> bool:
     return any(verdict.health is not Health.HEALTHY for verdict in status.assessment.verdicts.values())
 
 

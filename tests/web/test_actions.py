@@ -310,7 +310,7 @@ async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: Desk) -> 
     assert "paused by bob. Reason: upgrade. Unpause" in await operator.open("/act")
     await operator.open(operator.content.links[0])
     assert operator.content.fields["by"] == "ann"
-    publish(desk.publisher, samples.well())
+    publish(desk.publisher, samples.all_healthy())
     assert "Nothing to approve" in await operator.open("/act")
 
 

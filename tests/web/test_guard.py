@@ -31,7 +31,7 @@ async def guarded(
     file: Path, *open_paths: str, apart: bool = False, base: str = "http://monitor.example.com"
 ) -> AsyncIterator[HttpClient]:
     publisher, access = Publisher(), AccessRules(tokens(str(file)), open_paths)
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     served = metrics_app(publisher, Clock(), access) if apart else app(publisher, Clock(), access=access)
     http = HttpClient(base, timeout=5.0, app=served)
     try:
@@ -150,7 +150,7 @@ def test_invalid_token_file_is_reported(file: Path, text: str) -> None:
 @pytest.mark.anyio
 async def test_metrics_move_to_their_own_address() -> None:
     publisher = Publisher()
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     for served, expected in (
         (metrics_app(publisher, Clock(), AccessRules()), {"/metrics": 200, "/healthz": 200, "/readyz": 200, "/": 404}),
         (app(publisher, Clock(), with_metrics=False), {"/metrics": 404, "/healthz": 200, "/readyz": 200, "/": 200}),
@@ -216,7 +216,7 @@ CLIENTS = {"127.0.0.1": True, "::1": True, "::ffff:127.0.0.1": True, "127.0.0.6"
 @pytest.mark.parametrize("local_only", [True, False])
 async def test_remote_access_without_a_token_follows_the_rules(client: str, local: bool, local_only: bool) -> None:
     publisher = Publisher()
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     served = app(publisher, Clock(), access=AccessRules(local_only=local_only))
 
     async def status(path: str, host: str) -> int:

@@ -50,7 +50,7 @@ async def test_api_needs_an_own_name_and_probes_do_not(tmp_path: Path, name: str
     (tmp_path / "hosts").write_text(HOSTS)
     access = AccessRules(listen_host="listen.example.com", own_names=lambda: machine_names(tmp_path / "hosts"))
     publisher, probes = Publisher(), dict.fromkeys(PROBED, 200)
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     for served, expected in (
         (app(publisher, Clock(), access=access), probes | {"/": status, "/api/v1/status": status}),
         (metrics_app(publisher, Clock(), access), probes),

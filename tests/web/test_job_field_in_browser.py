@@ -13,7 +13,7 @@ from web.site import serving
 @pytest.mark.real("chromium")
 def test_field_shows_the_answer_as_text(browser):  # noqa: F811 - the fixture
     with serving(OPEN, lookup=answering(f"The job is stranded. {HOSTILE}")) as site:
-        site.show(samples.well(time.time()))
+        site.show(samples.all_healthy(time.time()))
         page = visit(browser, site)
         field, answer = page.get_by_label("Why is my job queued?"), page.locator("#job-answer")
         field.fill(ADDRESS)

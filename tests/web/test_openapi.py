@@ -22,7 +22,7 @@ from monitor.web.app import app, openapi
 from monitor.web.publisher import Publisher
 
 SCENES = {
-    "well": samples.well(),
+    "well": samples.all_healthy(),
     "conflict": samples.conflict(),
     "suspect": samples.counted(),
     "half-dead": samples.half_dead(),
@@ -45,7 +45,7 @@ def validator(path: str, status: int) -> Draft202012Validator:
 
 @pytest.mark.anyio
 async def test_it_is_served() -> None:
-    answer = await get(samples.well(), "/api/v1/openapi.json")
+    answer = await get(samples.all_healthy(), "/api/v1/openapi.json")
     assert (answer.status, answer.headers["content-type"]) == (200, "application/json")
     assert json.loads(answer.body) == json.loads(json.dumps(DESCRIPTION))
 
@@ -96,7 +96,11 @@ async def test_no_answer_has_a_field_that_is_not_described() -> None:
 @pytest.mark.anyio
 @pytest.mark.parametrize(
     ("status", "path", "code"),
-    [(None, "/api/v1/status", 503), (None, "/api/v1/history", 503), (samples.well(), "/api/v1/history?limit=x", 400)],
+    [
+        (None, "/api/v1/status", 503),
+        (None, "/api/v1/history", 503),
+        (samples.all_healthy(), "/api/v1/history?limit=x", 400),
+    ],
 )
 async def test_error_responses_are_described(status: Status | None, path: str, code: int) -> None:
     answer = await get(status, path)

@@ -50,7 +50,7 @@ def site(browser: Browser, store: SqliteStore) -> Iterator[Site]:
 
 
 def healthy(now: float | None = None) -> Status:
-    return fleets.loaded(samples.well(now or time.time()))
+    return fleets.loaded(samples.all_healthy(now or time.time()))
 
 
 def heading(page: Page):

@@ -51,7 +51,7 @@ class Scene:
         finally:
             writer.close()
 
-    async def well(self, context: ssl.SSLContext | None = None) -> bool:
+    async def healthy(self, context: ssl.SSLContext | None = None) -> bool:
         answer = await self.ask(GET.replace(b"\r\n\r\n", b"\r\nConnection: close\r\n\r\n"), context)
         return answer.startswith(b"HTTP/1.1 200") and answer.endswith(b"ok\n")
 
@@ -70,7 +70,7 @@ async def serving(
     limits: Limits, certificate: Certificate | None = None, *, buffer: int = 0, heartbeat: float = 15.0
 ) -> AsyncIterator[Scene]:
     publisher = Publisher()
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     place = listen("127.0.0.1", 0, "web.listen")
     if buffer:
         place.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, buffer)
@@ -116,7 +116,7 @@ async def test_incomplete_request_is_dropped(sent: bytes) -> None:
             await reader.read()
         await scene.quiet()
         writer.close()
-        assert await scene.well()
+        assert await scene.healthy()
 
 
 async def test_slow_bytes_do_not_extend_the_timeout() -> None:
@@ -162,7 +162,7 @@ async def test_oversized_or_malformed_request_is_rejected(sent: bytes) -> None:
             answer = b""
         assert answer == b"" or answer.startswith((b"HTTP/1.1 400", b"HTTP/1.1 431"))
         await scene.quiet()
-        assert await scene.well()
+        assert await scene.healthy()
 
 
 HELD = {"nothing": b"", "half a request": b"GET /heal", "an event stream": b"GET /events HTTP/1.1\r\nHost: x\r\n\r\n"}
@@ -189,7 +189,7 @@ async def test_a_health_check_is_answered_while_others_hold_every_connection(
                     await asyncio.sleep(0)
                 assert scene.server.connections <= PATIENT.connections
                 if not number % 8:
-                    assert await scene.well(context)
+                    assert await scene.healthy(context)
         (line,) = logged
         assert line["event"] == "too many connections; closing older ones"
 
@@ -230,7 +230,7 @@ async def test_stalled_reader_is_dropped() -> None:
         await scene.quiet()
         writer.close()
         del reader
-        assert await scene.well()
+        assert await scene.healthy()
 
 
 @pytest.mark.parametrize("path", ["/api/v1/status", "/metrics"])
@@ -270,7 +270,7 @@ async def test_unread_stream_is_dropped_and_frees_its_slot() -> None:
 def publish_again(publisher: Publisher) -> None:
     newest = publisher.newest
     assert newest is not None
-    publisher.publish(samples.well(), newest.packed, newest.metrics, newest.at)
+    publisher.publish(samples.all_healthy(), newest.packed, newest.metrics, newest.at)
 
 
 def trusting(file: Path) -> ssl.SSLContext:
@@ -281,12 +281,12 @@ async def test_a_renewed_certificate_is_used_from_the_next_connection_on(tmp_pat
     files = pair.write(tmp_path)
     async with serving(PATIENT, Certificate(*map(str, files))) as scene:
         before = trusting(files[0])
-        assert await scene.well(before)
+        assert await scene.healthy(before)
         _, open_before = await scene.connect(before)
         pair.write(tmp_path)
-        assert await scene.well(trusting(files[0]))
+        assert await scene.healthy(trusting(files[0]))
         with pytest.raises(ssl.SSLCertVerificationError):
-            await scene.well(before)
+            await scene.healthy(before)
         assert not open_before.is_closing(), "what was connected stays connected"
         open_before.close()
 
@@ -297,13 +297,13 @@ async def test_a_certificate_that_does_not_fit_its_key_is_not_used(tmp_path: Pat
     async with serving(PATIENT, Certificate(*map(str, files))) as scene:
         with capture_logs() as logged:
             files[0].write_bytes(pair.make()[0])
-            assert await scene.well(trusted)
-            assert await scene.well(trusted)
+            assert await scene.healthy(trusted)
+            assert await scene.healthy(trusted)
             files[1].unlink()
-            assert await scene.well(trusted)
+            assert await scene.healthy(trusted)
         assert [line["event"] for line in logged] == ["certificate reload failed; keeping the previous certificate"] * 2
         pair.write(tmp_path)
-        assert await scene.well(trusting(files[0]))
+        assert await scene.healthy(trusting(files[0]))
 
 
 async def test_a_handshake_that_does_not_end_is_dropped(tmp_path: Path) -> None:
@@ -315,7 +315,7 @@ async def test_a_handshake_that_does_not_end_is_dropped(tmp_path: Path) -> None:
         await reader.read()
         await scene.quiet()
         writer.close()
-        assert await scene.well(trusting(files[0]))
+        assert await scene.healthy(trusting(files[0]))
 
 
 def test_invalid_certificate_gives_a_one_line_error(tmp_path: Path) -> None:

@@ -40,7 +40,7 @@ def source(tmp_path: Path) -> str:
 @asynccontextmanager
 async def served(source: str) -> AsyncIterator[Site]:
     publisher = Publisher()
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     site = Site(parse(MINIMAL + WEB, source))
     task = asyncio.create_task(site.serve(publisher, {}, Clock(), SqliteStore.in_memory(Clock())))
     try:

@@ -90,8 +90,8 @@ async def test_the_status_is_the_document() -> None:
 @pytest.mark.parametrize(
     ("status", "late", "title", "words"),
     [
-        (samples.well(), 0.0, "All healthy", "<strong>gpu-a100</strong>: jobs are running; active in north-1."),
-        (samples.well(), 60.0, "No updates for 1m", "Last status: All healthy."),
+        (samples.all_healthy(), 0.0, "All healthy", "<strong>gpu-a100</strong>: jobs are running; active in north-1."),
+        (samples.all_healthy(), 60.0, "No updates for 1m", "Last status: All healthy."),
         (samples.half_dead(), 0.0, "new jobs are queuing", "<code>arc-monitor approve p-2ea862f8</code>"),
         (
             samples.hostile("<script>x</script>"),
@@ -102,7 +102,7 @@ async def test_the_status_is_the_document() -> None:
         (samples.large(60, 4), 0.0, "All healthy", "+70 more"),
         (None, 0.0, "Waiting for the first cycle", "Reload this page"),
     ],
-    ids=["well", "silent", "waiting jobs", "hostile", "many pools", "begins"],
+    ids=["healthy", "silent", "waiting jobs", "hostile", "many pools", "begins"],
 )
 async def test_page_shows_the_status_without_scripts(
     status: Status | None, late: float, title: str, words: str
@@ -117,7 +117,7 @@ async def test_page_shows_the_status_without_scripts(
 
 @pytest.mark.anyio
 async def test_a_client_with_the_newest_version_gets_304() -> None:
-    async with client(samples.well()) as http:
+    async with client(samples.all_healthy()) as http:
         first = await http.request("GET", "/api/v1/status")
         again = await http.request("GET", "/api/v1/status", headers={"If-None-Match": first.headers["etag"]})
     assert (again.status, again.body) == (304, b"")
@@ -126,7 +126,7 @@ async def test_a_client_with_the_newest_version_gets_304() -> None:
 @pytest.mark.anyio
 @pytest.mark.parametrize("path", ["/api/v1/status", "/metrics"])
 async def test_compressed_and_plain_are_the_same(path: str) -> None:
-    async with client(samples.well()) as http:
+    async with client(samples.all_healthy()) as http:
         plain = await http.request("GET", path, headers={"Accept-Encoding": "identity"})
         compressed = await http.request("GET", path, headers={"Accept-Encoding": "gzip"})
     assert "content-encoding" not in plain.headers
@@ -145,7 +145,7 @@ async def test_compressed_and_plain_are_the_same(path: str) -> None:
     ],
 )
 async def test_metrics_come_in_the_format_that_is_asked_for(accept: str, kind: str) -> None:
-    answer = await get(samples.well(), "/metrics", accept=accept)
+    answer = await get(samples.all_healthy(), "/metrics", accept=accept)
     assert answer.headers["content-type"].startswith(kind)
     assert answer.body.endswith(b"# EOF\n") == ("openmetrics" in kind)
 
@@ -163,7 +163,7 @@ async def test_metrics_come_in_the_format_that_is_asked_for(accept: str, kind: s
     ],
 )
 async def test_stale_data_is_not_served_as_current(path: str, late: float, status: int) -> None:
-    answer = await get(samples.well(), path, Clock(samples.NOW + late))
+    answer = await get(samples.all_healthy(), path, Clock(samples.NOW + late))
     assert answer.status == status
     if status == 503:
         assert b"60s ago" in answer.body
@@ -173,7 +173,7 @@ async def test_stale_data_is_not_served_as_current(path: str, late: float, statu
 @pytest.mark.anyio
 async def test_freshness_counts_from_the_end_of_a_cycle() -> None:
     """It may have waited for a store that hangs; a restart would not help."""
-    publisher, clock, status = Publisher(), Clock(samples.NOW + 60.0), samples.well()
+    publisher, clock, status = Publisher(), Clock(samples.NOW + 60.0), samples.all_healthy()
     publisher.publish(status, packed(status), render(status), clock.now())
     http = HttpClient("http://monitor.example.com", timeout=5.0, app=app(publisher, clock))
     assert (await http.request("GET", "/healthz")).status == 200
@@ -182,7 +182,7 @@ async def test_freshness_counts_from_the_end_of_a_cycle() -> None:
 
 @pytest.mark.anyio
 async def test_the_age_of_the_document_is_shown() -> None:
-    answer = await get(samples.well(), "/api/v1/status", Clock(samples.NOW + 60.0))
+    answer = await get(samples.all_healthy(), "/api/v1/status", Clock(samples.NOW + 60.0))
     assert answer.headers["age"] == "60"
 
 
@@ -194,7 +194,7 @@ async def test_before_the_first_cycle_there_is_nothing(path: str) -> None:
 
 @pytest.mark.anyio
 async def test_unwritable_store_fails_readiness() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     observer = replace(status.snapshot.observer, store_writable=False, store_reason="disk full")
     answer = await get(replace(status, snapshot=replace(status.snapshot, observer=observer)), "/readyz")
     assert (answer.status, answer.body) == (
@@ -205,7 +205,7 @@ async def test_unwritable_store_fails_readiness() -> None:
 
 @pytest.mark.anyio
 async def test_history_can_be_narrowed() -> None:
-    status = samples.well()
+    status = samples.all_healthy()
     entries = json.loads((await get(status, "/api/v1/history")).body)
     assert [entry["pool"] for entry in entries] == ["gpu-a100", "linux-x64"]
     narrowed = json.loads((await get(status, "/api/v1/history?pool=linux-x64&limit=5")).body)
@@ -218,7 +218,7 @@ async def test_history_can_be_narrowed() -> None:
 @pytest.mark.anyio
 @pytest.mark.parametrize("path", PATHS)
 async def test_every_response_has_security_headers(path: str) -> None:
-    headers = (await get(samples.well(), path)).headers
+    headers = (await get(samples.all_healthy(), path)).headers
     policy = headers["content-security-policy"]
     assert "default-src 'none'" in policy
     assert "frame-ancestors 'none'" in policy
@@ -230,14 +230,14 @@ async def test_every_response_has_security_headers(path: str) -> None:
 @pytest.mark.anyio
 @pytest.mark.parametrize("method", ["POST", "PUT", "PATCH", "DELETE"])
 async def test_api_is_read_only(method: str) -> None:
-    async with client(samples.well()) as http:
+    async with client(samples.all_healthy()) as http:
         for path in [*PATHS[:-1], "/events"]:
             assert (await http.request(method, path)).status == 405
 
 
 @pytest.mark.anyio
 async def test_the_page_has_no_inline_script_style_or_foreign_asset() -> None:
-    page = (await get(samples.well(), "/")).body.decode()
+    page = (await get(samples.all_healthy(), "/")).body.decode()
     assert "<style" not in page
     assert " style=" not in page
     assert " on" not in page.replace(" only", "").replace(" on the", "")
@@ -249,7 +249,7 @@ async def test_the_page_has_no_inline_script_style_or_foreign_asset() -> None:
 @pytest.mark.anyio
 async def test_files_beside_the_static_ones_are_not_served() -> None:
     for path in ("/static/../app.py", "/static/%2e%2e/app.py", "/static/../../model/urls.py"):
-        assert (await get(samples.well(), path)).status == 404
+        assert (await get(samples.all_healthy(), path)).status == 404
 
 
 class Stream:
@@ -285,7 +285,7 @@ class Stream:
 @pytest.mark.anyio
 async def test_stream_sends_updates_and_heartbeats() -> None:
     publisher = Publisher()
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     async with Stream(app(publisher, Clock(), heartbeat=0.01)) as stream:
         assert stream.start["status"] == 200
         assert await stream.next() == "retry: 5000\n\n"
@@ -300,7 +300,7 @@ async def test_stream_sends_updates_and_heartbeats() -> None:
 @pytest.mark.anyio
 async def test_stream_clients_are_limited_and_slots_are_reused() -> None:
     publisher = Publisher(max_subscribers=1)
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     served = app(publisher, Clock())
     async with Stream(served) as first:
         await first.next()
@@ -313,7 +313,7 @@ async def test_stream_clients_are_limited_and_slots_are_reused() -> None:
 @pytest.mark.anyio
 async def test_streams_end_when_the_publisher_closes() -> None:
     publisher = Publisher()
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     async with Stream(app(publisher, Clock())) as stream:
         await stream.next()
         await stream.next()
@@ -324,10 +324,10 @@ async def test_streams_end_when_the_publisher_closes() -> None:
 
 def test_the_document_is_kept_compressed() -> None:
     publisher = Publisher()
-    publish(publisher, samples.well())
+    publish(publisher, samples.all_healthy())
     published = publisher.newest
     assert published is not None
-    assert decode(gzip.decompress(published.packed)) == document(samples.well())
+    assert decode(gzip.decompress(published.packed)) == document(samples.all_healthy())
 
 
 INCIDENT = "i-1790000000-0a1b"

@@ -23,7 +23,7 @@ from monitor.sim.world import World
 
 EU, US = "eu-west", "us-east"
 ORGANISATION = "https://github.example/acme"
-NOBODY = Access(Visibility.SELECTED)
+NO_ACCESS = Access(Visibility.SELECTED)
 
 
 class Interrupted:
@@ -64,7 +64,7 @@ class Bench:
     serves: Callable[[str], bool]
     disturb: Callable[[], None]
     undisturbed: Callable[[], bool]
-    access: Access = NOBODY
+    access: Access = NO_ACCESS
     canary: frozenset[str] = field(default_factory=frozenset)
 
     async def read(self, cluster: str = EU) -> GateImage:

@@ -2,7 +2,7 @@
 
 from report.samples.changes import counted, drained, hostile, large, switching
 from report.samples.fleet import CLUSTERS, CONNECTION, NOW, ORGANIZATION, REPOSITORIES, fleet
-from report.samples.healthy import well
+from report.samples.healthy import all_healthy
 from report.samples.parts import finding, image, runners_pending, verdict
 from report.samples.situations import (
     blind,
@@ -23,6 +23,7 @@ __all__ = [
     "NOW",
     "ORGANIZATION",
     "REPOSITORIES",
+    "all_healthy",
     "blind",
     "blocked",
     "conflict",
@@ -46,5 +47,4 @@ __all__ = [
     "suspect",
     "switching",
     "verdict",
-    "well",
 ]

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from report.samples.fleet import CONNECTION, NOW, fleet, pool_of
-from report.samples.healthy import well, with_finding
+from report.samples.healthy import all_healthy, with_finding
 from report.samples.parts import finding, runners_pending
 from report.samples.situations import starved, suspect
 from report.samples.switches import running
@@ -60,7 +60,7 @@ def drained(at: float = NOW) -> Status:
     a_fleet = fleet()
     policy = replace(a_fleet.pools["linux-x64"].policy, drill_every=7 * 86400.0, drill_window="02:00-05:00")
     pools = {**a_fleet.pools, "linux-x64": replace(a_fleet.pools["linux-x64"], policy=policy)}
-    status = well(at, replace(a_fleet, pools=pools))
+    status = all_healthy(at, replace(a_fleet, pools=pools))
     drain = Fence("west-1", "20260921T131000-0d1e", at - 600.0, "node upgrade", SwitchKind.DRAIN, "kim", at + 7200.0)
     states = {
         "linux-x64": replace(
@@ -121,7 +121,7 @@ def hostile(text: str, at: float = NOW) -> Status:
     """A status whose names and sentences are all ``text`` where a name may be anything."""
     base = pool_of(text, ["east-1", "west-1"], Policy(mode=Mode.AUTO))
     a_fleet = replace(fleet(), pools={text: base})
-    status = well(at, a_fleet)
+    status = all_healthy(at, a_fleet)
     found = finding(
         text,
         Subject(SubjectKind.MEMBER, f"{text}@east-1"),
@@ -165,4 +165,4 @@ def large(clusters: int, pools: int = 10, at: float = NOW) -> Status:
         pools={pool.name: pool for pool in built},
         connections=(CONNECTION,),
     )
-    return well(at, a_fleet)
+    return all_healthy(at, a_fleet)

@@ -39,7 +39,7 @@ from monitor.model.verdict import (
 from monitor.report.history import with_ended
 
 
-def well(at: float = NOW, a_fleet: Fleet | None = None) -> Status:
+def all_healthy(at: float = NOW, a_fleet: Fleet | None = None) -> Status:
     """Nothing is wrong."""
     a_fleet = a_fleet or fleet()
     states = {name: _state(pool) for name, pool in a_fleet.pools.items()}

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from report.samples.fleet import CONNECTION, NOW
-from report.samples.healthy import well, with_finding
+from report.samples.healthy import all_healthy, with_finding
 from report.samples.parts import finding, runners_pending, verdict
 
 from monitor.model.board import ConfigReading
@@ -50,7 +50,7 @@ def conflict(at: float = NOW) -> Status:
             "helm --kube-context west-1 -n arc-runners upgrade linux-x64 --reuse-values --set runnerGroup=west",
         ),
     )
-    status = with_finding(well(at), found, since=at - 600.0, outranked=("ListenerCrashLoop", "StaleSession"))
+    status = with_finding(all_healthy(at), found, since=at - 600.0, outranked=("ListenerCrashLoop", "StaleSession"))
     assessment = replace(
         status.assessment,
         listener_starts={**status.assessment.listener_starts, "linux-x64@west-1": 6},
@@ -80,7 +80,7 @@ def conflict(at: float = NOW) -> Status:
 
 def starved(at: float = NOW) -> Status:
     """East accepts jobs, but its runners aren't starting; this is not confirmed yet."""
-    status = well(at)
+    status = all_healthy(at)
     east = status.snapshot.clusters["east-1"]
     sets = tuple(
         replace(one, desired=16, current=16, pending=14, running=2) if one.scale_set == "linux-x64" else one
@@ -188,7 +188,7 @@ def proposed(at: float = NOW) -> Status:
     """A proposal for the pool whose mode is propose."""
     subject = Subject(SubjectKind.MEMBER, "gpu-a100@north-1")
     found = finding("RunnersPending", subject, at, health=Health.FAILED, reaction=Reaction.SWITCH_MEMBER)
-    status = with_finding(well(at), found, since=at - 300.0)
+    status = with_finding(all_healthy(at), found, since=at - 300.0)
     proposal = Proposal(
         "p-01", "gpu-a100", ("north-1",), ("west-1",), found.code, "Move gpu-a100 to west-1?", at - 60.0, at + 1740.0
     )
@@ -218,7 +218,7 @@ def blind(at: float = NOW) -> Status:
         evidence=(Evidence(at - 3.0, Path.GITHUB, "14 jobs started in the last 2m in clusters we can't reach"),),
         hints=("check the daemon's proxy and DNS",),
     )
-    status = with_finding(well(at), found, since=at - 40.0)
+    status = with_finding(all_healthy(at), found, since=at - 40.0)
     verdicts = dict(status.assessment.verdicts)
     clusters = dict(status.snapshot.clusters)
     for name in status.fleet.clusters:
@@ -268,7 +268,7 @@ def github_down(at: float = NOW) -> Status:
         evidence=(Evidence(at - 20.0, Path.STATUS, "Actions: major_outage, incident 'Delays starting jobs'"),),
         hints=("wait; do not restart listeners: they come back by themselves",),
     )
-    status = with_finding(well(at), found, since=at - 200.0)
+    status = with_finding(all_healthy(at), found, since=at - 200.0)
     page = StatusObservation(
         at - 20.0,
         Signal(Path.STATUS, Answer.BAD, at - 20.0),
@@ -295,7 +295,7 @@ def killed(at: float = NOW) -> Status:
 
 def drifted(at: float = NOW) -> Status:
     """A healthy fleet with drift in one cluster and a rejected configuration."""
-    status = well(at)
+    status = all_healthy(at)
     drift = (
         Check("versions", False, "controller 0.12.1, scale set linux-x64 0.11.0", at),
         Check("annotation", True, "the listeners carry the id of their scale sets", at),
