@@ -500,7 +500,7 @@ class Executor:
             at=now,
             pool=", ".join(intent.pools),
             what=f"{intent.kind} {outcome}",
-            sentence=f"{plan.route(intent)}: {full_stop(text)}{overruled}",
+            sentence=f"{plan.route(intent, outcome)}: {full_stop(text)}{overruled}",
             intent=intent.id,
             by=intent.by,
         )

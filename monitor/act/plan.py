@@ -318,15 +318,16 @@ def own_writes(intent: Intent) -> tuple[Step, ...]:
     )
 
 
-def route(intent: Intent) -> str:
-    """Describe source and target of a switch."""
+def route(intent: Intent, outcome: Outcome) -> str:
+    """Describe source and target of a switch that has ended."""
     pools, source, target = (", ".join(names) for names in (intent.pools, intent.source, intent.target))
     if intent.course is Course.VISIT:
         return f"{pools} on standby {target}"
     if intent.kind.routine:
-        if not target:
-            return f"Closed {source} for {pools}"
-        return f"Opened {target} and closed {source} for {pools}" if source else f"Opened {target} for {pools}"
+        applied = outcome in {Outcome.DONE, Outcome.INCOMPLETE}
+        verbs = ("opened", "closed") if applied else ("open", "close")
+        moves = " and ".join(f"{verb} {names}" for verb, names in zip(verbs, (target, source), strict=True) if names)
+        return f"{moves[:1].upper()}{moves[1:]} for {pools}" if applied else f"Tried to {moves} for {pools}"
     if not source:
         return f"{pools} in {target}"
     return f"{pools} from {source} to {target}" if target else f"{pools} in {source}"

@@ -123,6 +123,7 @@ async def test_refused_step_is_rolled_back_and_needs_no_operator(stage, done):
     before = await roles(stage)
     stage.groups.refuse = dict.fromkeys(("arc-eu", "arc-us"), Permanent("403"))
     assert (await carry_out(stage, COURSE[done])).outcome is Outcome.ROLLED_BACK
+    assert (await stage.process().store.history())[0].sentence.startswith(("Tried to open ", "Tried to close "))
     assert await roles(stage) == before
 
 

@@ -501,7 +501,7 @@ class GitHubClient:
         if wait > 0:
             usage = f". {budget.used_by}" if budget is not None and budget.remaining <= 0 else ""
             raise Transient(
-                f"{self.name}: request skipped, rate limited by GitHub for another {duration(wait)}{usage}",
+                f"connection {self.name} is rate limited by GitHub for another {duration(wait)}{usage}",
                 retry_after=wait,
                 cause=UnknownCause.RATE_LIMITED,
             )
