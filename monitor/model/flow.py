@@ -62,6 +62,8 @@ class JobCounts:
     failed_alike: int = field(default=0, compare=False)
 
     def __add__(self, more: "JobCounts") -> "JobCounts":
+        if more is NO_JOBS:
+            return self
         return JobCounts(
             self.started + more.started,
             self.succeeded + more.succeeded,
@@ -109,7 +111,7 @@ SHORTEST: Final = 2 * _STEP
 """Shortest window in seconds for which a count is known."""
 
 
-_NONE: Final = JobCounts()
+NO_JOBS: Final = JobCounts()
 
 _WEEK: Final = 7 * 86400
 _COARSE: Final = 2
@@ -153,31 +155,31 @@ class Tally:
     """
 
     read: JobCounts | None = None
-    total: JobCounts = _NONE
+    total: JobCounts = NO_JOBS
     marks: tuple[tuple[float, JobCounts], ...] = ()
     week_at: int = 0
-    week: JobCounts = _NONE
-    week_before: JobCounts = _NONE
+    week: JobCounts = NO_JOBS
+    week_before: JobCounts = NO_JOBS
 
     def add(self, counted: JobCounts, at: float) -> "Tally":
         """Return the tally with one more reading; what was counted before the first one is not known to be recent."""
         if counted == self.read:
             return self
-        more = _NONE if self.read is None else counted.since(self.read)
-        usual = counted if self.read is None and self.usual == _NONE else more
+        more = NO_JOBS if self.read is None else counted.since(self.read)
+        usual = counted if self.read is None and self.usual == NO_JOBS else more
         marks = tuple(mark for mark in self.marks if at - mark[0] <= WINDOW)
         if not marks or at - marks[-1][0] >= _STEP:
             marks = (*marks, (at, self.total))
         began, week, before = self.week_at, self.week, self.week_before
         if at - began >= _WEEK:
-            began, week, before = int(at), _NONE, week if at - began < 2 * _WEEK else _NONE
+            began, week, before = int(at), NO_JOBS, week if at - began < 2 * _WEEK else NO_JOBS
         return Tally(counted, self.total + more, marks, began, week + usual, before)
 
     def recent(self, now: float, window: float = WINDOW) -> JobCounts | None:
         """Return the jobs of the last ``window`` seconds, ``WINDOW`` at most; None without a recent reading."""
         begin = next((total for at, total in self.marks if now - at <= window), None)
         if begin is None:
-            return None if self.read is None else _NONE
+            return None if self.read is None else NO_JOBS
         return self.total.since(begin)
 
     @property
@@ -187,24 +189,26 @@ class Tally:
 
     def window(self, now: float) -> float:
         """Return the seconds over which ``recent`` counts: less than ``WINDOW`` after the first reading."""
-        return WINDOW if self.week_before != _NONE else min(WINDOW, now - self.week_at)
+        return WINDOW if self.week_before != NO_JOBS else min(WINDOW, now - self.week_at)
 
     def kept(self, now: float) -> KeptTally:
         """Return what a later process needs to know."""
+        if self is NOTHING_COUNTED:
+            return NO_LEDGER.jobs
         marks = [mark for mark in self.marks if now - mark[0] <= WINDOW][::_COARSE]
         parts = [(at, after - before) for (at, before), (_, after) in pairwise([*marks, (now, self.total)])]
         weeks = [(self.week_at - _WEEK, self.week_before), (self.week_at, self.week)]
-        recent, usual = (tuple(_kept(*one) for one in found if one[1] != _NONE) for found in (parts, weeks))
+        recent, usual = (tuple(_kept(*one) for one in found if one[1] != NO_JOBS) for found in (parts, weeks))
         return KeptTally(recent, usual)
 
     @classmethod
     def resumed(cls, kept: KeptTally) -> "Tally":
         """Return the tally of a new process, which has not read the counter yet: it may have begun anew."""
         newest_first = sorted(kept.recent, reverse=True)
-        totals = accumulate(map(_read, newest_first), JobCounts.__sub__, initial=_NONE)
+        totals = accumulate(map(_read, newest_first), JobCounts.__sub__, initial=NO_JOBS)
         marks = [(float(part[0]), total) for part, total in zip(newest_first, islice(totals, 1, None), strict=True)]
         before, week = ((0,), (0,), *sorted(kept.usual))[-2:]
-        return cls(None, _NONE, tuple(reversed(marks)), week[0], _read(week), _read(before))
+        return cls(None, NO_JOBS, tuple(reversed(marks)), week[0], _read(week), _read(before))
 
 
 NOTHING_COUNTED: Final = Tally()

@@ -145,7 +145,8 @@ def one_line(text: str) -> str:
 
 def inline(text: str) -> str:
     """Return users' text for use in a sentence: one line, single spaces, and no backticks, which mark our commands."""
-    return _CONTROL.sub("\N{REPLACEMENT CHARACTER}", " ".join(text.split())).replace("`", "'")
+    line = " ".join(text.split()).replace("`", "'")
+    return line if line.isprintable() else _CONTROL.sub("\N{REPLACEMENT CHARACTER}", line)
 
 
 _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")

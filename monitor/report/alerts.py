@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
-from urllib.parse import urlencode
+from urllib.parse import quote_plus
 
 from monitor.assess import RULES
 from monitor.model.status import Status
@@ -149,8 +149,8 @@ def alert_of_finding(code: str) -> str:
 def dashboard_path(alert: str, labels: Mapping[str, str]) -> str:
     """Return the path of the alert's dashboard in Grafana, which shows only the pool and cluster in its labels."""
     uid = DASHBOARDS.get(alert, FLEET)
-    chosen = [(f"var-{name}", labels[name]) for name in _VARIABLES.get(uid, ()) if labels.get(name)]
-    return f"/d/{uid}?{urlencode(chosen)}" if chosen else f"/d/{uid}"
+    query = "&".join(f"var-{name}={quote_plus(labels[name])}" for name in _VARIABLES.get(uid, ()) if labels.get(name))
+    return f"/d/{uid}?{query}" if query else f"/d/{uid}"
 
 
 def alert_of_decision(decision: Decision) -> str:

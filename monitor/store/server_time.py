@@ -10,6 +10,7 @@ from typing import Any, Final, cast
 
 from monitor.model.ports import Store
 from monitor.model.request import Request, RequestState, with_times_moved
+from monitor.model.switch import PoolState
 
 _AS_WRITTEN: Final = frozenset({"publish", "published", "archive", "archived", "close"})
 """Methods without stored moments. Commands on the daemon's machine compare the age of its status with their clock."""
@@ -31,6 +32,15 @@ class _ByServerTime:
     def __init__(self, store: Store, clock_error: Callable[[], float]) -> None:
         self._store = store
         self._clock_error = clock_error
+        self._pools: tuple[object, float, Mapping[str, PoolState]] = (None, 0.0, {})
+
+    async def pools(self) -> Mapping[str, PoolState]:
+        """Return the pools. A cycle reads them several times, so they are converted only after a change."""
+        error = self._clock_error()
+        stored = await self._store.pools()
+        if self._pools[0] is not stored or self._pools[1] != error:
+            self._pools = stored, error, moved(stored, error) if error else stored
+        return self._pools[2]
 
     def __getattr__(self, name: str) -> Any:
         method: Callable[..., Awaitable[Any]] = getattr(self._store, name)

@@ -1,14 +1,14 @@
 """Pools, members, their jobs, runner counts and gates of the status document."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 
 from msgspec import structs
 
 from monitor.decide.pace import limiting
 from monitor.model.fleet import HOSTED, Member, Pool
-from monitor.model.flow import QUARTER, UNKNOWN_FLOW, Flow, JobCounts
+from monitor.model.flow import NO_JOBS, QUARTER, UNKNOWN_FLOW, Flow
 from monitor.model.github import RunnerCounts, ServiceStatistics
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerTrouble
 from monitor.model.status import Status, Takeover
@@ -72,13 +72,13 @@ def flow_doc(flow: Flow | None, now: float) -> FlowDoc | None:
 
 def pool_flow_doc(assessment: Assessment, pool: Pool, state: PoolState | None) -> PoolFlowDoc | None:
     """Return a pool's job flow across all clusters, as its jobs may just have moved; None before any assessment."""
-    flows = {one.name: flow for one in pool.members if (flow := assessment.flows.get(one.name)) is not None}
+    flows = _flows(assessment, pool)
     if not flows:
         return None
     counted = [flow.ended for flow in flows.values() if flow.ended is not None]
-    recent, queues = sum(counted, JobCounts()), pool_queues(assessment, pool, state)
+    recent, queues = sum(counted, NO_JOBS), pool_queues(assessment, pool, state)
     waiting = [flow.waiting for flow in queues]
-    of, within, usual = _start_times(assessment, flows)
+    of, within, usual = start_times(assessment, pool)
     made = PoolFlowDoc(
         starts=of,
         start_within=within,
@@ -93,12 +93,17 @@ def pool_flow_doc(assessment: Assessment, pool: Pool, state: PoolState | None) -
     return structs.replace(made, sentence=" ".join(_flow_sentences(made, assessment.at, is_open=bool(queues))))
 
 
-def _start_times(assessment: Assessment, flows: Mapping[str, Flow]) -> tuple[str, int | None, int | None]:
+def _flows(assessment: Assessment, pool: Pool) -> dict[str, Flow]:
+    return {one.name: flow for one in pool.members if (flow := assessment.flows.get(one.name)) is not None}
+
+
+def start_times(assessment: Assessment, pool: Pool) -> tuple[str, int | None, int | None]:
     """Return what is known to start, jobs or runners, and the seconds that most of them took, recently and usually.
 
     A job's queue time runs from its creation, which only GitHub knows; it counts jobs by runner group. A listener
     measures from the assignment, which is the time that a runner takes to start.
     """
+    flows = _flows(assessment, pool)
     now, every = assessment.at, flows.values()
     sources = (
         (JOBS, [flow.jobs for flow in every if not flow.from_listener]),
@@ -106,9 +111,9 @@ def _start_times(assessment: Assessment, flows: Mapping[str, Flow]) -> tuple[str
         (RUNNERS, [flow.jobs for flow in every if flow.from_listener]),
     )
     for what, tallies in sources:
-        recent = sum((one.recent(now) or JobCounts() for one in tallies), JobCounts())
-        usual = sum((one.usual for one in tallies), JobCounts())
+        usual = sum((one.usual for one in tallies), NO_JOBS)
         if usual.start_within is not None:
+            recent = sum((one.recent(now) or NO_JOBS for one in tallies), NO_JOBS)
             return what, recent.start_within, usual.start_within
     known = [assessment.starts[name] for name in flows if name in assessment.starts]
     newest = [one.slowest[-1] for one in known if one.slowest and one.quarter == int(now // QUARTER)]

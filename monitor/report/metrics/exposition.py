@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import lru_cache
-from operator import itemgetter
+from itertools import chain
 from typing import Final, Self, TypeAlias
 
 from prometheus_client import CollectorRegistry, ProcessCollector
@@ -214,21 +214,20 @@ def _rendered(metrics: Sequence[Metric], samples: Iterable[Sample], more: bytes,
 
 def _families(metrics: Sequence[Metric], samples: Iterable[Sample]) -> Iterator[tuple[bytes, bytes, Piece]]:
     """Return the heading in both formats and the common lines of each metric that has samples."""
-    lines: dict[str, _Lines] = {}
-    observed: defaultdict[str, list[Sample]] = defaultdict(list)
+    pieces: defaultdict[str, Piece] = defaultdict(Piece)
+    waiting: defaultdict[str, list[Sample]] = defaultdict(list)
     for sample in samples:
-        metric, labels, value = sample
-        if metric.kind is Kind.HISTOGRAM:
-            observed[metric.name].append(sample)
-        else:
-            (lines.get(metric.name) or lines.setdefault(metric.name, _Lines(metric))).add(labels, value)
+        metric = sample[0]
+        batch = waiting[metric.name]
+        batch.append(sample)
+        if len(batch) == _AT_ONCE and metric.kind is not Kind.HISTOGRAM:
+            pieces[metric.name] += _lines(metric, batch).encode()
+            batch.clear()
     for metric in metrics:
-        if metric.name in observed:
-            piece = Piece("".join(_histogram(metric, observed[metric.name])).encode())
-        elif metric.name in lines:
-            piece = lines.pop(metric.name).end()
-        else:
+        if metric.name not in waiting:
             continue
+        piece = pieces[metric.name]
+        piece += (_histogram if metric.kind is Kind.HISTOGRAM else _lines)(metric, waiting[metric.name]).encode()
         family = metric.name.removesuffix("_total") if metric.kind is Kind.COUNTER else metric.name
         meaning = metric.text.replace("\\", r"\\").replace("\n", r"\n")
         heading = f"# HELP {metric.name} {meaning}\n# TYPE {metric.name} {metric.kind}\n"
@@ -237,37 +236,28 @@ def _families(metrics: Sequence[Metric], samples: Iterable[Sample]) -> Iterator[
         yield heading.encode(), heading_openmetrics.encode(), piece
 
 
-class _Lines:
-    """Collects the lines of one metric. A large fleet has a quarter of a million, so each is formatted in one step."""
+def _lines(metric: Metric, samples: Sequence[Sample]) -> str:
+    """Return the lines of some samples of one metric.
 
-    __slots__ = ("_in_order", "_pattern", "_piece", "_waiting")
-
-    def __init__(self, metric: Metric) -> None:
-        # Both formats' encoders write labels by name.
-        order = sorted(range(len(metric.labels)), key=metric.labels.__getitem__)
-        self._in_order: Callable[[tuple[str, ...]], Iterable[str]] = itemgetter(*order) if len(order) > 1 else tuple
-        pairs = ",".join(f'{metric.labels[place]}="%s"' for place in order)
-        self._pattern = f"{metric.name}{f'{{{pairs}}}' if pairs else ''} %s\n"
-        self._piece = Piece()
-        self._waiting: list[str] = []
-
-    def add(self, labels: tuple[str, ...], value: float) -> None:
-        """Add one sample."""
-        self._waiting.append(self._pattern % (*map(_escape, self._in_order(labels)), _number(value)))
-        if len(self._waiting) >= _AT_ONCE:
-            self._flush()
-
-    def end(self) -> Piece:
-        """Return all lines."""
-        self._flush()
-        return self._piece
-
-    def _flush(self) -> None:
-        self._piece += "".join(self._waiting).encode()
-        self._waiting.clear()
+    A large fleet has a quarter of a million, so they are assembled by column, without Python code for each line.
+    """
+    if not samples:
+        return ""
+    _, labels, values = zip(*samples, strict=True)
+    # Both formats' encoders write labels by name.
+    columns = sorted(zip(metric.labels, zip(*labels, strict=True), strict=True))
+    pairs = ",".join(f'{name}="%s"' for name, _ in columns)
+    pattern = f"{metric.name}{f'{{{pairs}}}' if pairs else ''} %s\n"
+    rows = zip(*(_escaped(column) for _, column in columns), map(_number, values), strict=True)
+    return pattern * len(samples) % tuple(chain.from_iterable(rows))
 
 
-def _histogram(metric: Metric, samples: list[Sample]) -> list[str]:
+def _escaped(values: Sequence[str]) -> Iterable[str]:
+    together = "".join(values)
+    return values if together == _escape(together) else map(_escape, values)
+
+
+def _histogram(metric: Metric, samples: Sequence[Sample]) -> str:
     observed: defaultdict[tuple[str, ...], list[float]] = defaultdict(list)
     for _, labels, value in samples:
         observed[labels].append(value)
@@ -279,7 +269,7 @@ def _histogram(metric: Metric, samples: list[Sample]) -> list[str]:
             lines.append(f"{metric.name}_bucket{_pairs(own | {'le': _number(bound)})} {_number(count)}\n")
         lines.append(f"{metric.name}_count{_pairs(own)} {_number(len(values))}\n")
         lines.append(f"{metric.name}_sum{_pairs(own)} {_number(sum(values))}\n")
-    return lines
+    return "".join(lines)
 
 
 def _pairs(labels: Mapping[str, str]) -> str:
@@ -287,6 +277,5 @@ def _pairs(labels: Mapping[str, str]) -> str:
     return f"{{{written}}}" if written else ""
 
 
-@lru_cache(maxsize=65536)
 def _escape(value: str) -> str:
     return value.replace("\\", r"\\").replace("\n", r"\n").replace('"', r"\"")

@@ -1,9 +1,7 @@
 """Metrics of verdicts, findings and drift."""
 
-from dataclasses import replace
-
 from monitor.model.status import Status
-from monitor.model.verdict import Assessment, Finding, Health, SubjectKind
+from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
 from monitor.report.alerts import headline, severity_of, slug_of, title_of
 from monitor.report.metrics.exposition import Samples, gauge
 
@@ -52,7 +50,7 @@ CHOSEN = "chosen"
 OUTRANKED = "outranked"
 
 
-def finding_labels(finding: Finding) -> tuple[str, ...]:
+def finding_labels(finding: Finding, severity: Severity) -> tuple[str, ...]:
     """Return the values for ``FINDING.labels`` without ``rank``, in that order; empty ones count as absent.
 
     Notifications use the same labels, so that a pushed alert and one from Prometheus are the same.
@@ -65,7 +63,7 @@ def finding_labels(finding: Finding) -> tuple[str, ...]:
         cluster = name
     elif kind is SubjectKind.POOL:
         pool = name
-    return (finding.code, kind, name, pool, cluster, finding.severity, finding.reaction)
+    return (finding.code, kind, name, pool, cluster, severity, finding.reaction)
 
 
 def samples(status: Status) -> Samples:
@@ -93,7 +91,7 @@ def _findings(status: Status) -> Samples:
     texts: dict[tuple[str, ...], str] = {}
     for verdict in status.assessment.verdicts.values():
         for number, finding in enumerate(verdict.findings):
-            labels = finding_labels(replace(finding, severity=severity_of(finding, status)))
+            labels = finding_labels(finding, severity_of(finding, status))
             if number == 0 or labels not in ranks:
                 ranks[labels] = OUTRANKED if number else CHOSEN
                 texts[labels[:3]] = status.sentences.get((finding.code, finding.subject), finding.sentence)

@@ -5,7 +5,7 @@ from collections import defaultdict
 from monitor.model.fleet import HOSTED, Pool
 from monitor.model.status import Status
 from monitor.model.verdict import Decision, DecisionKind
-from monitor.report.document.pools import cooldown_until, pool_flow_doc
+from monitor.report.document.pools import cooldown_until, start_times
 from monitor.report.metrics.exposition import Samples, gauge
 
 VALUES = ", ".join(f"{kind.value} {kind.word}" for kind in DecisionKind)
@@ -120,8 +120,8 @@ def _decided(decision: Decision) -> Samples:
 
 
 def _starts(status: Status, pool: Pool) -> Samples:
-    flow = pool_flow_doc(status.assessment, pool, status.pools.get(pool.name))
-    for period, within in (("recent", flow.start_within), ("usual", flow.usual_within)) if flow else ():
+    _, recent, usual = start_times(status.assessment, pool)
+    for period, within in (("recent", recent), ("usual", usual)):
         if within is not None:
             yield START(pool.name, period, value=within)
 

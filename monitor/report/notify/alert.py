@@ -8,6 +8,7 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from functools import lru_cache
 from typing import TypeAlias
 from urllib.parse import quote
 
@@ -173,6 +174,7 @@ def place(alert: Alert, page_url: str) -> str:
     return page_url
 
 
+@lru_cache(maxsize=256)  # all evidence from one poll has the same time
 def rfc3339(at: float) -> str:
     """Format a time in UTC, to the millisecond."""
     return datetime.fromtimestamp(at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from monitor.decide.manual import joint_remedy
-from monitor.model.fleet import HOSTED, Fleet, Policy
+from monitor.model.fleet import HOSTED, Fleet
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.text import count, date, duration, full_stop, inline, is_command, listed, one_line, quoted, reach
@@ -84,12 +84,13 @@ def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url
     Without ``grafana_url`` the link to the dashboard is a path, as in the rules.
     """
     found: dict[Key, Alert] = {}
+    delays = _delays(status.fleet)
 
     def add(alert: Alert, *, passing: bool) -> None:
-        name, policies = alert.labels["alertname"], _policies(status.fleet, alert.labels.get("pool", ""))
-        lasts = LASTS.get(name, 1.0) if passing else 0.0
-        settles = lasts * max((policy.confirm_after for policy in policies), default=0.0)
-        lingers = max((policy.clear_after for policy in policies), default=0.0) if name in EXPLAINS_OTHERS else 0.0
+        name = alert.labels["alertname"]
+        confirm_after, clear_after = delays.get(alert.labels.get("pool", ""), (0.0, 0.0))
+        settles = LASTS.get(name, 1.0) * confirm_after if passing else 0.0
+        lingers = clear_after if name in EXPLAINS_OTHERS else 0.0
         annotations = {**alert.annotations, "dashboard": grafana_url + dashboard_path(name, alert.labels)}
         repeats = DAILY if name == STANDBY_NOT_READY else 0.0
         found[alert.key] = replace(alert, annotations=annotations, settles=settles, lingers=lingers, repeats=repeats)
@@ -101,11 +102,9 @@ def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url
             continue
         early = awaits_switch(verdict, finding)
         if early or _reportable(verdict, finding):
-            severity, sentence = severity_of(finding, status), finding.sentence + _moving(finding, status.running)
-            finding = replace(finding, severity=severity, sentence=sentence)
             target = finding.subject.name in targets
             add(
-                _with_remedy(_of_finding(finding, labels, now), _concerned(finding, status), status),
+                _with_remedy(_of_finding(finding, status, labels, now), _concerned(finding, status), status),
                 passing=_passes(verdict, finding, early=early, target=target),
             )
     overflows = (one.relief for one in status.decisions.values() if one.relief and one.relief.proposal)
@@ -269,11 +268,12 @@ def _alert(labels: Mapping[str, str], title: str, description: str, since: float
     )
 
 
-def _policies(fleet: Fleet, name: str) -> list[Policy]:
-    """Return the policy of the named pool, or of every pool if the name is empty."""
-    if name:
-        return [fleet.pools[name].policy] if name in fleet.pools else []
-    return [pool.policy for pool in fleet.pools.values()]
+def _delays(fleet: Fleet) -> dict[str, tuple[float, float]]:
+    """Return ``confirm_after`` and ``clear_after`` by pool, and the longest of all pools under the empty name."""
+    delays = {name: (pool.policy.confirm_after, pool.policy.clear_after) for name, pool in fleet.pools.items()}
+    confirm_after = max((seconds for seconds, _ in delays.values()), default=0.0)
+    clear_after = max((seconds for _, seconds in delays.values()), default=0.0)
+    return delays | {"": (confirm_after, clear_after)}
 
 
 def _passes(verdict: Verdict, finding: Finding, *, early: bool, target: bool) -> bool:
@@ -291,10 +291,10 @@ def _reportable(verdict: Verdict, finding: Finding) -> bool:
     return verdict.health is not Health.HEALTHY or finding.health is Health.HEALTHY
 
 
-def _of_finding(finding: Finding, labels: Mapping[str, str], now: float) -> Alert:
-    named = dict(zip(FINDING.labels, finding_labels(finding), strict=False))
+def _of_finding(finding: Finding, status: Status, labels: Mapping[str, str], now: float) -> Alert:
+    named = dict(zip(FINDING.labels, finding_labels(finding, severity_of(finding, status)), strict=False))
     own = {"alertname": alert_of_finding(finding.code)} | {name: value for name, value in named.items() if value}
-    description = _description(finding.sentence, finding.evidence, finding.hints)
+    description = _description(finding.sentence + _moving(finding, status.running), finding.evidence, finding.hints)
     since = now if finding.since is None else min(finding.since, now)
     return _alert(
         {**labels, **own},
