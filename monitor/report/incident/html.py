@@ -9,8 +9,6 @@ from collections.abc import Callable, Sequence
 from html import escape
 from typing import TypeVar
 
-from markdown_it import MarkdownIt
-
 from monitor.model.switch import Intent
 from monitor.model.text import clock, duration
 from monitor.report.incident.timeline import RecordedTimeline, Sample
@@ -275,6 +273,8 @@ def alone(title: str, content: str) -> str:
 
 def rendered(markdown: str) -> str:
     """Return Markdown as HTML; raw HTML in it stays text."""
+    from markdown_it import MarkdownIt  # noqa: PLC0415 - takes 2 MiB, and most daemons never show a report
+
     return str(MarkdownIt("commonmark", {"html": False}).enable("table").render(markdown))
 
 

@@ -78,12 +78,18 @@ class Alert:
     @property
     def key(self) -> Key:
         """Its identity: the labels as sorted pairs of strings, which are the same after storing and reading."""
-        return tuple(sorted((name, str(value)) for name, value in self.labels.items()))
+        return tuple(sorted(map(_pair, self.labels.keys(), self.labels.values())))
 
     @property
     def severity(self) -> Severity:
         """The label ``severity`` as a value of the enum."""
         return Severity(self.labels["severity"])
+
+
+@lru_cache(maxsize=4096)
+def _pair(name: str, value: str) -> tuple[str, str]:
+    """Return a label as plain strings. Several tables hold the key of each alert, so equal pairs are shared."""
+    return name, str(value)
 
 
 def thread_of(key: Key) -> Key:
