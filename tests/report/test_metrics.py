@@ -8,6 +8,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from hypothesis import given
@@ -100,6 +101,15 @@ def test_any_label_is_written_as_the_library_writes_it(name: str) -> None:
     except UnicodeEncodeError:
         return
     assert expose(METRICS, samples(status)).text == expected
+
+
+@pytest.mark.parametrize("count", [255, 256, 257, 600])
+def test_many_samples_of_one_metric_match_the_client_library(count: int) -> None:
+    found = [
+        ((f"cluster-{number}", '100% "odd"\n' if number == 254 else "listener"), number) for number in range(count)
+    ]
+    registry = SimpleNamespace(collect=lambda: [_family(DRIFT, found)])
+    assert expose([DRIFT], (DRIFT(*labels, value=value) for labels, value in found)).text == encode(registry)
 
 
 def test_openmetrics_output_parses_and_is_terminated() -> None:

@@ -33,6 +33,18 @@ async def test_a_moment_stored_by_a_wrong_clock_is_right_for_the_others(store: S
     assert (await wrong.pools())["linux"].fences == (fence,)
 
 
+async def test_pools_are_converted_again_only_after_a_write_or_a_clock_change(store: SqliteStore) -> None:
+    error = [HOUR]
+    ours, fenced = by_server_time(store, lambda: error[0]), replace(state("linux"), epoch=0)
+    await store.save_pool(replace(fenced, fences=(Fence("east", "s-1", AT, "upgrade"),)), expected_epoch=None)
+    first = await ours.pools()
+    assert await ours.pools() is first
+    error[0] = 2 * HOUR
+    assert (await ours.pools())["linux"].fences[0].since == AT + 2 * HOUR
+    await store.save_pool(replace(fenced, epoch=1, fences=()), expected_epoch=0)
+    assert (await ours.pools())["linux"].fences == ()
+
+
 async def test_everything_of_a_switch_moves_and_nothing_else(store: SqliteStore) -> None:
     error = [HOUR]
     ours, one = by_server_time(store, lambda: error[0]), intent("s-1")

@@ -10,7 +10,7 @@ from benchmarks.github_at_rest import Organisation, measure
 from monitor.model.fleet import Timing
 from monitor.model.settings import GitHubAccess, StatusPageAccess
 from monitor.model.urls import GitHubUrl
-from monitor.observe.github.cost import Cost, Kind, Sizes, hourly, hourly_of_page
+from monitor.observe.github.cost import Activity, Cost, Kind, Runs, Sizes, active, hourly, hourly_of_page
 
 pytestmark = pytest.mark.anyio
 
@@ -54,3 +54,12 @@ def test_pools_of_other_connections_cost_nothing_here() -> None:
 def test_a_status_page_that_is_off_is_not_asked() -> None:
     assert hourly_of_page(StatusPageAccess(url="")) is None
     assert hourly_of_page(StatusPageAccess(poll=40)) == Cost(Kind.STATUS_PAGE, 90, 0)
+
+
+@pytest.mark.parametrize(("changes", "jobs", "lists"), [(1, 1, 3), (2, 2, 3), (6, 6, 7)])
+def test_rare_run_costs_one_request_per_change_of_its_jobs_and_of_the_run_list(changes, jobs, lists) -> None:
+    assert active(Activity(runs=(Runs(per_hour=1, changes=changes),)), Timing()) == jobs + lists
+
+
+def test_busy_run_list_costs_at_most_one_request_per_poll() -> None:
+    assert active(Activity(runs=(Runs(per_hour=10_000),)), Timing(poll=15.0)) == 3600 / 15
