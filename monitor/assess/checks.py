@@ -264,7 +264,7 @@ def _steady(member: MemberView) -> Check:
         text = "the listener is not running"
         if listener.ran_for is not None:
             required = span(steady_after(member.thresholds))
-            text = f"the listener has only been up for {span(listener.ran_for)} ({required} required)"
+            text = f"the listener has only been up for {span(listener.ran_for)} of the required {required}"
         return checked("steady", None, text, member.at)
     return checked("steady", True, f"the listener has been up for {span(listener.ran_for or 0.0)}", member.at)
 

@@ -43,7 +43,7 @@ REINSTALL = (
 )
 CONTROLLER_LOG = "kubectl --context {context} -n {controller_namespace} logs deployment/{controller} --tail=100"
 RESTART_CONTROLLER = (
-    "Restart the controller. Listeners and runners keep running:",
+    "Restart the controller (listeners and runners are not affected):",
     "kubectl --context {context} -n {controller_namespace} rollout restart deployment {controller}",
 )
 REMOVE_IDLE = (

@@ -280,7 +280,7 @@ _REMOVED = (
     "kubectl --context {context} get autoscalingrunnersets.actions.github.com -A -L app.kubernetes.io/version",
 )
 _NODE_LOST = (
-    "Check the controller pod and its node. Kubernetes replaces pods on an unreachable node after five minutes:",
+    "Kubernetes replaces pods on an unreachable node after five minutes. Check the controller pod and its node:",
     "kubectl --context {context} get nodes",
     "kubectl --context {context} -n {controller_namespace} get pods -o wide",
 )

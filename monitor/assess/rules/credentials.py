@@ -210,7 +210,7 @@ _RENEW = (
         "In each cluster, put the new key or token in the scale set's GitHub secret (githubConfigSecret, in namespace "
         "{namespace})."
     ),
-    "ARC 0.14.2 and later then restart the listeners automatically. On older versions, restart them yourself.",
+    "In ARC 0.14.2 and later, the listeners restart automatically. On older versions, restart them yourself.",
     *RESTART_LISTENER,
 )
 

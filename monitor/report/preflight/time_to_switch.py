@@ -58,7 +58,7 @@ def terms(pool: Pool, timing: Timing, thresholds: Thresholds) -> tuple[Term, ...
     steps = sent * timing.request_timeout + WRITES * SPACING
     return (
         Term("Detection (poll + request_timeout)", detect, timing.poll / 2),
-        Term("Slower queue polling to save API requests", HELD_FOR, 0.0),
+        Term("Queue polling delay (saves API requests)", HELD_FOR, 0.0),
         Term("Symptom threshold (pending_after, serving_window)", symptom, symptom),
         Term("Confirmation (confirm_after, confirm_readings x poll)", confirm, confirm),
         Term("Next assessment (cycle)", timing.cycle, timing.cycle / 2),
