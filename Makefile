@@ -48,11 +48,12 @@ format: $(VENV)/.with-lint  ## format the code and apply ruff's automatic fixes
 	@$(BIN)/ruff check --fix --quiet .
 	@$(BIN)/ruff format --quiet .
 
-kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm, actionlint and GitHub's scale set client for the tests into the user's cache (needs Go; faster with micromamba)
+kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm and the other programs for the tests into the user's cache (needs Go; faster with micromamba)
 	@$(BIN)/python tests/kube/build.py
 	@PYTHONPATH=tests $(BIN)/python -m sim.build
 	@PYTHONPATH=tests $(BIN)/python -m helm.build
 	@PYTHONPATH=tests $(BIN)/python -m setup_plan.actionlint
+	@PYTHONPATH=tests $(BIN)/python -m guides.build
 
 cluster: $(VENV)/.with-otel $(VENV)/.with-test $(VENV)/.with-full  ## run and monitor a real local cluster until Ctrl-C (needs root and `make kube`)
 	@PYTHONPATH=tests $(BIN)/python -m cluster

@@ -14,6 +14,8 @@ import hypothesis
 import pytest
 import structlog
 from cluster.node import missing as missing_node
+from guides.sandbox import missing as missing_sandbox
+from guides.sandbox import unsupported as unsupported_sandbox
 from helm.build import missing as missing_helm
 from kube.controlplane import missing as missing_kube
 from machine import used
@@ -113,6 +115,7 @@ def _folder(variable: str) -> Callable[[], str | None]:
 REAL: dict[str, Callable[[], str | None]] = {
     "kube-apiserver": missing_kube,
     "node": missing_node,
+    "sandbox": missing_sandbox,
     "jq": _program("jq", "jq"),
     "zsh": _program("zsh", "zsh"),
     "fish": _program("fish", "fish"),
@@ -236,6 +239,8 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     for component in components:
         if (variable := NEEDS_DATA.get(component)) and not os.environ.get(variable):
             pytest.skip(_how_to_supply(variable))
+    if "sandbox" in components and (reason := unsupported_sandbox()):
+        pytest.skip(reason)  # also in CI: installing more would not help
     for component in components:
         reason = REAL[component]()
         if reason and os.environ.get(REQUIRE):

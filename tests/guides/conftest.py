@@ -2,6 +2,7 @@
 
 import pytest
 from cli.site import new_world
+from guides.sandbox import booted
 from guides.steps import RUN
 from guides.terminal import Guide
 
@@ -13,6 +14,13 @@ def guide(request, tmp_path):
     failed = request.session.testsfailed
     yield made
     assert made.left == [] or request.session.testsfailed > failed
+
+
+@pytest.fixture
+def sandbox(guide):
+    """A disposable machine without outside network, in which the guide's commands run as root."""
+    with booted(guide) as made:
+        yield made
 
 
 @pytest.fixture

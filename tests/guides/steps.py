@@ -48,22 +48,6 @@ def select(page: str, *sections: str, starts: str | tuple[str, ...] = "") -> lis
     return [step for step in steps(page) if (not sections or step.section in sections) and step.text.startswith(starts)]
 
 
-NOT_RUN = [
-    (
-        "needs a container engine; tests/image runs the Dockerfile's steps",
-        5,
-        select("docs/deploy.md", starts="docker "),
-    ),
-    (
-        "changes the machine's users and services; tests/image verifies the unit file",
-        7,
-        select("docs/deploy.md", starts=("sudo useradd", "sudo install", "sudo -u", "sudo systemctl")),
-    ),
-    ("needs an AWS account", 1, select("docs/credentials.md", starts="aws ")),
-    ("needs a published release", 5, select("docs/release.md", "Verify a release")),
-]
-"""The reason, the number of commands that it applies to, and those commands."""
-
 ELSEWHERE = [
     (".ci/run", "\nmake test\n", 1, select("README.md", starts="make test ")),
     (".ci/run", "\nmake demo\n", 1, select("README.md", starts="arc-monitor demo ")),
@@ -89,9 +73,10 @@ _RUN = {
         *select("docs/getting-started.md", starts=("python3 -m venv", "pip install")),
         *select("README.md", starts="pip install"),
     ],
-    "test_install_on_a_machine": select(
-        "docs/deploy.md", starts=("sudo python3 -m venv /opt/", "sudo /opt/arc-monitor/bin/pip", "sudo ln -s /opt/")
-    ),
+    "test_install_on_a_machine": select("docs/deploy.md", "On a machine"),
+    "test_build_and_run_the_image": select("docs/deploy.md", starts="docker "),
+    "test_eks_access_entry": select("docs/credentials.md", starts="aws "),
+    "test_verify_a_release": select("docs/release.md", "Verify a release"),
     "test_shell_completion": select("docs/getting-started.md", "Install", starts=("source ", "arc-monitor ")),
     "test_readme": select("README.md", "What is wrong now?", "Why is this job queued?", "Monitor the fleet"),
     "test_getting_started": [step for step in steps("docs/getting-started.md") if step.section != "Install"],
@@ -113,15 +98,16 @@ _RUN = {
     "test_variables_by_hand": select("docs/by-hand.md", "runs-on-variable"),
     "test_stuck_job_by_hand": select("docs/by-hand.md", "Stuck jobs"),
     "test_deploy_back_up_and_uninstall": [
-        *select("docs/deploy.md", "Prepare", "Helm", "Plain manifests", "Where the state is", "Upgrade and uninstall"),
+        *select("docs/deploy.md", "Prepare", starts=("deploy/", "kubectl ")),
+        *select("docs/deploy.md", "Helm", "Plain manifests", "Where the state is", "Upgrade and uninstall"),
         *select("deploy/chart/README.md"),
-        *select("docs/credentials.md"),
+        *(step for step in steps("docs/credentials.md") if not step.text.startswith("aws ")),
         *select("docs/replicas.md"),
         *select("docs/by-hand.md", ""),
         *select("docs/by-hand.md", "Find the open gates", starts="kubectl "),
     ],
     "test_git_tags": select("docs/deploy.md", "Argo CD or Flux") + select("docs/release.md", "Publish a release"),
 }
-EXCEPTIONS = {step for *_, listed in (*NOT_RUN, *ELSEWHERE) for step in listed}
+EXCEPTIONS = {step for *_, listed in ELSEWHERE for step in listed}
 RUN = {test: [step for step in listed if step not in EXCEPTIONS] for test, listed in _RUN.items()}
 """Commands by the name of the test in this folder that runs them."""

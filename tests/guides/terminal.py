@@ -25,11 +25,13 @@ class Guide:
         folder: the working directory.
         left: commands that have not run yet.
         names: replacements for the page's placeholders and example values.
+        enter: the command that runs the shell in a sandbox, if there is one.
     """
 
     def __init__(self, folder: Path, listed: list[Step]) -> None:
         self.folder, self.left = folder, list(listed)
         self.names: dict[str, str] = {}
+        self.enter: tuple[str, ...] = ()
         self.home = folder / "home"
         (self.home / "bin").mkdir(parents=True)
         self.environ = {
@@ -69,7 +71,7 @@ class Guide:
         while self.left and not (until and self.left[0].text.startswith(until)):
             text = self.left.pop(0).text
             allowed = next((codes for start, codes in (exits or {}).items() if text.startswith(start)), {0})
-            printed[re.sub(r"\s+# .*", "", text)] = self.shell(self._filled(text), allowed)
+            printed[re.sub(r"\s+# .*", "", text)] = self.shell(self.filled(text), allowed)
         assert self.left or not until, f"no command starts with {until}"
         return printed
 
@@ -82,7 +84,7 @@ class Guide:
         deadline = time.monotonic() + TIMEOUT
         while True:
             done = subprocess.run(
-                ["bash", "--norc", "-c", script],
+                [*self.enter, "bash", "--norc", "-c", script],
                 input="y\n",
                 cwd=self.folder,
                 env=self.environ,
@@ -98,7 +100,8 @@ class Guide:
         assert done.returncode in allowed, f"$ {command}\n{done.stdout}{done.stderr}"
         return done.stdout
 
-    def _filled(self, text: str) -> str:
+    def filled(self, text: str) -> str:
+        """Return a command with its placeholders replaced."""
         if not self.names:
             return text
         names = "|".join(map(re.escape, sorted(self.names, key=len, reverse=True)))

@@ -1,11 +1,11 @@
-"""Every command in the README and the guides is run by a test, or is listed with the reason why it can't be."""
+"""Every command in the README and the guides is run by a test."""
 
 import re
 from pathlib import Path
 
 import pytest
 from docs.pages import ROOT
-from guides.steps import ELSEWHERE, EXCEPTIONS, NOT_RUN, PAGES, RUN, steps
+from guides.steps import ELSEWHERE, EXCEPTIONS, PAGES, RUN, steps
 
 
 @pytest.mark.parametrize("page", PAGES)
@@ -21,7 +21,7 @@ def test_every_listed_test_exists_and_has_commands():
 
 
 def test_exceptions_cover_no_new_commands():
-    assert [listed for *_, count, listed in (*NOT_RUN, *ELSEWHERE) if len(listed) != count] == []
+    assert [listed for *_, count, listed in ELSEWHERE if len(listed) != count] == []
 
 
 def test_commands_that_are_run_elsewhere_still_are():

@@ -27,18 +27,6 @@ def test_install_with_pip(guide):
     assert guide.shell("arc-monitor --version") == f"arc-monitor {__version__}\n"
 
 
-@pytest.mark.real("image")
-def test_install_on_a_machine(guide):
-    check_out(guide)
-    guide.names = {
-        "sudo": "",
-        "/opt/arc-monitor": f"{guide.folder}/opt",
-        "/usr/local/bin/arc-monitor": f"{guide.folder}/link",
-    }
-    guide.run()
-    assert guide.shell("./link --version") == f"arc-monitor {__version__}\n"
-
-
 @pytest.mark.real("fish")
 def test_shell_completion(guide):
     (guide.home / ".config/fish/completions").mkdir(parents=True)  # fish creates it when it first starts
