@@ -17,6 +17,15 @@ DEBIAN = ("docker.io", "docker-registry", "sudo")
 CONDA_FORGE = {"aws": "awscli=2.36", "cosign": "cosign=3.0", "docker-buildx": "docker-buildx=0.34"}
 """Packages by the name of their program."""
 
+APT_CONFIG = """\
+Dir::State::Lists "{work}/lists";
+Dir::Cache "{work}";
+APT::Sandbox::User "root";
+#clear APT::Update::Post-Invoke;
+#clear APT::Update::Post-Invoke-Success;
+"""
+"""Lets apt-get run beside another one. In container images, a hook would delete the other's downloads."""
+
 
 def folder() -> Path:
     """Return the folder with the conda-forge programs, and with the files of Debian's packages in ``debian``."""
@@ -41,8 +50,8 @@ def missing() -> str | None:
 def _unpack(target: Path) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=target.parent) as work:
-        # With its own package lists, this can run beside another apt-get.
-        apt = f"apt-get -qq -o Dir::State::Lists={work}/lists -o Dir::Cache={work} -o APT::Sandbox::User=$(id -un)"
+        (Path(work) / "apt.conf").write_text(APT_CONFIG.format(work=work), "utf-8")
+        apt = "apt-get -qq --config-file apt.conf"
         script = (
             f"mkdir -p lists/partial; {apt} update; {apt} download {' '.join(DEBIAN)}; "
             'for package in *.deb; do dpkg-deb --extract "$package" files; done'

@@ -7,6 +7,7 @@ Processes, mounts, users and services all end with it, also if the test is kille
 import os
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -145,6 +146,7 @@ def booted(guide: "Guide") -> Iterator[Sandbox]:
             first = Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text("utf-8").strip()
             return first if first and Path(f"/proc/{first}/comm").read_text("utf-8") == "systemd\n" else None
 
+        target = ""
         try:
             target = until(systemd, "systemd has started", TIMEOUT)
             guide.enter = ("nsenter", f"--target={target}", *NAMESPACES, *RESTRICTED, "env", "-C", str(guide.folder))
@@ -153,5 +155,8 @@ def booted(guide: "Guide") -> Iterator[Sandbox]:
             sandbox.wait("systemctl is-active multi-user.target")
             yield sandbox
         finally:
-            process.kill()
+            if target and process.poll() is None:
+                os.kill(int(target), signal.SIGKILL)  # unshare reaps it, and then exits
+            else:
+                process.kill()
             process.wait()
