@@ -3,7 +3,7 @@
 import asyncio
 import itertools
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 import structlog
@@ -20,7 +20,7 @@ from monitor.model.github import Need, Needs
 from monitor.model.ports import Clock, Lease, Store
 from monitor.model.settings import Settings
 from monitor.model.status import Status
-from monitor.model.verdict import Health, SubjectKind
+from monitor.model.verdict import GateState, Health, SubjectKind
 from monitor.observe.board import Board
 from monitor.observe.tracing import scope
 from monitor.report.document.build import packed
@@ -44,12 +44,14 @@ HANGS_AFTER = 5
 """Number of lease durations after which a running cycle is considered hung."""
 
 
-def _members_to_watch(status: Status) -> Iterator[str]:
-    """Return the members that have a problem, and those that a running switch changes."""
+def _runner_list_needs(status: Status) -> dict[str, Need]:
+    """Return the members whose runners GitHub should list; most urgently those whose failover may depend on it."""
+    needs = {member: Need.DOUBT for intent in status.running for step in intent.steps for member in step.members}
     for subject, verdict in status.assessment.verdicts.items():
         if subject.kind is SubjectKind.MEMBER and max(verdict.seen, verdict.health) is not Health.HEALTHY:
-            yield subject.name
-    yield from (member for intent in status.running for step in intent.steps for member in step.members)
+            failing = verdict.seen is Health.FAILED and status.assessment.gates.get(subject.name) is GateState.OPEN
+            needs[subject.name] = Need.URGENT if failing else Need.DOUBT
+    return needs
 
 
 class Daemon:
@@ -271,7 +273,7 @@ class Daemon:
 
     async def _report(self, status: Status) -> None:
         """Pass the result of a cycle to the status page, metrics, store and notifiers."""
-        self._doubts = dict.fromkeys(_members_to_watch(status), Need.DOUBT)
+        self._doubts = _runner_list_needs(status)
         if self._recorder is not None:
             self._recorder.record(status)
             status = replace(status, recorded=self._recorder.recorded)

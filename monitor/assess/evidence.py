@@ -45,18 +45,21 @@ def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
         )
         facts.append(member.cluster_fact(text))
     facts += filter(
-        None, (idle_despite_jobs(member), assigned_without_runners(member), _group_quiet(member) if stalled else None)
+        None,
+        (idle_despite_jobs(member), assigned_without_runners(member), _group_quiet(view, member) if stalled else None),
     )
     return tuple(facts)
 
 
-def _group_quiet(member: MemberView) -> Evidence | None:
+def _group_quiet(view: View, member: MemberView) -> Evidence | None:
     """Return evidence that GitHub has seen no job start for as long as one takes, without gaps in the readings."""
     watched, window = member.group_memory.watched, member.starts_within
-    if member.counts is None or watched is None or watched.last - max(watched.since, last_worked(member) or 0) < window:
+    if watched is None or watched.last - max(watched.since, last_worked(member) or 0) < window:
         return None
+    if member.counts is None and view.now - watched.last > view.fleet.timing.freshness:
+        return None  # a poll may skip the list to save requests; the last reading counts while it is fresh
     where = member.name if member.spread else f"runner group {member.member.gate.group}"
-    return member.github_fact(f"no job has started in {where} for at least {span(window)}")
+    return member.github_fact(f"no job has started in {where} for at least {span(window)}", watched.last)
 
 
 def overdue(view: View, member: MemberView) -> Evidence | None:

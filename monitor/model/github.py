@@ -420,7 +420,7 @@ class Need(IntEnum):
     """How much GitHub's list of a member's runners is needed.
 
     ``LOW``: its cluster answers and shows no problem. ``DOUBT``: it has a problem, or a switch waits for a job there.
-    ``URGENT``: its cluster does not answer, so GitHub is the only source.
+    ``URGENT``: a failover depends on it, because its cluster is unreachable, or it is failing while its gate is open.
     """
 
     LOW = 0

@@ -67,8 +67,8 @@ class RunnerListReader:
     """Reads the runners of an organisation's or enterprise's groups.
 
     A list that was unchanged at its last reading is read at every poll, and so are short ones as far as their share
-    allows. A long one that changes is read rarely, unless it is needed. Lists of clusters that do not answer have a
-    share of their own, and are read at once when that begins.
+    allows. A long one that changes is read rarely, unless it is needed. Lists on which a failover depends have a share
+    of their own, and are read at once when that begins.
 
     Args:
         client: client of the connection.
