@@ -392,7 +392,7 @@ def test_fixing_one_scale_set_does_not_fix_another() -> None:
 
 @pytest.mark.parametrize("seed", range(12))
 def test_world_recovers_from_any_faults(seed: int) -> None:
-    random = Random(seed)
+    random = Random(seed)  # noqa: S311 - seeded test data
     plan = [
         (random.choice(list(FaultName)), random.choice(["eu", "us"]), random.randint(0, 600), random.randint(15, 900))
         for _ in range(random.randint(2, 5))
