@@ -159,6 +159,18 @@ async def test_jobs_leave_hosted_runners_when_a_region_recovers(tmp_path: Path) 
     assert [one.target for one in status.switches] == [(AWAY,), (HOME,)]
 
 
+async def test_search_for_stranded_jobs_reports_hosted_runners_as_not_checked(tmp_path: Path) -> None:
+    rig = rig_of(tmp_path, HOME)
+    await rig.run(SETTLED)
+    lose(rig, HOME)
+    await rig.run(LONG_ENOUGH, lambda _: there(rig) == {HOSTED})
+    rig.world.faults.clear("region_dark")
+    await rig.run(3600.0, lambda _: there(rig) == {HOME})
+    status = await rig.run(300.0)
+    [back] = [intent for intent in status.switches if HOSTED in intent.source]
+    assert "Jobs sent to GitHub-hosted runners were not checked." in back.stranded.unknown
+
+
 async def test_manual_switch_to_hosted_runners_explains_the_consequences(tmp_path: Path) -> None:
     rig = rig_of(tmp_path)
     await rig.run(SETTLED)
