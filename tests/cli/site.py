@@ -418,6 +418,8 @@ def new_site(folder: Path, served: Served, **changes: Any) -> Iterator[Site]:
     # A side that hangs is seen soon, and a busy machine is no daemon that is late, blind or silent.
     document["timing"] |= {"request_timeout": "2s", "freshness": "10s", "late": "15s"}
     document["thresholds"] |= {"listener_silent": "60s"}
+    # At this speed, a pause of two seconds on a busy machine looks like a stalled pool and would open the standby.
+    document["defaults"] |= {"overflow": "never"}
     for key, value in changes.items():
         old = document.get(key)
         document[key] = {**old, **value} if isinstance(old, dict) and isinstance(value, dict) else value

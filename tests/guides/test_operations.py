@@ -10,7 +10,7 @@ from monitor.cli.options import Exit
 
 pytestmark = pytest.mark.full
 
-MANUAL = {"mode": "observe", "rescue": "manual"}
+MANUAL = {"mode": "observe", "rescue": "manual", "overflow": "on-failure"}
 UNVERIFIED = {Exit.OK, Exit.INCOMPLETE}
 """On a busy machine, no job may start within the shortened ``verify_within``."""
 

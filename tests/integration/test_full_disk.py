@@ -139,9 +139,7 @@ def disk(tmp_path: Path) -> Iterator[Disk]:
 @pytest.fixture
 def stage(disk: Disk, tmp_path: Path) -> Iterator[Stage]:
     with new_world() as served, ExitStack() as stack:
-        # On a busy machine, slow runner starts would add an overflow to the writes that the tests count.
-        defaults = {"verify_within": "2m", "overflow": "never"}
-        site = stack.enter_context(new_site(tmp_path, served, defaults=defaults))
+        site = stack.enter_context(new_site(tmp_path, served, defaults={"verify_within": "2m"}))
         stage = Stage(served, site, disk, stack)
         yield stage
         assert site.daemon is None or "Traceback" not in site.daemon.output()
