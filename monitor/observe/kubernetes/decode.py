@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 from sys import intern as same
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
 import msgspec
 
@@ -61,6 +61,30 @@ class Page(Generic[T]):
     continue_: str = ""
 
 
+class ObjectCache:
+    """The objects that one cluster's previous poll decoded, so that only changed ones are decoded again.
+
+    An object is identified by a 64-bit hash of its JSON, which would take ten times the memory of its decoded value.
+    """
+
+    __slots__ = ("_current", "_previous")
+
+    def __init__(self) -> None:
+        self._previous: dict[int, Any] = {}
+        self._current: dict[int, Any] = {}
+
+    def decoded(self, of_object: Callable[[msgspec.Raw, float], T], raw: msgspec.Raw, now: float) -> T:
+        """Return ``of_object(raw, now)``, or its result for the same JSON in the previous poll."""
+        key = hash((of_object, bytes(raw)))
+        value: T = self._previous[key] if key in self._previous else of_object(raw, now)
+        self._current[key] = value
+        return value
+
+    def end_poll(self) -> None:
+        """Forget the objects that this poll did not list."""
+        self._previous, self._current = self._current, {}
+
+
 @dataclass(frozen=True, slots=True)
 class Decoder(Generic[T]):
     """Decodes the body of a LIST.
@@ -71,7 +95,7 @@ class Decoder(Generic[T]):
 
     of_object: Callable[[msgspec.Raw, float], T]
 
-    def page(self, body: bytes, now: float) -> Page[T]:
+    def page(self, body: bytes, now: float, cache: ObjectCache | None = None) -> Page[T]:
         """Decode one page; ``now`` (seconds since the epoch) is used for exits without a time.
 
         Raises:
@@ -82,7 +106,7 @@ class Decoder(Generic[T]):
         odd: list[str] = []
         for raw in listing.items or ():
             try:
-                items.append(self.of_object(raw, now))
+                items.append(cache.decoded(self.of_object, raw, now) if cache else self.of_object(raw, now))
             except _DECODE_ERRORS as error:
                 odd.append(f"{_name(raw)}: {clean(str(error), 120)}")
         return Page(tuple(items), tuple(odd), listing.metadata.continue_ if listing.metadata else "")

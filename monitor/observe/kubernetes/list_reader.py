@@ -97,6 +97,7 @@ class Query(Generic[T]):
         part: the observation's field that it fills.
         page: objects per page.
         most_pages: a longer list counts as unreadable.
+        cached: whether its objects are kept for the next poll; for lists that every poll reads and that rarely change.
     """
 
     part: str
@@ -105,6 +106,7 @@ class Query(Generic[T]):
     params: Mapping[str, str] = field(default_factory=dict)
     page: int = PAGE
     most_pages: int = _MOST_PAGES
+    cached: bool = False
 
 
 class Sink(Protocol[T]):
@@ -135,12 +137,14 @@ class Reader:
         clock: clock of the polls.
         limit: deadline by the event loop's clock.
         time: learns the API server's clock from the answers.
+        cache: objects of the previous poll.
     """
 
     transport: KubeTransport
     clock: Clock
     limit: float
     time: ServerTime | None = None
+    cache: decode.ObjectCache | None = None
 
     async def get(self, path: str, params: Mapping[str, str], *, limit_bytes: int = DEFAULT_LIMIT) -> KubeAnswer:
         """Send one request within the poll's deadline; raises as the transport does."""
@@ -197,7 +201,7 @@ class Reader:
             if answer.status != 200:
                 return _not_read(query, of_status(answer, right), answer.status)
             try:
-                page = query.decoder.page(answer.body, self.clock.now())
+                page = query.decoder.page(answer.body, self.clock.now(), self.cache if query.cached else None)
             except decode.Unreadable as error:
                 return unknown(UnknownCause.UNREADABLE, f"can't {right}: {error}")
             sink.take(page)

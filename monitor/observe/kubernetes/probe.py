@@ -122,16 +122,19 @@ def _one(value: T, by: float, names: tuple[str, ...]) -> T:
     return replace(value, **times)  # type: ignore[type-var]
 
 
-SCALE_SETS = Query("scale_sets", list_reader.SCALE_SETS, decode.SCALE_SETS)
-LISTENERS = Query("listeners", list_reader.LISTENERS, decode.LISTENERS)
-RUNNER_SETS = Query("runner_sets", list_reader.RUNNER_SETS, decode.RUNNER_SETS)
-CONTROLLERS = Query("controllers", list_reader.DEPLOYMENTS, decode.CONTROLLERS, {"labelSelector": CONTROLLER_SELECTOR})
+SCALE_SETS = Query("scale_sets", list_reader.SCALE_SETS, decode.SCALE_SETS, cached=True)
+LISTENERS = Query("listeners", list_reader.LISTENERS, decode.LISTENERS, cached=True)
+RUNNER_SETS = Query("runner_sets", list_reader.RUNNER_SETS, decode.RUNNER_SETS, cached=True)
+CONTROLLERS = Query(
+    "controllers", list_reader.DEPLOYMENTS, decode.CONTROLLERS, {"labelSelector": CONTROLLER_SELECTOR}, cached=True
+)
 PODS = Query(
     "listener_pods",
     list_reader.PODS,
     decode.PODS,
     # Version 0 is served from the API server's watch cache, without a request to etcd.
     {"labelSelector": LISTENER_SELECTOR, "resourceVersion": "0"},
+    cached=True,
 )
 
 _CRASHES = 3
@@ -167,6 +170,7 @@ class KubernetesProbe:
         self._starts = ListenerStartReader(access.controller_namespace, timing)
         self._missing = MissingPods()
         self._time = ServerTime(clock)
+        self._cache = decode.ObjectCache()
         self._unreachable = False
         self._backoff_until = 0.0
 
@@ -179,12 +183,13 @@ class KubernetesProbe:
         """Poll once; see ``ports.ClusterProbe.poll``."""
         began = self._clock.now()
         limit = asyncio.get_running_loop().time() + self._timing.request_timeout
-        reader = Reader(self._transport, self._clock, limit, self._time)
+        reader = Reader(self._transport, self._clock, limit, self._time, self._cache)
         failure = await self._precheck(reader, began)
         if failure is None:
             seen = await self._whole(reader, suspects, proving, doubted, began)
         else:
             seen = self._failed_observation(failure, began)
+        self._cache.end_poll()
         self._unreachable = seen.signal.answer is Answer.UNREACHABLE
         seen, credential = by_our_clock(seen, self._time.skew), self._transport.validity()
         return seen if credential is None else replace(seen, credential=credential)
