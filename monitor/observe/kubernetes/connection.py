@@ -87,9 +87,9 @@ STREAMS: Final = 4
 """Further connections for streams, which must not use up those of the polls."""
 
 # asyncio gives each TLS connection a read buffer of 256 KiB, and OpenSSL's own buffer grows with it and never shrinks:
-# more than everything else that a cluster costs. With 4 KiB the two take 9 KiB instead of 37 with 16 KiB (a TLS
-# record), and a poll takes a sixth of a millisecond longer.
-sslproto.SSLProtocol.max_size = 4 * 1024
+# more than everything else that a cluster costs. 8 KiB is a compromise: 16 KiB take 20 KiB more for each cluster, and
+# 4 KiB double the system calls for a list.
+sslproto.SSLProtocol.max_size = 8 * 1024
 
 _KEEP_ALIVE: Final = 75.0
 """Seconds that an idle connection is kept: several polls, and less than the API server's own 90."""
@@ -217,11 +217,19 @@ class Channel:
 
     async def ask(self, question: Question, *, within: float) -> KubeAnswer:
         """Return the whole response, within so many seconds; raises as ``KubeTransport.get``."""
-        async with self._used(), self._in_turn() as session, self._request_scope(within) as phase:
-            response = await self._send(session, question, phase)
-            async with response:
-                body = await self._whole(response, question.limit_bytes)
-            return KubeAnswer(response.status, body, _headers(response))
+        self._users += 1
+        shared = False
+        try:
+            shared = await self._turn.acquire()
+            async with self._request_scope(within) as phase:
+                response = await self._send(self._session if shared else self._extra_session(), question, phase)
+                async with response:
+                    body = await self._whole(response, question.limit_bytes)
+                return KubeAnswer(response.status, body, _headers(response))
+        finally:
+            if shared:
+                self._turn.release()
+            await self._leave()
 
     @asynccontextmanager
     async def stream(
@@ -230,7 +238,8 @@ class Channel:
         """Stream a response that starts within so many seconds; see ``KubeTransport.stream``."""
         if self._streaming is None:
             self._streaming = self._open(STREAMS)
-        async with self._used():
+        self._users += 1
+        try:
             body = b""
             async with self._request_scope(within) as phase:
                 response = await self._send(self._streaming, Question("GET", path, params, limit_bytes), phase)
@@ -241,6 +250,8 @@ class Channel:
                 yield KubeStream(response.status, lines, body, _headers(response))
             finally:
                 response.close()
+        finally:
+            await self._leave()
 
     async def retire(self) -> None:
         """Accept no more requests, and close after the last one."""
@@ -248,27 +259,17 @@ class Channel:
         if not self._users:
             await self._close()
 
-    @asynccontextmanager
-    async def _in_turn(self) -> AsyncIterator[aiohttp.ClientSession]:
-        """Use the shared connection, one request at a time; use an extra one if the current request is slow."""
-        mine = await self._turn.acquire()
-        if not mine and self._aside is None:
+    def _extra_session(self) -> aiohttp.ClientSession:
+        """Return the session for requests that can't wait for a slow one on the shared connection."""
+        if self._aside is None:
             self._aside = self._open(CONNECTIONS - 1, _ASIDE)
-        try:
-            yield self._session if mine or self._aside is None else self._aside
-        finally:
-            if mine:
-                self._turn.release()
+        return self._aside
 
-    @asynccontextmanager
-    async def _used(self) -> AsyncIterator[None]:
-        self._users += 1
-        try:
-            yield
-        finally:
-            self._users -= 1
-            if self._retired and not self._users:
-                await self._close()
+    async def _leave(self) -> None:
+        """End a request; the last one closes a retired channel."""
+        self._users -= 1
+        if self._retired and not self._users:
+            await self._close()
 
     async def _close(self) -> None:
         for session in (self._session, self._aside, self._streaming):
@@ -315,7 +316,7 @@ class Channel:
     async def _whole(self, response: aiohttp.ClientResponse, limit_bytes: int) -> bytes:
         body = bytearray()
         try:
-            async for chunk in response.content.iter_any():
+            while chunk := await response.content.readany():
                 body += chunk
                 if len(body) > limit_bytes:
                     raise self._too_long(response, "response", limit_bytes)
