@@ -1,8 +1,7 @@
 """Log in to API servers: turn a cluster's configuration into address, TLS context, headers and proxy.
 
 ``kubernetes.aio.config`` builds the credentials. Exec plugins and OpenID Connect are handled first and return a token
-or a certificate. The library takes 19 MB and half a second to import, so import this module only right before
-connecting.
+or a certificate. The library is slow to import, so import this module only right before connecting.
 
 Tokens of an OpenID Connect provider (a kubeconfig's ``auth-provider`` named ``oidc``) are renewed here as kubectl
 does. The library's renewal (kubernetes 37) checks no certificate when it sends refresh token and client secret, can't
@@ -23,8 +22,6 @@ from typing import Any, Final
 from urllib.parse import quote, quote_plus, urlsplit
 
 import aiohttp
-from kubernetes.aio.client import Configuration
-from kubernetes.aio.config import ConfigException, incluster_config, kube_config
 
 from monitor.model.errors import Unauthorised
 from monitor.model.kubernetes import Validity
@@ -35,6 +32,7 @@ from monitor.observe.kubernetes import exec_plugin, kubeconfig
 from monitor.observe.kubernetes.connection import Endpoint, certificate_expiry, token_expiry
 from monitor.observe.kubernetes.exec_plugin import Credential
 from monitor.observe.kubernetes.kubeconfig import Context
+from monitor.observe.kubernetes.library import ConfigException, Configuration, incluster_config, kube_config
 from monitor.observe.log import clean
 from monitor.observe.network import environment_proxy
 
