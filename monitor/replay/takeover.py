@@ -5,9 +5,10 @@ that goes down. The times are upper bounds, so they also cover one that starts n
 """
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
+from typing import TypeVar
 
 from monitor.assess import Memory
 from monitor.assess.checks import fit, hindrance
@@ -35,6 +36,8 @@ from monitor.model.verdict import (
     Verdict,
 )
 from monitor.replay.replay import Held, Imagined, ReplayedCycle, horizon_of, simulate
+
+T = TypeVar("T")
 
 READINGS = 500
 """Members that one cycle assesses for simulations, so that a large fleet does not delay it."""
@@ -224,12 +227,8 @@ def _simulated(present: Present, pools: Mapping[str, Pool]) -> Iterator[tuple[Ma
     if not failures:
         return
     part = _part(present, pools)
-    last = Frame(
-        _narrowed(present.snapshot, part),
-        present.situation.pools,
-        present.situation.intents,
-        present.situation.pauses,
-    )
+    present = _narrowed(present, part)
+    last = Frame(present.snapshot, present.situation.pools, present.situation.intents, present.situation.pauses)
     for failure, served in failures.items():
         down = {pool.name: _Course() for pool in served}
         yield from (({}, len(part.members)) for _ in _follow(present, part, last, (failure,), down))
@@ -391,12 +390,28 @@ def _part(present: Present, pools: Mapping[str, Pool]) -> Fleet:
     )
 
 
-def _narrowed(snapshot: Snapshot, part: Fleet) -> Snapshot:
+def _narrowed(present: Present, part: Fleet) -> Present:
+    """Return what the simulation of a part needs. It may last several cycles, so it drops the other parts."""
+    memory, snapshot, names = present.memory, present.snapshot, [member.name for member in part.members]
+    verdicts = {verdict.subject: verdict for verdict in map(present.assessment.member, names)}
     return replace(
-        snapshot,
-        clusters={name: seen for name, seen in snapshot.clusters.items() if name in part.clusters},
-        github={name: seen for name, seen in snapshot.github.items() if name in part.connections},
+        present,
+        memory=replace(
+            memory,
+            clusters=_only(memory.clusters, part.clusters),
+            matches=_only(memory.matches, part.clusters),
+            members=_only(memory.members, names),
+            flows=_only(memory.flows, names),
+        ),
+        snapshot=replace(
+            snapshot, clusters=_only(snapshot.clusters, part.clusters), github=_only(snapshot.github, part.connections)
+        ),
+        assessment=Assessment(present.at, verdicts),
     )
+
+
+def _only(values: Mapping[str, T], names: Iterable[str]) -> dict[str, T]:
+    return {name: values[name] for name in names if name in values}
 
 
 def _settled(decision: Decision) -> bool:

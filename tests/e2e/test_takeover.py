@@ -1,6 +1,7 @@
 """What is said to happen if a region fails is what the daemon does once it has failed in the simulated world."""
 
 import re
+import sys
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -10,9 +11,11 @@ from e2e.gate_rigs import MovingRig, SharedRig, VariableRig
 from e2e.rig import AWAY, HOME, Rig
 from e2e.test_verbs import ask
 
+from monitor.decide import Situation
 from monitor.model.request import Verb
 from monitor.model.status import Status, Takeover, TakeoverOutcome
 from monitor.model.verdict import DecisionKind
+from monitor.replay import takeover
 
 pytestmark = pytest.mark.anyio
 NORTH = "eu-north"
@@ -169,6 +172,19 @@ async def test_a_runner_that_was_requested_a_moment_ago_raises_no_doubt(tmp_path
     answers: set[TakeoverOutcome] = set()
     await rig.run(1800.0, watch=lambda status: answers.update(one.outcome for one in status.takeovers.values()))
     assert answers == {TakeoverOutcome.OTHERS}
+
+
+async def test_simulation_over_several_cycles_releases_the_fleets_assessment(tmp_path, monkeypatch):
+    rig = Rig(tmp_path)
+    status = await rig.run(240.0)
+    state = (status.fleet, rig.daemon._cycle.memory, status.snapshot, status.assessment, Situation(status.pools))
+    monkeypatch.setattr(takeover, "READINGS", 1)
+    takeovers, references = takeover.Takeovers(), sys.getrefcount(status.assessment)
+    assert takeovers.renewed(takeover.Present(*state)) == {}
+    references_after = sys.getrefcount(status.assessment)
+    assert references_after == references
+    answers = [takeovers.renewed(takeover.Present(*state)) for _ in range(100)]
+    assert answers[-1]["linux"].outcome is TakeoverOutcome.AUTOMATIC
 
 
 def moved(opened: set[str], forecast: Takeover) -> bool:
