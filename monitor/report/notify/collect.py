@@ -124,7 +124,8 @@ def _concerned(finding: Finding, status: Status) -> list[Decision]:
     pool, _, cluster = finding.subject.name.rpartition("@")
     if finding.subject.kind is SubjectKind.POOL:
         return [status.decisions[finding.subject.name]] if finding.subject.name in status.decisions else []
-    return [one for one in status.decisions.values() if cluster in one.source and pool in {"", one.pool}]
+    decisions = filter(None, [status.decisions.get(pool)]) if pool else status.decisions.values()
+    return [one for one in decisions if cluster in one.source]
 
 
 def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) -> Alert:
