@@ -4,6 +4,7 @@ import argparse
 import asyncio
 import signal
 from functools import partial
+from pathlib import Path
 
 import structlog
 
@@ -40,7 +41,6 @@ QUICK = {
     "poll_cycle": partial(poll_cycle.run, quick=True),
     "fault_to_gate": partial(fault_to_gate.run, quick=True),
     "page": partial(page.run, quick=True),
-    "large_fleet": partial(large_fleet.run, quick=True),
     "large_organisation": partial(large_organisation.run, quick=True),
 }
 
@@ -51,8 +51,8 @@ NAMES = ("outages", *BENCHMARKS)
 def _run(name: str, arguments: argparse.Namespace) -> None:
     if name == "outages":
         outages.run(arguments)
-    elif arguments.clusters and name == "large_fleet":
-        asyncio.run(large_fleet.run(quick=arguments.quick, size=arguments.clusters))
+    elif name == "large_fleet":
+        asyncio.run(large_fleet.run(quick=arguments.quick, size=arguments.clusters, baseline=arguments.baseline))
     else:
         asyncio.run((QUICK.get(name, BENCHMARKS[name]) if arguments.quick else BENCHMARKS[name])())
 
@@ -62,12 +62,15 @@ def main() -> None:
     parser.add_argument("name", nargs="*", metavar="NAME", help="which ones; all of them when none is named")
     parser.add_argument("--quick", action="store_true", help="fewer rounds and a smaller fleet: a few minutes in all")
     parser.add_argument("--clusters", type=int, default=0, metavar="N", help="the size of large_fleet")
+    parser.add_argument("--baseline", type=Path, metavar="DIR", help="a checkout that large_fleet runs for comparison")
     outages.add_options(parser)
     arguments = parser.parse_args()
     names: list[str] = arguments.name
     unknown = [name for name in names if name not in NAMES]
     if unknown:
         parser.error(f"no such benchmark: {', '.join(unknown)}; there are {', '.join(NAMES)}")
+    if arguments.baseline and not (arguments.baseline / "monitor" / "__main__.py").is_file():
+        parser.error(f"--baseline: {arguments.baseline} is not a checkout of arc-monitor")
     # What has been started is ended by the blocks that started it, however we are told to stop.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(50))

@@ -9,6 +9,7 @@ import gzip
 import os
 import sys
 import tempfile
+import time
 import urllib.request
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
@@ -19,6 +20,7 @@ from benchmarks.answers import POOLS
 from benchmarks.processes import end, worker
 from benchmarks.resources import cpu_seconds, machine_cpu_seconds, resident_mebibytes
 from benchmarks.tables import middle, show
+from monitor.observe.concurrency import gather_all
 from monitor.observe.open_files import allow_many
 from monitor.report.document.schema import PollDoc, StatusDocument, decode
 
@@ -29,6 +31,7 @@ HANGING = 0.3
 ORDER = (0.0, HANGING, HANGING, 0.0)
 """The share that hangs, stretch by stretch: there and back, so that what changes with time falls on both alike."""
 POLL = 15.0
+_CHECKOUT = Path(__file__).parent.parent
 _WORST = 240.0
 """Seconds that the daemon is given to show itself."""
 
@@ -73,17 +76,45 @@ def together(phases: Sequence[Phase]) -> Phase:
     )
 
 
-async def run(*, quick: bool = False, size: int = 0) -> None:
-    """Serve the fleet, watch it, and print a table; ``size`` is another number of clusters than the usual one."""
+async def run(*, quick: bool = False, size: int = 0, baseline: Path | None = None) -> None:
+    """Serve the fleet, watch it, and print a table.
+
+    Args:
+        quick: a smaller fleet, for a shorter time.
+        size: number of clusters; 0 for the usual one.
+        baseline: checkout of another version, whose daemon watches an equal fleet at the same time.
+    """
     allow_many()
     clusters = size or (QUICK_CLUSTERS if quick else CLUSTERS)
     warm_up, measured = (QUICK_WARM_UP, QUICK_MEASURED) if quick else (WARM_UP, MEASURED)
+    checkouts = {"": _CHECKOUT} | ({"baseline: ": baseline} if baseline else {})
+    results = await gather_all(_measure(checkout, clusters, warm_up, measured) for checkout in checkouts.values())
+    show(
+        f"large_fleet: {clusters:,} clusters, {clusters * POOLS:,} listeners, {clusters * POOLS // 2:,} pools, "
+        f"a poll every {POLL:.0f} s over HTTPS",
+        ("", "of a core", "RSS MiB", "poll ms, p50 / p99", "late s", "skipped", "failed", "cores taken by others"),
+        [
+            together(phases).row(prefix + (f"{share:.0%} hang" if share else "all answer"))
+            for prefix, by_share in zip(checkouts, results, strict=True)
+            for share, phases in by_share.items()
+        ],
+        (
+            f"CPU is the daemon's own, user and system; after {warm_up:.0f} s four stretches of {measured:.0f} s",
+            "the stretches: all answer, some hang, some hang, all answer; so no drift falls on one kind alone",
+            "RSS is the highest of one reading per second",
+            "poll times, late (the latest beginning of a poll), skipped and failed are of the clusters that never hang",
+            "the fleet is served from the same cores; what neither it nor the daemon took of them, others did",
+        ),
+    )
+
+
+async def _measure(checkout: Path, clusters: int, warm_up: float, measured: float) -> dict[float, list[Phase]]:
+    """Run the daemon of a checkout over a fleet of its own; return the phases by the share of clusters that hang."""
     phases: dict[float, list[Phase]] = {0.0: [], HANGING: []}
     with tempfile.TemporaryDirectory(prefix="arc-monitor-bench-") as name:
-        folder = Path(name)
         async with worker("benchmarks.answers", name, str(clusters)) as served:
             page = (await served.answer())["page"]
-            async with _daemon(folder) as daemon:
+            async with _daemon(checkout, Path(name)) as daemon:
                 await _shown(page, daemon)
                 await asyncio.sleep(warm_up)
                 hangs = 0.0
@@ -93,27 +124,15 @@ async def run(*, quick: bool = False, size: int = 0) -> None:
                         await asyncio.sleep(2 * POLL)
                         hangs = share
                     phases[share].append(await _phase(page, (daemon.pid, served.pid), measured))
-    answering, hanging = together(phases[0.0]), together(phases[HANGING])
-    show(
-        f"large_fleet: {clusters:,} clusters, {clusters * POOLS:,} listeners, {clusters * POOLS // 2:,} pools, "
-        f"a poll every {POLL:.0f} s over HTTPS",
-        ("", "of a core", "RSS MiB", "poll ms, p50 / p99", "late s", "skipped", "failed", "cores taken by others"),
-        [answering.row("all answer"), hanging.row(f"{HANGING:.0%} hang")],
-        (
-            f"CPU is the daemon's own, user and system; after {warm_up:.0f} s four stretches of {measured:.0f} s",
-            "the stretches: all answer, some hang, some hang, all answer; so no drift falls on one kind alone",
-            "poll times, late (the latest beginning of a poll), skipped and failed are of the clusters that never hang",
-            "the fleet is served from the same cores; what neither it nor the daemon took of them, others did",
-        ),
-    )
+    return phases
 
 
 @asynccontextmanager
-async def _daemon(folder: Path) -> AsyncIterator[asyncio.subprocess.Process]:
+async def _daemon(checkout: Path, folder: Path) -> AsyncIterator[asyncio.subprocess.Process]:
+    """Run the daemon in a checkout: ``python -m`` prefers the package in the working directory."""
+    command = (sys.executable, "-m", "monitor", "run", "--config", str(folder / "config.yaml"))
     with (folder / "daemon.log").open("wb") as log:
-        process = await asyncio.create_subprocess_exec(
-            sys.executable, "-m", "monitor", "run", "--config", str(folder / "config.yaml"), stdout=log, stderr=log
-        )
+        process = await asyncio.create_subprocess_exec(*command, stdout=log, stderr=log, cwd=checkout)
         try:
             yield process
         finally:
@@ -138,17 +157,19 @@ async def _phase(page: int, ours: tuple[int, int], seconds: float) -> Phase:
     daemon, fleet = ours
     before, began, all_began = _untroubled(await _status(page)), cpu_seconds(daemon), _all(fleet, daemon)
     late, resident, took = 0.0, 0.0, []
-    parts = round(seconds / POLL)
-    for _ in range(parts):
-        await asyncio.sleep(seconds / parts)
-        resident = max(resident, resident_mebibytes(daemon))
+    started_at = time.monotonic()
+    for _ in range(round(seconds / POLL)):
+        for _ in range(round(POLL)):
+            await asyncio.sleep(1.0)
+            resident = max(resident, resident_mebibytes(daemon))
         polls = _untroubled(await _status(page))
         late = max(late, *(poll.late for poll in polls.values()))
         took += [poll.last_took for poll in polls.values()]
+    elapsed = time.monotonic() - started_at
     busy, own = (now - then for now, then in zip(_all(fleet, daemon), all_began, strict=True))
     return Phase(
-        (cpu_seconds(daemon) - began) / seconds,
-        max(0.0, busy - own) / seconds,
+        (cpu_seconds(daemon) - began) / elapsed,
+        max(0.0, busy - own) / elapsed,
         resident,
         took,
         late,
