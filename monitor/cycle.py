@@ -254,8 +254,9 @@ class Cycle:
 
     def _with_observed_pools(self, assessment: Assessment) -> Situation:
         """Return the situation with a provisional state for each pool that has none yet."""
-        open_now = {name: observed(pool, assessment.gates) for name, pool in self._fleet.pools.items()}
-        return replace(self._situation, pools=open_now | dict(self._situation.pools))
+        stored, pools = self._situation.pools, self._fleet.pools
+        states = {name: stored.get(name) or observed(pool, assessment.gates) for name, pool in pools.items()}
+        return replace(self._situation, pools={**states, **stored})
 
     async def _adopt(self, assessment: Assessment) -> None:
         """Take the gates that are open on GitHub as the desired state of pools that have none yet."""

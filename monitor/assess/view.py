@@ -119,6 +119,8 @@ class ListenerView:
         That is the newest one with a known cause, else the newest one with a log line. A stop on request, such as by
         an operator who restarts it, covers no other cause, and a session conflict that is over explains no later exit.
         """
+        if not self.memory.exits:
+            return None
         window = self.thresholds.churn_window
         recent = [
             exit_info
@@ -366,8 +368,9 @@ class MemberView:
     def gauges(self) -> ListenerGauges | None:
         """Return the metrics of its listener; None if they are not read, or were not in this poll."""
         observation, own = self.cluster.observation, self.listener
-        reported = observation.listener_gauges if observation else None
-        return next((one for one in reported or () if own is not None and one.listener == own.listener.name), None)
+        if observation is None or not observation.listener_gauges or own is None:
+            return None
+        return next((one for one in observation.listener_gauges if one.listener == own.listener.name), None)
 
     @property
     def orphans(self) -> tuple[ListenerView, ...]:

@@ -196,7 +196,9 @@ def read_log(log: str) -> LogReading:
 
     Errors that it recovered from (a failed attempt that was retried) are not a cause.
     """
-    return _read(_lines(log))
+    # The log of a healthy listener usually ends with its heartbeat, which makes all earlier lines irrelevant.
+    newest = _read(_lines(log.rstrip().rpartition("\n")[2]))
+    return newest if newest.serving and newest.last_at is not None else _read(_lines(log))
 
 
 def _read(log: Iterable[_Line]) -> LogReading:

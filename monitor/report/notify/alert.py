@@ -209,12 +209,13 @@ class Inhibition:
     equal: str = ""
     severity: str = ""
 
-    def places(self, active: Iterable[Alert]) -> frozenset[str]:
+    def places(self, active: Collection[Alert]) -> frozenset[str]:
         """Return the values of the label ``equal`` for which the rule applies now."""
+        names = {name for name in {alert.labels["alertname"] for alert in active} if re.fullmatch(self.source, name)}
         sources = (
             alert
             for alert in active
-            if re.fullmatch(self.source, alert.labels["alertname"]) and self.severity in {"", alert.labels["severity"]}
+            if alert.labels["alertname"] in names and self.severity in {"", alert.labels["severity"]}
         )
         return frozenset(alert.labels.get(self.equal, "") for alert in sources)
 

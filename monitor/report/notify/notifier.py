@@ -80,7 +80,7 @@ class Ledger:
             if quieter and (alert.labels.get("pool", "") in moving or (alert.incident and alert.incident.id in moving)):
                 alert = known  # noqa: PLW2901 - unchanged for now
             # A changed start would look like a new alert, so the first one is kept.
-            active = self._active[key] = replace(alert, since=known.since)
+            active = self._active[key] = alert if alert.since == known.since else replace(alert, since=known.since)
             was = known.severity if known.severity is not alert.severity else None
             if was is not None or now - self._sent_at[key] >= self._resend:
                 self._sent_at[key] = now
