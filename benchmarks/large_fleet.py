@@ -20,7 +20,6 @@ from benchmarks.answers import POOLS
 from benchmarks.processes import end, worker
 from benchmarks.resources import cpu_seconds, machine_cpu_seconds, resident_mebibytes
 from benchmarks.tables import middle, show
-from monitor.observe.concurrency import gather_all
 from monitor.observe.open_files import allow_many
 from monitor.report.document.schema import PollDoc, StatusDocument, decode
 
@@ -82,13 +81,14 @@ async def run(*, quick: bool = False, size: int = 0, baseline: Path | None = Non
     Args:
         quick: a smaller fleet, for a shorter time.
         size: number of clusters; 0 for the usual one.
-        baseline: checkout of another version, whose daemon watches an equal fleet at the same time.
+        baseline: checkout of another version, whose daemon is measured next.
     """
     allow_many()
     clusters = size or (QUICK_CLUSTERS if quick else CLUSTERS)
     warm_up, measured = (QUICK_WARM_UP, QUICK_MEASURED) if quick else (WARM_UP, MEASURED)
     checkouts = {"": _CHECKOUT} | ({"baseline: ": baseline} if baseline else {})
-    results = await gather_all(_measure(checkout, clusters, warm_up, measured) for checkout in checkouts.values())
+    # One after the other: side by side on two cores, the busier daemon gets less CPU than it needs, and skips work.
+    results = [await _measure(checkout, clusters, warm_up, measured) for checkout in checkouts.values()]
     show(
         f"large_fleet: {clusters:,} clusters, {clusters * POOLS:,} listeners, {clusters * POOLS // 2:,} pools, "
         f"a poll every {POLL:.0f} s over HTTPS",
