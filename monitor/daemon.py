@@ -25,12 +25,12 @@ from monitor.observe.board import Board
 from monitor.observe.tracing import scope
 from monitor.report.document.build import packed
 from monitor.report.history import config_parts
-from monitor.report.metrics import Rendered, render
+from monitor.report.metrics import render
 from monitor.report.pace import Pace
 from monitor.schedule import JITTER
 from monitor.store.recording import Recorder
 from monitor.store.server_time import by_server_time
-from monitor.web.publisher import Publisher, Summary, summary
+from monitor.web.publisher import Exposition, Publisher, Summary, summary
 
 log = structlog.get_logger(__name__)
 
@@ -313,7 +313,9 @@ class Daemon:
         self._cycle.config = replace(self._cycle.config, differs=lasting)
 
     async def _publish(self, status: Status) -> None:
-        rendered, data, status_summary, took = await asyncio.to_thread(_render, status)
+        newest = self.publisher.newest
+        kept = newest.metrics if newest and self._pace.keeps_metrics else None
+        rendered, data, status_summary, took = await asyncio.to_thread(_render, status, kept)
         self._pace.rendered(status.at, took)
         self.publisher.publish(status, data, rendered, self._clock.now(), status_summary)
         await self._store_document(status, data)
@@ -331,8 +333,8 @@ class Daemon:
             self._cycle.store_took(None, self._clock.now() - began)
 
 
-def _render(status: Status) -> tuple[Rendered, bytes, Summary, float]:
-    """Return the metrics, the packed status document, the summary, and the CPU time in seconds that all took."""
+def _render(status: Status, metrics: Exposition | None) -> tuple[Exposition, bytes, Summary, float]:
+    """Return the given or new metrics, the packed status document, the summary, and the CPU time in seconds."""
     began = time.thread_time()
-    rendered, data, status_summary = render(status), packed(status), summary(status)
+    rendered, data, status_summary = metrics or render(status), packed(status), summary(status)
     return rendered, data, status_summary, time.thread_time() - began

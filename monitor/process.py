@@ -8,7 +8,7 @@ import gc
 import os
 import signal
 import threading
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from functools import cache
 from typing import Final
 
@@ -43,6 +43,9 @@ _ARENAS: Final = 1
 GIVE_BACK_EVERY: Final = 15.0
 """Seconds between two calls of ``give_back``, which takes about a millisecond."""
 
+_LONGEST_PAUSE: Final = 5.0
+"""Seconds for which a cycle may pause the garbage collector."""
+
 
 def settle() -> None:
     """Keep large buffers out of the heap, and use one heap for all threads. Call this once, at the start."""
@@ -56,6 +59,17 @@ async def give_back() -> None:
     """Return free memory to the system."""
     if (trim := _function("malloc_trim")) is not None:
         trim(0)
+
+
+async def without_collection(work: Callable[[], Awaitable[None]]) -> None:
+    """Run a cycle without garbage collections, which would only find its new results; not for long if it waits."""
+    gc.disable()
+    timer = asyncio.get_running_loop().call_later(_LONGEST_PAUSE, gc.enable)
+    try:
+        await work()
+    finally:
+        timer.cancel()
+        gc.enable()
 
 
 @cache
@@ -191,7 +205,8 @@ class PollSchedule:
         self._polled = targets
         paced = (timing.cycle, timing.lease, timing.poll)
         if paced != self._paced:
-            self._schedule.every(timing.cycle, CYCLE, daemon.take_turn, spread=False)
+            turn = functools.partial(without_collection, daemon.take_turn)
+            self._schedule.every(timing.cycle, CYCLE, turn, spread=False)
             self._schedule.every(timing.lease * RETRY_SHARE, LEASE, daemon.renew)
             self._schedule.every(timing.cycle, FOLLOW_UP, daemon.follow_up)
             self._paced = paced

@@ -1,6 +1,7 @@
 """When the daemon's process exits and when it restarts."""
 
 import asyncio
+import gc
 import os
 import subprocess
 import sys
@@ -59,3 +60,27 @@ async def main():
 asyncio.run(main())
 """
     assert subprocess.run([sys.executable, "-c", program], timeout=60, check=False).returncode == 0
+
+
+@pytest.mark.anyio
+async def test_garbage_collector_pauses_during_a_cycle_and_resumes_after_an_error():
+    async def cycle():
+        raise RuntimeError(f"enabled: {gc.isenabled()}")
+
+    with pytest.raises(RuntimeError, match="enabled: False"):
+        await process.without_collection(cycle)
+    assert gc.isenabled()
+
+
+@pytest.mark.anyio
+async def test_garbage_collector_resumes_while_a_cycle_hangs(monkeypatch):
+    monkeypatch.setattr(process, "_LONGEST_PAUSE", 0.0)
+    enabled = []
+
+    async def cycle():
+        for _ in range(3):
+            await asyncio.sleep(0)
+        enabled.append(gc.isenabled())
+
+    await process.without_collection(cycle)
+    assert enabled == [True]

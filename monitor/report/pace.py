@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 from typing import Final
 
 from monitor.model.status import PollStats, Status
+from monitor.model.switch import HistoryEntry
 from monitor.model.verdict import Health, Subject
 
 CHEAP: Final = 0.25
@@ -29,17 +30,23 @@ class Pace:
 
     def __init__(self) -> None:
         self._summary: _Summary | None = None
+        self._newest_entry: tuple[HistoryEntry, ...] = ()
         self._unrendered = 0
         self._render_at = 0.0
         self._render_seconds = 0.0
         self._may_skip = False
+        self._skipped = False
+        self.keeps_metrics = False
+        """Whether the status to render needs no new metrics: every second one while cycles are skipped."""
 
     def should_render(self, status: Status) -> bool:
         """Return whether to render this status. Call it once for each status, and ``rendered`` after rendering."""
         summary = _summary(status)
         # A failed store is tried again at once: the status is written to it after rendering.
-        unchanged = summary == self._summary and status.snapshot.observer.store_writable
-        self._summary = summary
+        same_state = summary == self._summary and status.snapshot.observer.store_writable
+        unchanged = same_state and status.history[:1] == self._newest_entry
+        self._summary, self._newest_entry = summary, status.history[:1]
+        self.keeps_metrics, self._skipped = same_state and self._skipped and not self.keeps_metrics, False
         self._unrendered += 1
         if unchanged and self._unrendered < MOST_CYCLES and status.at < self._render_at:
             return False
@@ -47,8 +54,9 @@ class Pace:
         return True
 
     def rendered(self, at: float, seconds: float) -> None:
-        """Record the CPU time that it took to render the status of ``at``."""
-        self._render_at, self._render_seconds = at + REST * seconds, seconds
+        """Record the CPU time that it took to render the status of ``at``, unless that was without metrics."""
+        if not self.keeps_metrics:
+            self._render_at, self._render_seconds = at + REST * seconds, seconds
 
     def cycle_ended(self, status: Status, seconds: float) -> None:
         """Record the CPU time of a cycle, without its rendering."""
@@ -63,7 +71,7 @@ class Pace:
 
     def skipped(self) -> None:
         """Record a skipped cycle; the next one runs and is rendered."""
-        self._may_skip = False
+        self._may_skip, self._skipped = False, True
         self._unrendered += 1
 
 
@@ -72,7 +80,7 @@ def _summary(status: Status) -> _Summary:
     decided = {name: (decision.kind, decision.code, decision.blocks) for name, decision in status.decisions.items()}
     held = {subject: verdict.health for subject, verdict in status.assessment.verdicts.items()}
     asked = (status.pauses, status.proposals, status.scheduled, status.stopped)
-    return (status.leader, status.running, asked, status.history[:1]), decided, held
+    return (status.leader, status.running, asked), decided, held
 
 
 def _began_to_fail(poll: PollStats) -> bool:

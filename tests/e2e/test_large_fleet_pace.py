@@ -1,6 +1,6 @@
 """A daemon whose cycles are expensive skips some while nothing is urgent, and fails over as quickly."""
 
-from itertools import pairwise
+from itertools import groupby, pairwise
 
 import pytest
 from e2e.rig import AWAY, HOME, Rig
@@ -40,9 +40,9 @@ class ScheduledRig(Rig):
         return count
 
 
-async def settled(folder, monkeypatch, *, expensive):
+async def settled(folder, monkeypatch, *, expensive, whole=False):
     monkeypatch.setattr(pace, "CHEAP", -1.0 if expensive else float("inf"))
-    rig = ScheduledRig(folder)
+    rig = ScheduledRig(folder, whole=whole)
     await rig.settle()
     return rig
 
@@ -93,3 +93,14 @@ async def test_slow_store_spreads_adoption_over_cycles(tmp_path):
     adopted = set()
     await rig.run(60, watch=lambda status: adopted.add(sum(entry.what == "adopted" for entry in status.history)))
     assert adopted - {0} == {2, 4, 5}
+
+
+async def test_quiet_large_fleet_renders_metrics_for_every_second_document(tmp_path, monkeypatch):
+    rig = await settled(tmp_path, monkeypatch, expensive=True, whole=True)
+    await rig.turns(4)
+    published = []
+    for _ in range(4):
+        await rig.turns(2)
+        published.append(rig.daemon.publisher.newest)
+    assert len({one.packed for one in published}) == 4
+    assert [len(list(same)) for _, same in groupby(one.metrics for one in published)] in ([2, 2], [1, 2, 1])

@@ -6,6 +6,7 @@ import pytest
 from report import samples
 
 from monitor.model.status import PollStats, Status
+from monitor.model.switch import HistoryEntry
 from monitor.report.pace import CHEAP, MOST_CYCLES, REST, Pace
 
 CYCLE = 5.0
@@ -96,6 +97,35 @@ def test_cycle_after_a_skipped_one_runs_and_is_rendered():
     pace.skipped()
     assert not pace.may_skip(())
     assert pace.should_render(later(samples.all_healthy(), 3))
+
+
+def metrics_kept(statuses, *, skips):
+    pace, kept = after_two_cycles(samples.all_healthy(), 2 * CHEAP), []
+    for status in statuses:
+        if skips:
+            pace.skipped()
+        assert pace.should_render(status)
+        kept.append(pace.keeps_metrics)
+    return kept
+
+
+def test_metrics_are_kept_every_second_time_while_cycles_are_skipped():
+    assert metrics_kept([samples.all_healthy()] * 4, skips=True) == [True, False, True, False]
+
+
+def test_new_history_entry_is_rendered_at_once_but_needs_no_new_metrics():
+    healthy = samples.all_healthy()
+    logged = replace(healthy, history=(HistoryEntry(healthy.at, "linux", "adopted", "Started monitoring linux."),))
+    pace = Pace()
+    assert pace.should_render(healthy)
+    pace.rendered(healthy.at, 1000.0)
+    assert pace.should_render(logged)
+    assert metrics_kept([logged], skips=True) == [True]
+
+
+def test_metrics_are_new_if_no_cycle_was_skipped_or_a_verdict_changed():
+    assert metrics_kept([samples.all_healthy()] * 2, skips=False) == [False, False]
+    assert metrics_kept([samples.conflict(), samples.all_healthy()], skips=True) == [False, False]
 
 
 @pytest.mark.parametrize(("failing_for", "may_skip"), [(0.0, True), (15.0, False), (599.0, False), (600.0, True)])
