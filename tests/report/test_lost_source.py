@@ -48,7 +48,8 @@ def test_headline_names_a_lost_source_until_it_is_back(subject, gap):
     assert headline_after(checklist, samples.all_healthy(), LOST_AFTER + 15.0).title == "All healthy"
 
 
-def test_brief_gap_does_not_change_the_headline():
+def test_brief_gap_is_shown_at_once_but_needs_no_attention():
     checklist, lost = Checklist(), with_gap("east-1", OVER_LIMIT)
-    headline_after(checklist, lost, 0.0)
-    assert headline_after(checklist, lost, LOST_AFTER - 1.0).title == "All healthy"
+    for seconds in (0.0, LOST_AFTER - 1.0):
+        shown = headline_after(checklist, lost, seconds)
+        assert (shown.title, shown.attention) == ("A job data source is unavailable: east-1", "none")

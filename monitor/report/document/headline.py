@@ -30,7 +30,7 @@ from monitor.report.alerts import LOUDNESS
 from monitor.report.document.outlook import progress, stopped_because
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.document.stranded import with_stranded_jobs
-from monitor.report.records.checklist import SOURCE_LOST, UNTESTED
+from monitor.report.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
 from monitor.report.wording import kind_name
 
 T = TypeVar("T")
@@ -104,6 +104,7 @@ def _first(status: Status) -> HeadlineDoc:
         or _decided(status)
         or _remarks(status)
         or _barred(status)
+        or _newly_lost_source(status)
         or HeadlineDoc("ok", NO_PROBLEM, "All healthy", _healthy_summary(status))
     )
 
@@ -301,6 +302,15 @@ def _lost_source(status: Status) -> HeadlineDoc | None:
         if lost
         else None
     )
+
+
+def _newly_lost_source(status: Status) -> HeadlineDoc | None:
+    """Return the headline for a lost source that is not on the checklist yet, as the next poll may read it again."""
+    lost = {subject.name: reason for subject, reason in lost_sources(status)}
+    if not lost:
+        return None
+    title = f"{SOURCE_LOST_TITLE}: {name_list(sorted(lost))}"
+    return HeadlineDoc("warn", OBSERVER, title, full_stop(lost[min(lost)]), NO_ATTENTION)
 
 
 def _fleet_problem(status: Status, verdicts: Iterable[Verdict], health: Health, level: str) -> HeadlineDoc | None:

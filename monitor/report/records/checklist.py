@@ -14,9 +14,10 @@ from monitor.report.records.harm import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
 SOURCE_LOST, UNTESTED = "SourceLost", "StandbyUntested"
+SOURCE_LOST_TITLE = "A job data source is unavailable"
 
 LOST_AFTER = 300.0
-"""Seconds for which a source of job counts must be unreadable."""
+"""Seconds for which a source of job counts must be unreadable to get on the checklist."""
 
 _SOURCES = frozenset({"listener_gauges", "repositories", "runners", "queue"})
 
@@ -102,12 +103,14 @@ def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple
                 continue
             if is_chore(finding.code) or (finding is verdict.finding and not {subject.name, finding.code} & covered):
                 yield (finding.code, subject), _of_finding(status, finding)
-    yield from _lost_sources(status)
+    for subject, reason in lost_sources(status):
+        step = f"See what is missing: `arc-monitor explain {quoted(subject.name)}`"
+        yield (SOURCE_LOST, subject), _Item(SOURCE_LOST_TITLE, Severity.TICKET, reason, step, status.at)
     yield from _without_findings(status, covered)
 
 
-def _lost_sources(status: Status) -> Iterator[tuple[tuple[str, Subject], _Item]]:
-    """Yield the healthy clusters and connections of which a part can't be read; others have a finding."""
+def lost_sources(status: Status) -> Iterator[tuple[Subject, str]]:
+    """Yield the healthy clusters and connections of which a part can't be read, and why; others have a finding."""
     gaps = {
         Subject(SubjectKind.CLUSTER, name): seen.gaps for name, seen in status.snapshot.clusters.items() if seen.gaps
     }
@@ -116,9 +119,7 @@ def _lost_sources(status: Status) -> Iterator[tuple[tuple[str, Subject], _Item]]
         lost = next((gap for gap in own if gap.part in _SOURCES and gap.cause is not UnknownCause.STALE), None)
         verdict = status.assessment.verdicts.get(subject)
         if lost is not None and verdict is not None and verdict.health is Health.HEALTHY:
-            step = f"See what is missing: `arc-monitor explain {quoted(subject.name)}`"
-            item = _Item("A job data source is unavailable", Severity.TICKET, one_line(lost.reason), step, status.at)
-            yield (SOURCE_LOST, subject), item
+            yield subject, one_line(lost.reason)
 
 
 def _without_findings(status: Status, covered: set[str]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
