@@ -64,7 +64,7 @@ class Page(Generic[T]):
 class ObjectCache:
     """The objects that one cluster's previous poll decoded, so that only changed ones are decoded again.
 
-    An object is identified by a 64-bit hash of its JSON, which would take ten times the memory of its decoded value.
+    An object is identified by a 64-bit hash of its JSON. Keeping the JSON itself would take too much memory.
     """
 
     __slots__ = ("_current", "_previous")

@@ -1,7 +1,7 @@
 """Import only the part of the ``kubernetes`` library that builds credentials.
 
 The ``__init__`` of the packages ``kubernetes`` and ``kubernetes.aio`` import all their subpackages, with requests,
-oauthlib and websocket. That takes 10 MiB, as much as watching 40 clusters.
+oauthlib and websocket. That takes 10 MiB.
 """
 
 import importlib.util
