@@ -18,7 +18,7 @@ class Remedy(Enum):
     NOTHING: the standby can't help, or nothing is wrong.
     OPEN: open the standby next to the active region.
     MOVE: open the standby and close the active region.
-    RESCUE: the same, and re-run the jobs that are left behind.
+    RESCUE: the same, and re-run the jobs that are left behind. After a second fault, do the same in reverse.
     BALANCE: open the standby, and close the active region whenever it has as many jobs as it can run.
     """
 
@@ -30,13 +30,23 @@ class Remedy(Enum):
 
 
 @dataclass(frozen=True)
+class SecondFault:
+    """A lasting fault of the other region, ``at`` seconds after the first one began."""
+
+    at: float
+    name: str
+    arguments: Mapping[str, Any] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
 class Case:
     """One kind of trouble.
 
     Attributes:
         faults: arguments by name of the fault; all start together.
         lasts: seconds after which they are cleared; None for never.
-        healthy: the active region is not at fault, so fencing it is a mistake. The standby is always healthy.
+        healthy: the active region is not at fault, so fencing it is a mistake.
+        second: without it, the standby is always healthy.
         runs_per_hour: of the random traffic.
     """
 
@@ -48,6 +58,7 @@ class Case:
     standby_runners: int = MAX_RUNNERS
     standby_nodes: NodesPart = NODES
     runs_per_hour: float = 60.0
+    second: SecondFault | None = None
 
 
 _HOME = {"cluster": HOME}
@@ -89,5 +100,19 @@ CASES = {
         {"github_errors": {"status": 503}, "status_incident": {}},
         lasts=600.0,
         healthy=True,
+    ),
+    "pending-then-down": Case(
+        "pods pending for 5 minutes, then the other region down",
+        Remedy.RESCUE,
+        {"runners_pending": _HOME},
+        lasts=300.0,
+        second=SecondFault(900.0, "region_dark"),
+    ),
+    "down-then-pending": Case(
+        "region down for 10 minutes, then the other's pods pending",
+        Remedy.RESCUE,
+        {"region_dark": _HOME},
+        lasts=600.0,
+        second=SecondFault(1200.0, "runners_pending"),
     ),
 }

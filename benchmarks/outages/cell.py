@@ -27,13 +27,22 @@ CANCEL_DELAY = 5.0
 """Seconds that GitHub takes to cancel a run."""
 
 NOBODY, NATIVE, ORACLE = "nobody", "github-ha", "oracle"
-POLICIES = {"default": {}, "tuned": {"overflow": "on-load", "rescue": "auto"}}
-"""Pool keys of the two columns with a daemon, both in mode ``auto``."""
+POLICIES = {
+    "all-default": {"serve": "all"},
+    "all": {"serve": "all", "rescue": "auto"},
+    "default": {},
+    "tuned": {"overflow": "on-load", "rescue": "auto"},
+}
+"""Pool keys of the columns with a daemon, all in mode ``auto``."""
+
+BOTH_OPEN = frozenset({NATIVE, "all-default", "all"})
 
 COLUMNS = {
-    NOBODY: "no action",
     NATIVE: "GitHub's HA",
-    "default": "arc-monitor",
+    "all-default": "serve: all",
+    "all": "all + rescue",
+    NOBODY: "no action",
+    "default": "standby",
     "tuned": "on-load + rescue",
     ORACLE: "oracle",
 }
@@ -123,7 +132,7 @@ class _Play:
         world.github.cancel_delay = CANCEL_DELAY
         if cell.variant == "biased":
             world.faults.start("assignment_race", cluster=HOME)
-        self._gates.set(AWAY, opened=cell.column == NATIVE)
+        self._gates.set(AWAY, opened=cell.column in BOTH_OPEN)
         self._rig.clock.advance(WARM_UP - DAEMON_AGE)
         self._rig.crash()
         await self._pass(DAEMON_AGE)
@@ -131,8 +140,11 @@ class _Play:
             world.faults.start(name, **arguments)
             if case.lasts is not None:
                 world.timeline.after(case.lasts, lambda name=name: world.faults.clear(name))
-        if cell.column == ORACLE:
-            Oracle(world, self._gates, case.remedy)
+        oracle = Oracle(world, self._gates, case.remedy) if cell.column == ORACLE else None
+        if (second := case.second) is not None:
+            world.timeline.after(second.at, lambda: world.faults.start(second.name, cluster=AWAY, **second.arguments))
+            if oracle is not None:
+                world.timeline.after(second.at, oracle.reverse)
         self._sample()
         await self._pass(HOUR)
         return Result(
@@ -140,7 +152,7 @@ class _Play:
             opened_after=self._open_at[0] if self._open_at else None,
             first_job=next((wait.since - self._began for wait in self._waits.all() if wait.since >= self._began), 0.0),
             open_share=len(self._open_at) / HOUR,
-            fenced=AWAY in self._fenced or (case.healthy and HOME in self._fenced),
+            fenced=(AWAY in self._fenced and case.second is None) or (case.healthy and HOME in self._fenced),
             pages=len(self._pager.sent),
         )
 

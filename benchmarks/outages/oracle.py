@@ -40,14 +40,21 @@ class Oracle:
 
     def __init__(self, world: World, gates: Gates, remedy: Remedy) -> None:
         self._world, self._gates, self._remedy = world, gates, remedy
+        self._failed = HOME
         if remedy is not Remedy.NOTHING:
             gates.set(AWAY, opened=True)
             self._look()
 
+    def reverse(self) -> None:
+        """Return to the first region, because the other one has failed."""
+        self._failed = AWAY
+        self._gates.set(HOME, opened=True)
+        self._gates.set(AWAY, opened=False)
+
     def _look(self) -> None:
         self._world.timeline.after(EVERY, self._look)
         if self._remedy in {Remedy.MOVE, Remedy.RESCUE}:
-            self._gates.set(HOME, opened=False)
+            self._gates.set(self._failed, opened=False)
         if self._remedy is Remedy.RESCUE:
             self._rescue()
         if self._remedy is Remedy.BALANCE:
@@ -62,7 +69,8 @@ class Oracle:
         """Cancel the runs with a job left behind, once none of their jobs is running."""
         jobs = self._world.jobs.live()
         busy = {job.run_id for job in jobs if job.state is JobState.RUNNING}
-        for run_id in sorted({job.run_id for job in jobs if job.state in _BOUND and job.cluster == HOME} - busy):
+        left = {job.run_id for job in jobs if job.state in _BOUND and job.cluster == self._failed}
+        for run_id in sorted(left - busy):
             self._world.github.cancel(self._world.jobs.run(run_id))
             self._world.timeline.after(RERUN_AFTER, partial(self._rerun, run_id))
 

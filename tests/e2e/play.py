@@ -88,10 +88,12 @@ async def play(
     *,
     look: Callable[[Status], None] | None = None,
     briefly: bool = False,
+    judged: bool = True,
 ) -> tuple[list[str], ScenarioRig]:
     """Play it to its end: everything that was not as expected, and the rig for a look at what there was.
 
     ``look`` is shown every cycle, those before the timeline too. ``briefly`` ends with the first unexpected event.
+    Without ``judged`` the cycles are not compared with the scenario's expectations, which is faster.
     """
     rig = kind(folder, fleet=scenario.fleet)
     pager = Pager()
@@ -102,7 +104,8 @@ async def play(
     asked: dict[str, str] = {}
 
     def watch(status: Status) -> None:
-        judge.see(document(status))
+        if judged:
+            judge.see(document(status))
         if scenario.never.paged or scenario.expect.helped_within:
             pager.see(status, status.at)
         if look is not None:

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 from e2e.play import play
+from harm.play import LoggedRig, compare_played
 from wording.output import Output
 from wording.style import violations
 
@@ -38,9 +39,10 @@ async def test_scenario(name: str, tmp_path: Path) -> None:
             await play(scenario, tmp_path)
         return
     output = Output()
-    wrong, rig = await play(scenario, tmp_path, look=output.see)
+    wrong, rig = await play(scenario, tmp_path, LoggedRig, look=output.see)
     assert wrong == [], rig.describe()
     assert violations(output.texts) == []
+    assert (await compare_played(scenario, rig)).harm == []
 
 
 def test_every_id_of_the_catalogue_has_a_file_of_its_own() -> None:
