@@ -8,7 +8,6 @@ from monitor.act.plan import Cause
 from monitor.act.starter import SwitchStarter
 from monitor.decide.drains import Changed, draining, drilling, fenced_with, resuming, undoing
 from monitor.decide.manual import (
-    FORCED,
     forced,
     last_gates,
     losses,
@@ -28,7 +27,7 @@ from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, Member, Pool
 from monitor.model.ports import Clock, Store
 from monitor.model.request import PREMISE, REHEARSED, Request, RequestState, Verb, with_times_moved
-from monitor.model.switch import Course, Intent, Outcome, Phase, PoolState, Routine, SwitchKind
+from monitor.model.switch import DAEMON, FORCED, Course, Intent, Outcome, Phase, PoolState, Routine, SwitchKind
 from monitor.model.text import full_stop, listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, GateState
 
@@ -146,7 +145,7 @@ def decided_switch(
         target = decision.target[0] if decision.target else ""
         wanted = plan_move(fleet, situation.pools, pool, decision.source[0], target, assessment)
     reason, undoes = reason_of(decision, pool), decision.returns or decision.undoes
-    return wanted, Cause(kind, "arc-monitor", reason, decision.code, automatic=True, undoes=undoes)
+    return wanted, Cause(kind, DAEMON, reason, decision.code, automatic=True, undoes=undoes)
 
 
 class CommandPlanner:
@@ -213,7 +212,7 @@ class CommandPlanner:
     ) -> PlannedSwitch:
         """Plan to lift one member's fence, for an operator or because it has expired. Raises as ``of``."""
         pools = fenced_with(self._fleet, member, situation)
-        fence = state_of(situation, member.pool).fence(member.cluster)
+        fence = state_of(situation, member.pool).any_fence(member.cluster)
         origin = await self._store.intent(fence.intent) if fence is not None else None
         changed = await self._changed(origin, only=member) if origin is not None else {}
         wanted = resuming(self._fleet, pools, member, origin, changed, assessment, situation, force=force)
@@ -341,7 +340,7 @@ class CommandPlanner:
         members = [
             member
             for member in members_named(self._fleet, request.target)
-            if state_of(situation, member.pool).fence(member.cluster) is not None
+            if state_of(situation, member.pool).any_fence(member.cluster) is not None
         ]
         if not members:
             return self._restored(request, latest.assessment, situation) or self._resume_automation(request, situation)

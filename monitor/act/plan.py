@@ -100,13 +100,11 @@ def desired(intent: Intent, state: PoolState, back_to: PoolState | None = None) 
         back_to: a state to restore (undo).
     """
     if back_to is not None:
-        opened, fences, overflow, shed = back_to.open, back_to.fences, {*back_to.overflow}, {*back_to.shed}
+        opened, fences, overflow, shed = back_to.open, back_to.all_fences, {*back_to.overflow}, {*back_to.shed}
     else:
         leaving, going = _clusters(intent, state.pool)
         opened = tuple(sorted(({*state.open} - leaving) | going))
-        fences = tuple(fence for fence in state.fences if fence.cluster not in going | leaving)
-        if intent.kind in {SwitchKind.FAILOVER, SwitchKind.DRAIN}:
-            fences += tuple(_fence(intent, cluster) for cluster in intent.source if cluster in leaving)
+        fences = _fences(intent, state, leaving, going)
         overflow = {*state.overflow} | going if intent.kind is SwitchKind.OVERFLOW else {*state.overflow} - going
         shed = {*state.shed} | leaving if intent.kind is SwitchKind.SHED else {*state.shed} - leaving
     after = replace(
@@ -114,11 +112,24 @@ def desired(intent: Intent, state: PoolState, back_to: PoolState | None = None) 
         epoch=intent.epochs[state.pool],
         open=opened,
         fences=fences,
+        suspended=(),
         phase=intent.phase,
         intent=intent.id,
         reverts=_reverts(intent, state),
     )
     return after.with_roles(overflow, shed)
+
+
+def _fences(intent: Intent, state: PoolState, leaving: set[str], going: set[str]) -> tuple[Fence, ...]:
+    """Return all fences after a switch. A routine one keeps them; after a failed overflow, the fence starts again."""
+    if intent.kind.routine:
+        failed = leaving if intent.swallowed else set()
+        return tuple(
+            replace(one, since=intent.created_at) if one.cluster in failed else one for one in state.all_fences
+        )
+    kept = tuple(fence for fence in state.all_fences if fence.cluster not in going | leaving)
+    fenced = intent.source if intent.kind in {SwitchKind.FAILOVER, SwitchKind.DRAIN} else ()
+    return kept + tuple(_fence(intent, cluster) for cluster in fenced if cluster in leaving)
 
 
 def _reverts(intent: Intent, state: PoolState) -> int:
@@ -148,15 +159,14 @@ def _as_before(intent: Intent, state: PoolState) -> PoolState:
     """Return the previous desired state; if that is a change, it gets its own epoch."""
     before = next((item for item in intent.states if item.pool == state.pool), None)
     if before is not None:
-        opened, fences = before.open, before.fences
+        opened, fences = before.open, before.all_fences
     else:
         opened = tuple(sorted(({*state.open} - {*intent.target}) | {*intent.source}))
-        fences = tuple(fence for fence in state.fences if fence.intent != intent.id)
-    changed = (opened, fences) != (state.open, state.fences)
+        fences = tuple(fence for fence in state.all_fences if fence.intent != intent.id)
+    changed = (opened, fences) != (state.open, state.all_fences)
     roles = before or state
-    return replace(state, epoch=state.epoch + changed, open=opened, fences=fences).with_roles(
-        roles.overflow, roles.shed
-    )
+    restored = replace(state, epoch=state.epoch + changed, open=opened, fences=fences, suspended=())
+    return restored.with_roles(roles.overflow, roles.shed)
 
 
 def without_images(intent: Intent) -> Intent:

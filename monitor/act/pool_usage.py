@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping
 
 import structlog
 
-from monitor.assess.stranding import time_scale
 from monitor.decide.demand import DemandRecord, readings, with_reading
 from monitor.decide.rescue import PastRescues
 from monitor.decide.situation import Situation
@@ -22,8 +21,8 @@ from monitor.observe.concurrency import gather_all
 
 log = structlog.get_logger(__name__)
 
-SAMPLE_EVERY = 30.0
-"""Seconds between two lists of a cluster's runners, plus ``PER_RUNNER`` for each busy one."""
+SAMPLE_EVERY = 2
+"""Polls between two lists of a cluster's runners, plus ``PER_RUNNER`` seconds for each busy one."""
 
 PER_RUNNER = 0.2
 CLUSTERS_AT_ONCE = 4
@@ -75,7 +74,6 @@ class PoolUsage:
 
     def update(self, fleet: Fleet, snapshot: Snapshot, assessment: Assessment, situation: Situation) -> None:
         """Take in the cluster observations that are new."""
-        scale = time_scale(fleet)
         for cluster, seen in snapshot.clusters.items():
             if self._observed_at.get(cluster) == seen.at or cluster not in fleet.clusters:
                 continue
@@ -90,10 +88,11 @@ class PoolUsage:
                     healthy=assessment.member(member.name).seen is Health.HEALTHY,
                     serves=state is not None and cluster in state.open,
                     started_at=assessment.last_job_at.get(member.name),
-                    scale=scale,
+                    delays=fleet.delays,
                 )
                 busy += reading.demand.busy
-            if busy and seen.at >= self._sampled_at.get(cluster, 0.0) + (SAMPLE_EVERY + busy * PER_RUNNER) * scale:
+            interval = SAMPLE_EVERY * fleet.timing.poll + busy * PER_RUNNER
+            if busy and seen.at >= self._sampled_at.get(cluster, 0.0) + interval:
                 self._sample_due[cluster] = None
             else:
                 self._sample_due.pop(cluster, None)

@@ -14,17 +14,17 @@ from monitor.act.plan import Cause
 from monitor.act.starter import SwitchStarter
 from monitor.act.stranded_follow_up import StrandedJobFollowUp
 from monitor.decide import Situation
-from monitor.decide.drains import due
 from monitor.decide.manual import losses
 from monitor.decide.moves import Move
 from monitor.decide.pace import Impact, in_order
-from monitor.decide.restore import RESTORE, due_restores
-from monitor.decide.returns import Rejoin, rejoins
+from monitor.decide.restore import RESTORE
+from monitor.decide.returns import Rejoin
+from monitor.decide.upkeep import upkeep
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError, Refused
 from monitor.model.fleet import Fleet
 from monitor.model.ports import Clock, Store
-from monitor.model.switch import PoolState, Proposal, SwitchKind
+from monitor.model.switch import DAEMON, PoolState, Proposal, SwitchKind
 from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, DecisionKind, Health, Subject, SubjectKind
 from monitor.observe.concurrency import gather_all
@@ -141,22 +141,20 @@ class Reconciler:
 
     async def _begin_what_is_due(self, assessment: Assessment) -> None:
         """Restore the gates of pools that have no working one, lift expired fences, and start a drill that is due."""
-        now = self._clock.now()
         situation = await self._read_situation()
-        for wanted in due_restores(self._fleet, assessment, situation, now):
+        due = upkeep(self._fleet, assessment, situation, self._clock.now())
+        for wanted in due.restores:
             if not await self._enforcer.gives_up(wanted.back_to):
                 reason = f"Another process closed {listed(wanted.target)}, and no open cluster can run jobs."
-                await self._begin(wanted, Cause(SwitchKind.SWITCHOVER, "arc-monitor", reason, RESTORE, automatic=True))
-        for item in rejoins(self._fleet, assessment, situation, now):
+                await self._begin(wanted, Cause(SwitchKind.SWITCHOVER, DAEMON, reason, RESTORE, automatic=True))
+        for item in due.rejoins:
             await self._rejoin(item, assessment, situation)
-        drill = due(self._fleet, assessment, await self._read_situation(), now)
-        if drill is not None:
-            wanted, pool = drill
-            reason = f"Scheduled drill of {pool.name}."
-            await self._begin(wanted, Cause(SwitchKind.DRILL, "arc-monitor", reason, "Drill", automatic=True))
+        if due.drill is not None:
+            reason = f"Scheduled drill of {due.drill.pools[0]}."
+            await self._begin(due.drill, Cause(SwitchKind.DRILL, DAEMON, reason, "Drill", automatic=True))
 
     async def _rejoin(self, item: Rejoin, assessment: Assessment, situation: Situation) -> None:
-        by = "arc-monitor" if item.automatic else item.fence.by
+        by = DAEMON if item.automatic else item.fence.by
         origin, automatic = item.fence.intent, item.automatic
         cause = Cause(SwitchKind.RESUME, by, item.reason, "FenceEnded", automatic=automatic, undoes=origin)
         member = self._fleet.pools[item.pool].member(item.cluster)

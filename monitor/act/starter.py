@@ -17,7 +17,7 @@ from monitor.decide.moves import Move
 from monitor.decide.phases import Event, move
 from monitor.decide.wording import not_adopted, store_unwritable, with_reason
 from monitor.model.errors import Conflict, MonitorError, Permanent, Refused, Transient
-from monitor.model.fleet import Fleet, GateRef, GateStrategy
+from monitor.model.fleet import Fleet, GateRef, GateStrategy, Serve
 from monitor.model.github import Visibility
 from monitor.model.ports import Call, Clock, Gate, Store
 from monitor.model.switch import Access, GateImage, HistoryEntry, Intent, Phase, PoolState, SwitchKind
@@ -237,15 +237,19 @@ class SwitchStarter:
             Transient: the store can't be written.
         """
         pools, where = ", ".join(wanted.pools), ", ".join(wanted.target)
+        states = await self._store.pools()
         sentence = with_reason(f"Re-enabled {pools} in {where} as a standby. The gate stays closed.", cause.reason)
         if not where:
             sentence = with_reason(f"Resumed automation for {pools}.", cause.reason)
-        states = await self._store.pools()
+        elif {*wanted.target} <= {*states[wanted.pools[0]].open}:
+            sentence = with_reason(f"Re-enabled {pools} in {where}. The gate is already open.", cause.reason)
         for state in (states[pool] for pool in wanted.pools):
-            fences = tuple(fence for fence in state.fences if fence.cluster not in wanted.target)
+            fences = tuple(fence for fence in state.all_fences if fence.cluster not in wanted.target)
+            active = wanted.target if self._fleet.pools[state.pool].policy.serve is Serve.ALL else ()
             needs_human = state.phase is Phase.NEEDS_HUMAN
             phase = move(state.phase, Event.CLEARED) if needs_human else state.phase
-            after = replace(state, epoch=state.epoch + 1, fences=fences, phase=phase, reverts=0)
+            after = replace(state, epoch=state.epoch + 1, fences=fences, suspended=(), phase=phase, reverts=0)
+            after = after.with_roles({*state.overflow} - {*active}, state.shed)
             await self._store.save_pool(after, expected_epoch=state.epoch)
             what = "fence lifted" if where else "continued"
             entry = HistoryEntry(self._clock.now(), state.pool, what, sentence, by=cause.by)

@@ -5,8 +5,8 @@ from dataclasses import replace
 
 from monitor.act import plan
 from monitor.assess.checks import FENCE
-from monitor.decide.overflow import FAILING, RUNNING_JOBS
-from monitor.decide.overflow_moves import RUNNERS
+from monitor.decide.moves import FAILING, lost_either_way, objections
+from monitor.decide.overflow import RUNNING_JOBS
 from monitor.decide.phases import Event, move
 from monitor.decide.wording import UNDONE, agreeing
 from monitor.model.fleet import Mode, Serve
@@ -88,19 +88,21 @@ def left_as_found(intent: Intent, state: PoolState, found: Collection[str], serv
         serve: of the pool's policy.
     """
     before = next((one for one in intent.states if one.pool == state.pool), state)
-    fences = {fence.cluster: fence for fence in (*before.fences, *state.fences) if fence.cluster not in found}
+    overflow = (*before.overflow, *state.overflow)
+    fences = {fence.cluster: fence for fence in (*before.all_fences, *state.all_fences)}
     known = {*before.open, *before.shed, *state.overflow}
     wanted = {*found} & known if serve is Serve.ONE else {*found}
     after = replace(
         state,
         epoch=state.epoch + 1,
         open=tuple(sorted(wanted or found)),
-        fences=tuple(fences.values()),
+        fences=tuple(fence for fence in fences.values() if fence.cluster not in found or fence.cluster in overflow),
+        suspended=(),
         phase=Phase.STABLE,
         intent="",
         reverts=0,
     )
-    return after.with_roles((*before.overflow, *state.overflow), (*before.shed, *state.shed))
+    return after.with_roles(overflow, (*before.shed, *state.shed))
 
 
 def modes_for(intent: Intent) -> frozenset[Mode]:
@@ -141,8 +143,7 @@ def lost(intent: Intent, assessment: Assessment) -> Event | None:
 def _routine_lost(intent: Intent, assessment: Assessment) -> Event | None:
     """Return the event that ends a routine switch which is not safe any more. It does not wait for better readings."""
     if intent.course is Course.OPEN_ONLY:
-        ignored = RUNNERS if intent.kind is SwitchKind.SHED_END else ""
-        return Event.TARGET_LOST if any(check.name != ignored for check in failing(intent, assessment)) else None
+        return Event.TARGET_LOST if failing(intent, assessment) else None
     for state in intent.states:
         staying = (f"{state.pool}@{cluster}" for cluster in state.open if cluster not in intent.source)
         if not any(assessment.flows.get(name, UNKNOWN_FLOW).service in RUNNING_JOBS for name in staying):
@@ -220,13 +221,18 @@ def last_phase(intent: Intent, outcome: Outcome) -> Phase:
 
 
 def failing(intent: Intent, assessment: Assessment) -> tuple[Check, ...]:
-    """Return the targets' failed readiness checks; unknown checks do not count as failed.
+    """Return the readiness checks that speak against the targets, as they did for the decision.
 
     The check for a fence is excluded, as the switch itself has lifted the fence.
     """
-    members = plan.members_of(intent, StepAction.OPEN, intent.target)
-    found = [assessment.readiness[name] for name in members if name in assessment.readiness]
-    return tuple(check for readiness in found for check in readiness.failing if check.name != FENCE)
+    states, found = {state.pool: state for state in intent.states}, list[Check]()
+    for name in plan.members_of(intent, StepAction.OPEN, intent.target):
+        pool, _, cluster = name.rpartition("@")
+        state = states.get(pool) or PoolState(pool, 0, ())
+        if name in assessment.readiness and (pool == intent.pools[0] or not lost_either_way(state, assessment)):
+            reopens = intent.kind.routine and cluster in (*state.shed, *state.fenced)
+            found += objections(name, assessment, state, reopens=reopens)
+    return tuple(check for check in found if check.name != FENCE)
 
 
 def _serves_again(member: str, intent: Intent, assessment: Assessment) -> bool:

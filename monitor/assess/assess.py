@@ -51,9 +51,7 @@ def assess(
         The memory for the next cycle, and the assessment. Equal arguments give equal results, whatever the order of the
         mappings.
     """
-    view = view_of(memory, snapshot, fleet, pools, now)
-    responses = respond(view)
-    view = _diagnose(view, responses)
+    view, responses = _diagnose(view_of(memory, snapshot, fleet, pools, now))
     memory = view.memory
     judge = Judge(view, responses, RANK)
     judge.all()
@@ -143,8 +141,9 @@ def _match(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> dict[str, Matche
     }
 
 
-def _diagnose(view: View, responses: Mapping[str, Response]) -> View:
-    """Return the view with the findings of all rules, each with its response and the time when it was first found."""
+def _diagnose(view: View) -> tuple[View, Mapping[str, Response]]:
+    """Return the view with the graded findings of all rules, and the table's responses by member name."""
+    responses: Mapping[str, Response] = {}
     sightings: dict[tuple[Subject, str], float] = {}
     findings: list[Finding] = []
     for second_look in (False, True):
@@ -152,11 +151,14 @@ def _diagnose(view: View, responses: Mapping[str, Response]) -> View:
         for one in found:
             sightings[one.subject, one.code] = view.memory.sightings.get((one.subject, one.code), view.now)
         found = [replace(one, since=one.since or sightings[one.subject, one.code]) for one in found]
+        ungraded = _with_findings(view, findings + found) if found else view
+        if not second_look:
+            responses = respond(ungraded)
         if found:
-            findings += graded(_with_findings(view, findings + found), responses, found)
+            findings += graded(ungraded, responses, found)
             view = _with_findings(view, findings)
     view = _with_findings(view, [capped(view, one) for one in findings])
-    return replace(view, memory=replace(view.memory, sightings=sightings))
+    return replace(view, memory=replace(view.memory, sightings=sightings)), responses
 
 
 def _with_findings(view: View, findings: Iterable[Finding]) -> View:

@@ -211,7 +211,7 @@ def _eligible(member: MemberView) -> Check:
 
 def _fence(member: MemberView) -> Check:
     fence = member.fence
-    if fence is None:
+    if fence is None or not member.disabled:
         return _NOT_FENCED
     switch = f"{fence.kind or 'switch'} {fence.intent}" if fence.intent else "a switch"
     reason = f". Reason: {fence.reason}" if fence.reason else ""
@@ -294,11 +294,22 @@ def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check
     return checked("runners", True, "no stuck runners", member.at)
 
 
-_NO_NODE = re.compile(
-    r"no nodes available|"
-    r"(\d+ node\(s\) (were unschedulable|had (untolerated )?taint \{node\.kubernetes\.io/[^}]*\})[,.]? ?)+$"
-)
-"""The scheduler's reasons that hold for every pod: nodes are cordoned, not ready, or there are none."""
+_NO_NODE = re.compile(r"\d+ node\(s\) (were unschedulable|had (untolerated )?taint \{node\.kubernetes\.io/.*)")
+"""The scheduler's reasons that hold for every pod: nodes are cordoned or not ready.
+
+Since Kubernetes 1.34 the message names no taints (kubernetes#135023), so it says nothing about other pools' pods.
+"""
+
+_REASONS = re.compile(r"nodes are available: (.*?)(?:\.+(?: |$)| preemption:|$)")
+"""The scheduler's reasons are the first sentence of its message. What plugins tried about them follows."""
+
+
+def no_node_for_any_pod(message: str) -> str:
+    """Return the reasons in a scheduler's message if all of them hold for every pod; else an empty string."""
+    if message.startswith("no nodes available"):
+        return message.rstrip(".")
+    reasons = found[1] if (found := _REASONS.search(message)) else ""
+    return reasons if all(map(_NO_NODE.fullmatch, re.split(r", (?=\d+ )", reasons))) else ""
 
 
 def _without_nodes(view: View) -> dict[str, Check]:
@@ -308,9 +319,8 @@ def _without_nodes(view: View) -> dict[str, Check]:
         if view.flows[member.name].stalled_for < usual_wait(member.thresholds):
             continue
         for trouble in member.troubles:
-            reasons = trouble.message.partition("preemption:")[0].rpartition("nodes are available: ")[2].strip()
-            if trouble.reason == NO_ROOM and _NO_NODE.match(reasons):
-                text = f"the cluster has no schedulable nodes (seen in {member.name}: {reasons.rstrip('.')})"
+            if trouble.reason == NO_ROOM and (reasons := no_node_for_any_pod(trouble.message)):
+                text = f"the cluster has no schedulable nodes (seen in {member.name}: {reasons})"
                 found[member.member.cluster] = checked("runners", False, text, member.at)
     return found
 

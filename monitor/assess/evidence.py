@@ -87,6 +87,8 @@ def describe(view: View, member: MemberView) -> str:
         problem = f"{pool} is at its limit of {count(member.memory.max_runners or 0, 'runner')} in {cluster}"
     elif state is Service.STALLED:
         problem = f"{pool} jobs aren't starting in {cluster}"
+    elif state is not Service.SLOW:
+        problem = f"{pool} jobs are failing in {cluster}"
     else:
         problem = f"{pool} jobs are starting slowly in {cluster}"
     if not backlog:
@@ -98,6 +100,7 @@ def describe(view: View, member: MemberView) -> str:
 def reported_flow(view: View, member: MemberView) -> Flow:
     """Return the member's flow for reports and decisions; needs the findings of all rules."""
     flow, queue, jobs = view.flows[member.name], view.queues.get(member.name), tally_of(member)
+    memory = view.memory.flows[member.name]
     counts = [one.count for one in (queue, flow.backlog) if one is not None]
     waits = [flow.backlog.waited] if flow.backlog else []
     if queue is not None and queue.count and queue.oldest_at is not None:
@@ -117,7 +120,10 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         service=view.service[member.name],
         limit=member.memory.max_runners,
         peak=member.memory.peak.high if member.memory.peak else 0,
-        kept_up_since=view.memory.flows[member.name].kept_up_since,
+        kept_up_since=memory.kept_up_since,
+        untested=memory.stalled_at > (member.last_job_at or 0.0),
+        behind_for=memory.behind_for,
+        failing=memory.outcomes.failing(view.now),
     )
 
 

@@ -8,7 +8,6 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from monitor.assess.stranding import (
-    DEMAND_LAG,
     Alternative,
     Holding,
     QueuePosition,
@@ -16,6 +15,7 @@ from monitor.assess.stranding import (
     StrandingState,
     stranding,
 )
+from monitor.model.fleet import DELAYS, Delays
 from monitor.model.github import Job
 from monitor.model.job_place import JobState
 
@@ -82,7 +82,7 @@ def locate(
     queue_age: float,
     now: float,
     position: QueuePosition | None = None,
-    scale: float = 1.0,
+    delays: Delays = DELAYS,
 ) -> Location:
     """Return where a job is.
 
@@ -92,14 +92,14 @@ def locate(
         queue_age: seconds that a job may wait for a runner.
         now: current time.
         position: its place among the queued jobs of its pool, if they are known.
-        scale: see ``stranding.time_scale``.
+        delays: of GitHub and ARC.
     """
     position = position or QueuePosition(queued_at(job))
     verdicts = {}
     for candidate in sorted(candidates, key=_precedence):
         own = replace(position, known=True) if job.id in candidate.stranded else position
         holding = candidate.holding
-        verdicts[holding.name] = stranding(job, holding, candidate.others, queue_age, now, own, scale)
+        verdicts[holding.name] = stranding(job, holding, candidate.others, queue_age, now, own, delays)
     first = {verdict.state: name for name, verdict in reversed(verdicts.items())}
     for decisive, state in _DECISIVE.items():
         if decisive in first:
@@ -132,7 +132,7 @@ def _in_queue(possible: Sequence[Candidate], waited: float) -> Location:
         return Location(JobState.GHOST)
     holders = [candidate for candidate in possible if candidate.has_backlog]
     # A scale set that may not have asked for its runner yet is not ruled out.
-    if holders and (waited >= DEMAND_LAG or len(holders) == len(possible)):
+    if holders and (waited >= DELAYS.demand_lag or len(holders) == len(possible)):
         return Location(JobState.ASSIGNED, max(holders, key=lambda holder: holder.holding.failed).holding.name)
     all_read = all(candidate.holding.demand is not None for candidate in possible)
     return Location(JobState.GHOST if all_read and waited >= OFFERED_FOR else JobState.QUEUED)

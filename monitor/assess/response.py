@@ -10,11 +10,12 @@ from enum import StrEnum
 
 from monitor.assess.evidence import describe
 from monitor.assess.flow import KEEPS_UP
-from monitor.assess.service import JobFlow
+from monitor.assess.runner_facts import busy_runners
+from monitor.assess.service import JobFlow, usual_wait
 from monitor.assess.view import MemberView, View
-from monitor.model.fleet import GateStrategy, Order, Overflow, Pool, Thresholds
+from monitor.model.fleet import Overflow, Thresholds
 from monitor.model.service import Relief, Service
-from monitor.model.verdict import Evidence, GateState, Severity
+from monitor.model.verdict import Evidence, GateState, Health, Severity, SubjectKind
 
 _HOUR = 3600.0
 
@@ -28,6 +29,8 @@ class Outlook:
         covered: another open member keeps up, so that new jobs can start there.
         spare: a standby is closed that may be able to help.
         blind: not all queued jobs are known.
+        lost: a rule has found that its cluster is down or its control plane starts no jobs.
+        failing: a rule has found that its jobs fail, while they succeed elsewhere.
     """
 
     flow: JobFlow
@@ -36,6 +39,8 @@ class Outlook:
     covered: bool = False
     spare: bool = False
     blind: bool = False
+    lost: bool = False
+    failing: bool = False
 
 
 class Failover(StrEnum):
@@ -53,7 +58,8 @@ class Row:
     Attributes:
         when: ``applies`` in words.
         overflow: the least eager setting of ``overflow`` with which a standby opens; None if none does.
-        shed: whether the member's gate is closed for a while, if another open member keeps up.
+        shed: whether the member's gate is closed for a while, if another open member does better. In a row that asks
+            for a failover, only if that is blocked.
         urgency: of the finding that explains the state; None leaves it as the rule has it.
     """
 
@@ -82,6 +88,7 @@ def _always(_: Outlook) -> bool:
 
 
 _DOWN, _STALLED, _SLOW, _FULL = (Service.DOWN,), (Service.STALLED,), (Service.SLOW,), (Service.FULL,)
+_ANY = tuple(Service)
 _ON_FAILURE, _ON_LOAD, _PAGE, _TICKET = Overflow.ON_FAILURE, Overflow.ON_LOAD, Severity.PAGE, Severity.TICKET
 
 TABLE: tuple[Row, ...] = (
@@ -89,22 +96,6 @@ TABLE: tuple[Row, ...] = (
         _DOWN,
         "for `pending_after`, while jobs are queued or are starting in another cluster",
         _stopped,
-        _ON_FAILURE,
-        failover=Failover.YES,
-        urgency=_PAGE,
-    ),
-    Row(
-        _DOWN,
-        "for `queue_age` with the queue length unknown (for an hour if no job ran in the previous hour)",
-        _unseen,
-        _ON_FAILURE,
-        urgency=_PAGE,
-    ),
-    Row(_DOWN, "otherwise", _always, _ON_FAILURE),
-    Row(
-        _STALLED,
-        "same as the next row, but failover is blocked and a job has been queued for `queue_age`",
-        lambda it: _stopped(it) and not it.flow.holding and it.flow.overdue,
         _ON_FAILURE,
         shed=True,
         failover=Failover.YES,
@@ -115,9 +106,27 @@ TABLE: tuple[Row, ...] = (
         "for `pending_after`, while runners are being lost or half of them are missing",
         lambda it: _stopped(it) and not it.flow.holding,
         _ON_FAILURE,
+        shed=True,
         failover=Failover.YES,
         urgency=_PAGE,
     ),
+    Row(
+        _ANY,
+        "the cluster is unreachable, and GitHub confirms that jobs aren't starting there",
+        lambda it: it.lost,
+        _ON_FAILURE,
+        shed=True,
+        failover=Failover.YES,
+    ),
+    Row(_ANY, "its jobs fail, and succeed in another cluster", lambda it: it.failing, failover=Failover.YES),
+    Row(
+        _DOWN,
+        "for `queue_age` with the queue length unknown (for an hour if no job ran in the previous hour)",
+        _unseen,
+        _ON_FAILURE,
+        urgency=_PAGE,
+    ),
+    Row(_DOWN, "otherwise", _always, _ON_FAILURE),
     Row(
         _STALLED + _SLOW,
         "a job has been queued for `queue_age` and no pod is making progress",
@@ -158,61 +167,85 @@ class Response:
     """
 
     relief: Relief
-    failover: bool
     urgency: Severity | None
     comparison: Evidence | None = None
 
 
 def respond(view: View) -> Mapping[str, Response]:
-    """Return the responses by member name, without members that need none."""
+    """Return the responses by member name, without members that need none. The view has the ungraded findings."""
     responses = {}
     for members in view.pools.values():
         for member in members:
-            state = view.service[member.name]
-            if state not in KEEPS_UP and (response := _respond(view, member, members, state)) is not None:
+            troubled = view.service[member.name] not in KEEPS_UP or view.of(member)
+            if troubled and (response := _respond(view, member, members)) is not None:
                 responses[member.name] = response
     return responses
 
 
-def _respond(view: View, member: MemberView, members: Sequence[MemberView], state: Service) -> Response | None:
-    flow, others = view.flows[member.name], [one for one in members if one is not member]
-    comparison = _comparison(view, flow, others) if member.expected else None
+def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> Response | None:
+    flow, state, pool = view.flows[member.name], view.service[member.name], member.pool
+    others = [one for one in members if one is not member]
+    working = [one for one in others if member.expected and _works(view, one)]
+    better = _started_since(working, flow.since)
     feed = member.github.observation.feed if member.github and member.github.observation else None
+    causes = (one for one in view.of(member) if one.reaction.switches and one.health is Health.FAILED)
+    harms = {cause.subject.kind for cause in causes if cause.impact}
     outlook = Outlook(
         flow,
         member.thresholds,
-        outperformed=comparison is not None,
+        outperformed=bool(better),
         covered=any(one.gate is GateState.OPEN and view.service[one.name] in KEEPS_UP for one in others),
-        spare=any(not one.expected and one.fence is None and one.member.eligible for one in others),
+        spare=any(not one.expected and not one.disabled and one.member.eligible for one in others),
         blind=feed is None or not feed.whole,
+        lost=SubjectKind.CLUSTER in harms,
+        failing=SubjectKind.MEMBER in harms,
     )
     if (row := row_for(state, outlook)) is None:
         return None
-    setting = _overflow_of(member.pool)
-    overflow = row.overflow is not None and setting in {row.overflow, Overflow.ON_LOAD}
-    failover = row.failover is Failover.YES or (row.failover is Failover.WITHOUT_OVERFLOW and setting is Overflow.NEVER)
-    relief = Relief(overflow, row.shed and setting is not Overflow.NEVER, describe(view, member))
+    failover = row.failover is Failover.YES or (row.failover is Failover.WITHOUT_OVERFLOW and not pool.overflows)
+    # A slow member still starts jobs, so it has been behind since its oldest job was queued.
+    since = flow.since if state in {Service.STALLED, Service.DOWN} else member.at - flow.waited
+    relief = Relief(
+        overflow=pool.overflows and row.overflow is not None and pool.policy.overflow in {row.overflow, _ON_LOAD},
+        shed=pool.overflows and row.shed,
+        reason=describe(view, member),
+        failover=failover,
+        outperformed_by=tuple(one.member.cluster for one in _started_since(working, since)),
+        passed_over=tuple(one.member.cluster for one in working if _passed_over(view, member, one, since)),
+    )
     # While another member keeps up, new jobs start there, and only those that are assigned already wait.
     covered = row.shed and not failover and outlook.covered
     urgency = Severity.TICKET if covered and row.urgency is Severity.PAGE else row.urgency
-    return Response(relief, failover, urgency, comparison)
+    return Response(relief, urgency, _job_start(better[0], flow.since or 0.0) if better else None)
 
 
-def _overflow_of(pool: Pool) -> Overflow:
-    """Return the pool's ``overflow`` setting; NEVER if it must not or can't have two members open."""
-    one_at_a_time = pool.members[0].gate.strategy is GateStrategy.RUNS_ON_VARIABLE
-    return Overflow.NEVER if one_at_a_time or pool.policy.order is Order.FENCE_FIRST else pool.policy.overflow
+def _works(view: View, member: MemberView) -> bool:
+    """Return whether a member is open, and is not known to stall or fail its jobs."""
+    stopped = view.service[member.name] in {Service.STALLED, Service.DOWN}
+    failing = view.memory.flows[member.name].outcomes.failing(view.now)
+    return member.gate is GateState.OPEN and not stopped and not failing
 
 
-def _comparison(view: View, flow: JobFlow, others: Sequence[MemberView]) -> Evidence | None:
-    """Return evidence that another open member starts jobs, since this one has stopped; None if there is none."""
-    for other in others:
-        started_at, works = other.last_job_at, view.service[other.name] not in {Service.STALLED, Service.DOWN}
-        if flow.since and started_at and started_at > flow.since and works and other.gate is GateState.OPEN:
-            text = f"jobs are starting in {other.member.cluster}"
-            confirmed = (other.group_memory.started_at or 0.0) > flow.since
-            return other.github_fact(text, started_at) if confirmed else other.cluster_fact(text, started_at)
-    return None
+def _started_since(members: Sequence[MemberView], since: float | None) -> list[MemberView]:
+    return [one for one in members if since and (one.last_job_at or 0.0) > since]
+
+
+def _passed_over(view: View, member: MemberView, other: MemberView, since: float | None) -> bool:
+    """Return whether an open member has had no job for as long as a start takes, while this one got more.
+
+    GitHub may prefer one scale set until that is full. Only closing it then shows what the other one can do.
+    """
+    memory = view.memory.flows[other.name]
+    chance = max(since or view.now, memory.moved_at or 0.0)
+    unused = view.flows[other.name].backlog is None and not busy_runners(other)
+    more = view.memory.flows[member.name].grew_at > chance
+    return unused and more and view.now - chance >= usual_wait(member.thresholds) / 2
+
+
+def _job_start(other: MemberView, since: float) -> Evidence:
+    """Return evidence that another member has started a job since a time."""
+    text, confirmed = f"jobs are starting in {other.member.cluster}", (other.group_memory.started_at or 0.0) > since
+    return other.github_fact(text, other.last_job_at) if confirmed else other.cluster_fact(text, other.last_job_at)
 
 
 def markdown() -> str:
@@ -220,6 +253,8 @@ def markdown() -> str:
     lines = ["| state | when | open a standby with `overflow:` | shed load | fail over | alert |", "|---|" + "---|" * 5]
     settings = {None: "no", Overflow.ON_FAILURE: "`on-failure`, `on-load`", Overflow.ON_LOAD: "`on-load`"}
     for row in TABLE:
-        cells = (", ".join(row.services), row.when, settings[row.overflow], "yes" if row.shed else "no", row.failover)
+        states = "any" if row.services == _ANY else ", ".join(row.services)
+        shed = "no" if not row.shed else "if the failover is blocked" if row.failover is Failover.YES else "yes"
+        cells = (states, row.when, settings[row.overflow], shed, row.failover)
         lines.append(f"| {' | '.join(cells)} | {row.urgency or '-'} |")
     return "\n".join(lines)

@@ -305,7 +305,7 @@ class Judge:
             seen = None
         began = _total_loss_since(findings)
         response, flow = self._responses.get(member.name), view.flows[member.name]
-        if response is not None and response.failover:
+        if response is not None and response.relief.failover:
             # A single runner that does not start may have a slow node, and proves nothing of the next one.
             quick = member.quick and flow.backlog is not None and flow.backlog.count > 1
             if (response.comparison is not None or quick) and view.service[member.name] is not Service.SLOW:

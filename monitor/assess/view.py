@@ -315,6 +315,11 @@ class MemberView:
         return next((fence for fence in fences if fence.cluster == self.member.cluster), None)
 
     @property
+    def disabled(self) -> bool:
+        """Return whether a fence keeps it closed whatever happens."""
+        return (fence := self.fence) is not None and fence.keeps_closed(self.pool)
+
+    @property
     def resumable(self) -> bool:
         """Return whether ``resume`` lets it serve again.
 

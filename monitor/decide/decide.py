@@ -4,17 +4,19 @@ Findings request a reaction; blocks are conditions that prevent it. There are no
 of the leading finding, the move that it requests, and the list of blocks, so it is easy to explain.
 """
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from monitor.decide import returns
 from monitor.decide.blocks import SOFT, Case, blocks
 from monitor.decide.manual import remedy
 from monitor.decide.moves import Effect, Move, choose_target, effect_of, last_resort, plan_move, survivors
-from monitor.decide.overflow_blocks import relief_decisions
+from monitor.decide.overflow import PoolLoad
+from monitor.decide.overflow_blocks import can_overflow, relief_decisions
 from monitor.decide.pace import SwitchPace, taken_back, traffic
 from monitor.decide.phases import Event, move
 from monitor.decide.situation import Situation, proposal_id
+from monitor.decide.unused import with_unused
 from monitor.decide.wording import ActionWords, decision_sentence
 from monitor.model.fleet import Fleet, Member, Mode, Pool, Serve
 from monitor.model.switch import Phase, PoolState, SwitchKind
@@ -36,20 +38,24 @@ from monitor.model.verdict import (
 )
 
 
-def decide(fleet: Fleet, assessment: Assessment, situation: Situation, now: float) -> Mapping[str, Decision]:
+def decide(
+    fleet: Fleet, assessment: Assessment, situation: Situation, now: float, assumed: Collection[str] = ()
+) -> Mapping[str, Decision]:
     """Return the decision for each pool, by name; equal inputs give equal results.
 
     Pools are processed by name, because each decided switch counts towards the limits for the next one.
+    For the pools in ``assumed``, a standby is taken to start its jobs. That is for replays, which can't open one.
     """
     pace = traffic(fleet, situation, now)
     decisions: dict[str, Decision] = {}
     for name in sorted(fleet.pools):
-        decision = _decide_pool(fleet, fleet.pools[name], assessment, situation, pace, now)
+        decision = _decide_pool(fleet, fleet.pools[name], assessment, situation, pace, now, assumed=name in assumed)
         if decision.kind is DecisionKind.SWITCH:
             pace = pace.joined(fleet, (name, *decision.scope), decision.source, now)
         decisions[name] = decision
     for name, relief in relief_decisions(fleet, assessment, situation, decisions, now).items():
         decisions[name] = replace(decisions[name], relief=relief)
+    decisions |= with_unused(fleet, assessment, situation, decisions)
     return {
         name: replace(decision, remedy=remedy(fleet, decision, assessment, situation))
         if decision.needs_operator
@@ -73,18 +79,36 @@ def phase_of(state: PoolState, decision: Decision) -> Phase:
 
 
 def _decide_pool(
-    fleet: Fleet, pool: Pool, assessment: Assessment, situation: Situation, pace: SwitchPace, now: float
+    fleet: Fleet,
+    pool: Pool,
+    assessment: Assessment,
+    situation: Situation,
+    pace: SwitchPace,
+    now: float,
+    *,
+    assumed: bool,
 ) -> Decision:
     state = situation.pools.get(pool.name) or PoolState(pool.name, 0, ())
     failed = _failed_members(pool, state, assessment)
     if failed:
         cases = (_case(fleet, pool, state, one, assessment, situation, now) for one in failed)
         # A block on one member must not affect another one: the first that can be left is chosen.
-        return min((_with_switch(replace(case, traffic=pace)) for case in cases), key=_blocked_rank)
+        complete = (replace(case, traffic=pace, testable=not assumed and _testable(case)) for case in cases)
+        return min(map(_with_switch, complete), key=_blocked_rank)
     back = returns.case(fleet, pool, assessment, situation, pace, now)
     if back is None or back.target is None:
         return _without_switch(pool, assessment, now)
     return _with_failback(back, back.target)
+
+
+def _testable(case: Case) -> bool:
+    """Return whether jobs can test the members that would take over. Where an operator decides, they need not."""
+    if case.to_last_resort or any(case.fleet.pools[name].policy.mode is not Mode.AUTO for name in case.moves):
+        return False
+    if case.target is None or case.target.cluster in case.state.open:
+        return True
+    load = PoolLoad(case.fleet, case.pool, case.state, case.assessment, case.situation, case.now)
+    return can_overflow(load, case.target)
 
 
 def _blocked_rank(decision: Decision) -> int:
@@ -183,7 +207,7 @@ def _with_switch(case: Case) -> Decision:
 
 def _with_failback(case: Case, target: Member) -> Decision:
     """Return the decision on moving back to the member that a failover left."""
-    fence = case.state.fence(target.cluster)
+    fence = case.state.any_fence(target.cluster)
     found = blocks(case, returns.guards(case))
     kind = _kind(case, found)
     route = f"{case.pool.name} from {case.pool.called(case.member.cluster)} to {target.cluster}"

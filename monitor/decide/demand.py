@@ -5,15 +5,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.assess.stranding import Demand
-from monitor.model.fleet import Member
+from monitor.model.fleet import Delays, Member
 from monitor.model.github import GitHubObservation
 from monitor.model.kubernetes import ClusterObservation, RunnerSet, ScaleSet
-
-OVERTAKEN_BY = 60.0
-"""A member was not assigned a queued job if it has started one that was queued this many seconds later."""
-
-UNNOTICED_FOR = 900.0
-"""Longest time in seconds that a member may look healthy and idle while GitHub has assigned it a job."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +76,7 @@ def with_reading(
     healthy: bool,
     serves: bool,
     started_at: float | None,
-    scale: float = 1.0,
+    delays: Delays,
 ) -> DemandRecord:
     """Return a member's record after another reading.
 
@@ -92,7 +86,7 @@ def with_reading(
         healthy: whether the member looks healthy.
         serves: whether it should get jobs.
         started_at: when it last started a job.
-        scale: see ``stranding.time_scale``.
+        delays: of GitHub and ARC.
     """
     demand = reading.demand
     record = replace(before, demand=demand, scale_sets=reading.scale_sets, wanted=reading.wanted) if before else reading
@@ -103,7 +97,7 @@ def with_reading(
     # A cluster whose listener hangs wants no runners either, so it takes a job start or a long healthy time as proof.
     proofs = [
         record.kept_up,
-        started_at and min(demand.at, started_at) - OVERTAKEN_BY * scale,
-        demand.at - UNNOTICED_FOR * scale if healthy else None,
+        started_at and min(demand.at, started_at) - delays.overtaken_by,
+        demand.at - delays.unnoticed_for if healthy else None,
     ]
     return replace(record, kept_up=max(filter(None, proofs), default=None))

@@ -8,8 +8,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from monitor.assess.rules.pools import STANDBY_UNTESTED
+from monitor.assess.rules.pools import RETURNED_MEMBER, STANDBY_UNTESTED
 from monitor.decide import wording
+from monitor.decide.guard import Change, permitted
 from monitor.decide.manual import refuse_last_gate, refuse_running, refuse_stopped, refuse_unread, state_of, unready
 from monitor.decide.moves import Move, candidates, plan_move
 from monitor.decide.situation import Situation
@@ -76,25 +77,28 @@ def fenced_with(fleet: Fleet, member: Member, situation: Situation) -> tuple[str
     Raises:
         Refused: ``nothing-to-do`` if the member is not fenced.
     """
-    fence = state_of(situation, member.pool).fence(member.cluster)
+    fence = state_of(situation, member.pool).any_fence(member.cluster)
     if fence is None:
         raise Refused("nothing-to-do", f"{member.name} is not drained or disabled.")
     others = [
         other.pool
         for other in fleet.sharing(member.gate)
         if other.pool != member.pool and other.cluster == member.cluster and other.pool in situation.pools
-        and (theirs := situation.pools[other.pool].fence(other.cluster)) is not None and theirs.intent == fence.intent
+        and (theirs := situation.pools[other.pool].any_fence(other.cluster)) and theirs.intent == fence.intent
     ]  # fmt: skip
     return (member.pool, *others)
 
 
 def reopens(fleet: Fleet, pools: tuple[str, ...], cluster: str, origin: Intent | None, situation: Situation) -> bool:
-    """Return whether lifting the fence also opens the gate: it was open before, and no other member has replaced it."""
-    if origin is None:
+    """Return whether lifting the fence also opens the gate: it was active, and no other member has replaced it.
+
+    A member that was drained after a failover was active before that.
+    """
+    if origin is None or cluster in state_of(situation, pools[0]).open:
         return False
-    before = {state.pool: state for state in origin.states}
+    before = {state.pool: (*state.active, *(fence.cluster for fence in state.all_fences)) for state in origin.states}
     return any(
-        cluster in (before[pool].active if pool in before else origin.source)
+        cluster in before.get(pool, origin.source)
         and (fleet.pools[pool].policy.serve is Serve.ALL or not {*state_of(situation, pool).active} - {cluster})
         for pool in pools
     )
@@ -152,7 +156,7 @@ def resuming(
         _refuse_changed(changed, origin)
         _refuse_unfit(pools, member.cluster, assessment)
     goal = tuple(image for image in origin.before if image.gate == member.gate and not changed.get(image.gate))
-    if any(member.cluster in state.shed for state in origin.states):  # it was closed before the fence, too
+    if any(member.cluster not in state.open for state in origin.states):  # it was closed before the fence, too
         goal = ()
     return Move(pools, (), (member.cluster,), (member.gate,), (), goal=goal, access=origin.access)
 
@@ -264,24 +268,19 @@ def drilling(fleet: Fleet, pool: Pool, target: str, assessment: Assessment, situ
     return Move(pools, (), (standby.cluster,), (standby.gate,), ())
 
 
-def due(fleet: Fleet, assessment: Assessment, situation: Situation, now: float) -> tuple[Move, Pool] | None:
+def due_drill(fleet: Fleet, assessment: Assessment, situation: Situation, now: float) -> Move | None:
     """Return the scheduled drill to start now, if any; the pool with the oldest drill comes first."""
     waiting = sorted(
         ((situation.pools[pool.name].drilled_at or 0.0, pool.name) for pool in fleet.pools.values()
          if pool.name in situation.pools and _scheduled(pool, situation, now)),
     )  # fmt: skip
-    if now < assessment.quiet_until:
-        return None
     for _, name in waiting:
-        pool = fleet.pools[name]
-        if situation.pause(name, now) is not None:
-            continue
         try:
-            wanted = drilling(fleet, pool, "", assessment, situation, now)
+            wanted = drilling(fleet, fleet.pools[name], "", assessment, situation, now)
         except Refused:
             continue
-        if all(fleet.pools[other].policy.mode is Mode.AUTO for other in wanted.pools):
-            return wanted, pool
+        if permitted(Change(fleet, wanted.pools, assessment, situation, now, modes=(Mode.AUTO,))):
+            return wanted
     return None
 
 
@@ -357,4 +356,4 @@ def _problem(subject: Subject, verdict: Verdict | None) -> str:
     if verdict.health is not Health.HEALTHY:
         return f"{name} has only just recovered."
     relevant = (one for one in verdict.findings if one.reaction is not Reaction.NONE)
-    return next((one.sentence for one in relevant if one.code != STANDBY_UNTESTED.code), "")
+    return next((one.sentence for one in relevant if one.code not in {STANDBY_UNTESTED.code, RETURNED_MEMBER.code}), "")

@@ -21,9 +21,6 @@ from monitor.model.verdict import Assessment, BlockCode, Check, Decision, GateSt
 
 NOT_NAMED = "unknown-target"
 
-FORCED = "Forced"
-"""Code of a failover for which an operator's judgement is the reason."""
-
 
 def members_named(fleet: Fleet, name: str) -> tuple[Member, ...]:
     """Return the members that a name means: a member (``pool@cluster``), or all of a pool, a cluster or a region.

@@ -9,12 +9,19 @@ from dataclasses import dataclass, replace
 
 from monitor.assess.checks import hindrance
 from monitor.model.fleet import Fleet, GateRef, GateStrategy, Member, Pool
+from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.service import Service
 from monitor.model.switch import Access, GateImage, PoolState
 from monitor.model.text import full_stop
-from monitor.model.verdict import Assessment, GateState, Health, UnmanagedScaleSet, Verdict
+from monitor.model.verdict import Assessment, Check, GateState, Health, UnmanagedScaleSet, Verdict
 
 ABLE = frozenset({Health.HEALTHY, Health.DEGRADED})
 """Acceptable health of a member that gets jobs; the readiness checks decide whether it can run them."""
+
+FAILING = frozenset({Service.STALLED, Service.DOWN})
+
+RUNNERS = "runners"
+"""The readiness check that does not keep a shed member closed: a slow member always has runners that are starting."""
 
 _RECOVERED = 2
 """Fewest readings in a row without a failure after which an open member may be left to serve alone."""
@@ -69,7 +76,7 @@ def candidates(pool: Pool, state: PoolState, source: str) -> tuple[Member, ...]:
     return tuple(
         member
         for member in pool.members
-        if member.cluster != source and member.eligible and member.cluster not in state.fenced
+        if member.cluster != source and member.eligible and not state.disabled(pool, member.cluster)
     )
 
 
@@ -84,6 +91,19 @@ def choose_target(pool: Pool, state: PoolState, source: str, assessment: Assessm
         ready = [member for member in ready if member.cluster in state.open] or ready
     healthy = (member for member in ready if assessment.member(member.name).seen is Health.HEALTHY)
     return next(healthy, ready[0] if ready else None)
+
+
+def lost_either_way(state: PoolState | None, assessment: Assessment) -> bool:
+    """Return whether no open member of a pool starts jobs, so that no other member can do worse (scenario W5)."""
+    names = [f"{state.pool}@{cluster}" for cluster in state.open] if state else []
+    return bool(names) and all(assessment.flows.get(name, UNKNOWN_FLOW).service in FAILING for name in names)
+
+
+def objections(member: str, assessment: Assessment, state: PoolState, *, reopens: bool) -> tuple[Check, ...]:
+    """Return the readiness checks that keep a member closed. With ``reopens``, only those that are known to fail."""
+    failing = assessment.readiness[member].failing
+    ignored = RUNNERS if member.rpartition("@")[2] in state.shed else ""
+    return tuple(check for check in failing if check.name != ignored and not (reopens and check.passed is None))
 
 
 def last_resort(pool: Pool, source: str, assessment: Assessment) -> Member | None:

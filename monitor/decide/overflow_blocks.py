@@ -7,11 +7,11 @@ them far below GitHub's limit of 500 writes an hour and bound what they add to t
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from monitor.decide import blocks as guard
+from monitor.decide import blocks as conditions
 from monitor.decide.blocks import Case
+from monitor.decide.guard import Change, guard
 from monitor.decide.moves import Move, effect_of
 from monitor.decide.overflow import (
-    FAILING,
     RUNNING_JOBS,
     PoolLoad,
     RoutineNeed,
@@ -20,9 +20,9 @@ from monitor.decide.overflow import (
     routine_needs,
     why_unneeded,
 )
-from monitor.decide.overflow_moves import RUNNERS, routine_move, sharing_obstacle, unready_behind
+from monitor.decide.overflow_moves import routine_move, sharing_obstacle, unready_behind
 from monitor.decide.situation import DAY, Situation, proposal_id
-from monitor.decide.wording import ActionWords, decision_sentence, disabled
+from monitor.decide.wording import ActionWords, decision_sentence
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Overflow
 from monitor.model.switch import Intent, Phase, Routine, SwitchKind
 from monitor.model.text import count
@@ -31,18 +31,7 @@ from monitor.model.verdict import Assessment, Block, BlockCode, Decision, Decisi
 PER_HOUR, PER_DAY = 60, 400
 """Writes by the routine switches of all pools, after which no further one starts because of load."""
 
-_GUARDS = (
-    guard.kill_switch,
-    guard.mode_observe,
-    guard.paused,
-    guard.observer_blind,
-    guard.quiet_start,
-    guard.github_unwell,
-    guard.gate_unknown,
-    guard.switch_running,
-    guard.store_unwritable,
-    guard.denied,
-)
+_UNCONFIRMED = frozenset({BlockCode.NOT_CONFIRMED, BlockCode.DENIED})
 
 _ACTIONS = {
     SwitchKind.OVERFLOW: ActionWords("Overflow of {pool} to {cluster}", "Opening {cluster} as overflow for {pool}"),
@@ -64,16 +53,18 @@ def relief_decisions(
     strained = {name.rpartition("@")[0] for name in assessment.relief}
     moving = {name for one in decisions.values() if _supersedes(fleet, one) for name in (one.pool, *one.scope)}
     loads = [
-        PoolLoad(fleet, fleet.pools[name], state, assessment, situation, now)
+        PoolLoad(fleet, fleet.pools[name], state, assessment, situation, now, _confirmed(decisions.get(name)))
         for name, state in situation.pools.items()
-        if (name in strained or state.overflow or state.shed) and name in fleet.pools and name not in moving
+        if (name in strained or state.overflow or state.shed or state.fences)
+        and name in fleet.pools
+        and name not in moving
         if state.phase is not Phase.NEEDS_HUMAN
     ]
     wanted = [(load, found) for load in loads if (found := list(routine_needs(load)))]
     judged: set[tuple[Routine, GateRef]] = set()
     result: dict[str, Decision] = {}
     starting = 0
-    for load, found in sorted(wanted, key=lambda pair: (not pair[1][0].urgent, pair[0].pool.name)):
+    for load, found in sorted(wanted, key=lambda pair: _rank(pair[0], pair[1][0])):
         fresh = [need for need in found if (need.routine, need.member.gate) not in judged]
         if not fresh or load.pool.name in moving:
             continue
@@ -92,6 +83,19 @@ def _supersedes(fleet: Fleet, decision: Decision) -> bool:
     """Return whether a switch starts, or an operator is asked about one, so that a second question would distract."""
     asks = decision.kind is DecisionKind.PROPOSE and fleet.pools[decision.pool].policy.mode is Mode.PROPOSE
     return asks or decision.kind is DecisionKind.SWITCH
+
+
+def _rank(load: PoolLoad, need: RoutineNeed) -> tuple[bool, bool, str]:
+    """Return a sort key: urgent needs first, and behind one gate a pool that can use it."""
+    readiness = load.assessment.readiness.get(need.member.name)
+    return not need.urgent, not (readiness and readiness.ready), load.pool.name
+
+
+def _confirmed(decision: Decision | None) -> tuple[str, ...]:
+    """Return the cluster whose failure is confirmed, if the pool's decision is to leave one."""
+    if decision is None or decision.back or any(block.code in _UNCONFIRMED for block in decision.blocks):
+        return ()
+    return decision.source
 
 
 def _behind(load: PoolLoad, gate: GateRef) -> Iterator[tuple[PoolLoad, Member]]:
@@ -137,8 +141,14 @@ def _decision(load: PoolLoad, need: RoutineNeed, starting: int) -> Decision:
         proposal=proposal,
         now=load.now,
     )
-    guards = (*_GUARDS, guard.correlated) if kind is SwitchKind.OVERFLOW else _GUARDS
-    blocks = (*guard.blocks(case, guards), *_of_gate(load, need, move), *_of_pace(load, need, starting))
+    reopens = bool(move.opens) and load.state.closed_by_daemon(pool, member.cluster)
+    correlated = conditions.correlated(case) if kind is SwitchKind.OVERFLOW and not reopens else None
+    blocks = (
+        *guard(Change(load.fleet, move.pools, load.assessment, load.situation, load.now, reopens=reopens)),
+        *filter(None, (conditions.gate_unknown(case), conditions.denied(case), correlated)),
+        *_of_gate(load, need, move),
+        *_of_pace(load, need, starting),
+    )
     asks = kind is SwitchKind.OVERFLOW and any(
         load.fleet.pools[name].policy.mode is Mode.PROPOSE for name in move.pools
     )
@@ -166,23 +176,19 @@ def _of_gate(load: PoolLoad, need: RoutineNeed, move: Move) -> Iterator[Block]:
             yield Block(BlockCode.SHARED_GATE, obstacle)
         if unexpected := _unexpected_gate(load, member):
             yield Block(BlockCode.GATE_UNKNOWN, unexpected)
-    if kind is SwitchKind.SHED and (cut_off := guard.cut_off_sentence(effect_of(fleet, move, assessment), move)):
+    if kind is SwitchKind.SHED and (cut_off := conditions.cut_off_sentence(effect_of(fleet, move, assessment), move)):
         yield Block(BlockCode.SHARED_GATE, cut_off)
-    if move.opens:
-        unready = unready_behind(fleet, assessment, member.gate, RUNNERS if kind is SwitchKind.SHED_END else "")
-        flows = ((one.name, load.flow(one).service) for one in fleet.sharing(member.gate))
-        if (
-            why := unready
-            or _fenced(load, member.gate)
-            or next((f"{name} is {service}." for name, service in flows if service in FAILING), "")
-        ):
-            yield Block(BlockCode.NO_READY_TARGET, why)
+    if move.opens and (why := unready_behind(fleet, assessment, load.situation, member)):
+        yield Block(BlockCode.NO_READY_TARGET, why)
+    elif kind is SwitchKind.OVERFLOW and load.fails_alone(member):
+        yield Block(BlockCode.NO_READY_TARGET, f"The last jobs in {member.name} failed. Fix it, then run a drill.")
 
 
-def _fenced(load: PoolLoad, gate: GateRef) -> str:
-    """Return which member behind a gate is fenced; empty if none is."""
-    fences = ((member.name, one.state.fence(member.cluster)) for one, member in _behind(load, gate))
-    return next((disabled(name, fence) for name, fence in fences if fence is not None), "")
+def can_overflow(load: PoolLoad, standby: Member) -> bool:
+    """Return whether settings and shared gates let a standby open before a failover."""
+    need = RoutineNeed(Routine.OVERFLOW, standby, "", urgent=True)
+    move = routine_move(load.fleet, load.situation, SwitchKind.OVERFLOW, standby)
+    return load.pool.overflows and load.state.phase is not Phase.NEEDS_HUMAN and not any(_of_gate(load, need, move))
 
 
 def _not_allowed(fleet: Fleet, need: RoutineNeed, move: Move) -> str:

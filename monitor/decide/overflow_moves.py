@@ -3,20 +3,17 @@
 from dataclasses import replace
 
 from monitor.decide.manual import refuse_running, refuse_stopped, refuse_unread, state_of
-from monitor.decide.moves import Move, choose_target
-from monitor.decide.overflow import exclusive
+from monitor.decide.moves import ABLE, FAILING, Move, choose_target, lost_either_way, objections
 from monitor.decide.situation import Situation
-from monitor.decide.wording import health_of, not_ready
+from monitor.decide.wording import disabled, health_of, not_ready
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Pool, Serve
+from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.switch import Access, Outcome, StepAction, SwitchKind
 from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, GateState, Health
 
 OPENING = frozenset({SwitchKind.OVERFLOW, SwitchKind.SHED_END})
-
-RUNNERS = "runners"
-"""The readiness check that does not keep a shed member closed: a slow member always has runners that are starting."""
 
 
 def routine_move(fleet: Fleet, situation: Situation, kind: SwitchKind, member: Member) -> Move:
@@ -46,7 +43,7 @@ def sharing_obstacle(fleet: Fleet, situation: Situation, member: Member) -> str:
     """
     own = _open_gates(fleet, situation, member.pool)
     for other in fleet.shut_by(member.gate):
-        if exclusive(fleet.pools[other.pool]):
+        if fleet.pools[other.pool].exclusive:
             return f"{other.pool} must never be open in two clusters at once."
         if other.gate != member.gate or _open_gates(fleet, situation, other.pool) != own:
             return f"{member.gate} is shared with {other.pool}, which currently uses different gates."
@@ -58,19 +55,27 @@ def _open_gates(fleet: Fleet, situation: Situation, pool: str) -> set[GateRef]:
     return {member.gate for member in fleet.pools[pool].places if state and member.cluster in state.open}
 
 
-def unready_behind(fleet: Fleet, assessment: Assessment, gate: GateRef, ignored: str = "") -> str:
-    """Return which scale set behind a gate must not get jobs, and why; empty if all are ready.
+def unready_behind(fleet: Fleet, assessment: Assessment, situation: Situation, opening: Member) -> str:
+    """Return which scale set behind a member's gate must not get jobs, and why; empty if all may.
 
-    ``ignored`` is the name of a readiness check that does not count.
+    What the daemon closed itself may open unless it is known to be broken now.
     """
+    gate = opening.gate
     for member in fleet.sharing(gate):
-        readiness, verdict = assessment.readiness.get(member.name), assessment.member(member.name)
-        if readiness is None:
+        state, verdict = situation.pools.get(member.pool), assessment.member(member.name)
+        if state is None or member.name not in assessment.readiness:
             return not_ready(member.name, "")
-        if check := next((check for check in readiness.failing if check.name != ignored), None):
-            return not_ready(member.name, check.text)
-        if failure := {verdict.seen, verdict.health} & {Health.FAILED, Health.BLIND}:
+        if state.disabled(fleet.pools[member.pool], member.cluster):
+            return disabled(member.name, state.fence(member.cluster))
+        if member != opening and lost_either_way(state, assessment):
+            continue
+        reopens = state.closed_by_daemon(fleet.pools[member.pool], member.cluster)
+        if checks := objections(member.name, assessment, state, reopens=reopens):
+            return not_ready(member.name, checks[0].text)
+        if failure := {verdict.seen} & {Health.FAILED} if reopens else {verdict.seen, verdict.health} - ABLE:
             return health_of(member.name, min(failure))
+        if (service := assessment.flows.get(member.name, UNKNOWN_FLOW).service) in FAILING:
+            return f"{member.name} is {service}."
     unmanaged = assessment.unmanaged.get((gate.connection, gate.group.casefold()), ()) if gate.carries_access else ()
     return next((f"The unmanaged scale set {one} is not ready." for one in unmanaged if not one.healthy), "")
 
@@ -84,7 +89,8 @@ def requested_overflow(fleet: Fleet, pool: Pool, target: str, assessment: Assess
     state = state_of(situation, pool.name)
     closed = tuple(member for member in pool.members if member.cluster not in (*state.open, *state.shed))
     named = [member for member in closed if target in {"", member.cluster, fleet.clusters[member.cluster].region}]
-    if pool.policy.serve is Serve.ALL or not named:
+    named = [one for one in named if pool.policy.serve is Serve.ONE or state.closed_by_daemon(pool, one.cluster)]
+    if not named:
         where = f" in {target!r}" if target else ""
         raise Refused("nothing-to-do", f"{pool.name} has no closed standby{where}.")
     if not state.active:
@@ -94,7 +100,7 @@ def requested_overflow(fleet: Fleet, pool: Pool, target: str, assessment: Assess
         raise Refused(BlockCode.SHARED_GATE, obstacle)
     move = routine_move(fleet, situation, SwitchKind.OVERFLOW, standby)
     _refuse_busy(fleet, move, assessment, situation)
-    if unready := unready_behind(fleet, assessment, standby.gate):
+    if unready := unready_behind(fleet, assessment, situation, standby):
         raise Refused(BlockCode.NO_READY_TARGET, unready)
     return move
 

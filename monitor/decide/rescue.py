@@ -250,7 +250,7 @@ class _StrandedRun:
         if self._past.in_progress(rescue.key) or held_back(evidence, rescue.connection):
             return False
         tries = self._past.tries(rescue.key, rescue.jobs[0])
-        return not tries or evidence.now >= tries[-1] + len(tries) * RETRY_AFTER * evidence.scale
+        return not tries or evidence.now >= tries[-1] + len(tries) * RETRY_AFTER
 
     def _listed(self, one: Judged, unsafe: str, forbidden: str, *, automatic: bool) -> StrandedJob:
         job, lost = one.job, one.stranding.state is StrandingState.LOST

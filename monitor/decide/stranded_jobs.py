@@ -3,11 +3,10 @@
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from monitor.assess.stranding import DEMAND_LAG
 from monitor.decide.stranding_evidence import StrandingEvidence, step_times
 from monitor.model.fleet import Member
 from monitor.model.github import Run
-from monitor.model.switch import Course, Intent, LeftBehind, Outcome, StepAction, StrandedJob
+from monitor.model.switch import Course, Intent, LeftBehind, Outcome, StepAction, StrandedJob, SwitchKind
 
 TOO_SOON = "More jobs may become stranded, because GitHub can keep assigning jobs to a scale set just after it closes."
 
@@ -38,7 +37,7 @@ def strands(intent: Intent) -> bool:
         return False
     if intent.course is Course.VISIT:
         return intent.outcome is Outcome.INCOMPLETE
-    return not intent.kind.routine or intent.swallowed
+    return not intent.kind.routine or intent.swallowed or intent.kind is SwitchKind.SHED
 
 
 def shut_members(intent: Intent) -> frozenset[str]:
@@ -66,12 +65,12 @@ def assigned_until(intent: Intent, evidence: StrandingEvidence) -> float:
     own = (replace(holder, closed_at=closed_at(intent)) for holder in holders)
     # A member that is open again asks for runners because of that.
     ends = (replace(holder, assigned_at=None) if holder.serves else holder for holder in own)
-    return max((holder.assigned_until(evidence.scale) for holder in ends), default=closed_at(intent))
+    return max((holder.assigned_until(evidence.delays) for holder in ends), default=closed_at(intent))
 
 
 def conclusive_at(intent: Intent, evidence: StrandingEvidence) -> float:
     """Return the time from which a search shows every job that the switch may have stranded."""
-    return assigned_until(intent, evidence) + DEMAND_LAG * evidence.scale
+    return assigned_until(intent, evidence) + evidence.delays.demand_lag
 
 
 def unsettled(intent: Intent, evidence: StrandingEvidence) -> bool:

@@ -12,9 +12,8 @@ from monitor.assess.stranding import (
     QueuePosition,
     Stranding,
     StrandingState,
-    time_scale,
 )
-from monitor.decide.demand import OVERTAKEN_BY, DemandRecord
+from monitor.decide.demand import DemandRecord
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Job, JobRouting
@@ -64,7 +63,7 @@ class StrandingEvidence:
         self.situation = situation
         self.records = records
         self.now = assessment.at
-        self.scale = time_scale(fleet)
+        self.delays = fleet.delays
 
     def serves(self, member: Member) -> bool:
         """Return whether the member's gate should be open."""
@@ -75,7 +74,7 @@ class StrandingEvidence:
         """Return the evidence on a member; ``overtaken`` is when the newest job that it has started was created."""
         record = self.records.get(member.name)
         stored = (intent.stranded.kept_up.get(member.name) for intent in self._intents(member) if intent.stranded)
-        kept_up = [record.kept_up if record else None, overtaken and overtaken - OVERTAKEN_BY * self.scale, *stored]
+        kept_up = [record.kept_up if record else None, overtaken and overtaken - self.delays.overtaken_by, *stored]
         return Holding(
             name=member.name,
             group=member.gate.group,
@@ -168,7 +167,7 @@ class StrandingEvidence:
             candidates.append(Candidate(holder, others, known))
         for run, job in jobs:
             position = QueuePosition(queued_at[job.id], peers)
-            location = locate(job, candidates, self.fleet.thresholds.queue_age, self.now, position, self.scale)
+            location = locate(job, candidates, self.fleet.thresholds.queue_age, self.now, position, self.delays)
             for member in members:
                 if (found := location.verdicts[member.name]).state is not StrandingState.NO:
                     yield Judged(job, run, member, found)

@@ -1,7 +1,7 @@
 """Run the story of ``arc-monitor demo`` and its scenarios on a simulated world.
 
-The world is served over HTTP on loopback. The daemon is a separate ``arc-monitor run`` process with an ordinary
-configuration, so the demo uses the same code as a real fleet.
+The world is served over HTTP on loopback. The daemon is a separate process with an ordinary configuration, so the
+demo uses the same code as a real fleet.
 """
 
 from monitor.demo.play import play, show_scenarios

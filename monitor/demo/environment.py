@@ -170,7 +170,7 @@ class Stage:
         self.responded = False
         self.daemon.kill()
         await self.daemon.wait()
-        self.daemon = await _daemon(self.config, self.log)
+        self.daemon = await _daemon(self.config, self.log, self.world)
 
     async def double(self) -> None:
         """Start a second daemon on the same store; it is a follower while the first one holds the lock."""
@@ -180,15 +180,20 @@ class Stage:
             other.pop("webhook", None)  # the first daemon has its port
             config = self.config.with_name("second.yaml")
             config.write_text(json.dumps(other), encoding="utf-8")
-            self.second = await _daemon(config, self.log.with_name("second.log"))
+            self.second = await _daemon(config, self.log.with_name("second.log"), self.world)
 
     async def command(self, *arguments: str) -> tuple[int, str]:
         """Run an ``arc-monitor`` command, and return its exit status and output.
 
         If the caller is cancelled, the command is killed.
         """
-        process = await _arc_monitor(
-            *arguments, "--config", str(self.config), stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT
+        process = await _module(
+            "monitor",
+            *arguments,
+            "--config",
+            str(self.config),
+            stdout=asyncio.subprocess.PIPE,
+            stderr=asyncio.subprocess.STDOUT,
         )
         try:
             printed, _ = await process.communicate()
@@ -244,7 +249,7 @@ async def set_stage(speed: float, port: int, fleet: FleetPart | None = None) -> 
             parse(text, str(config))
             config.write_text(text, encoding="utf-8")
             url, log = f"http://127.0.0.1:{web_port}", folder / "daemon.log"
-            stage = Stage(world, config, url, log, HttpClient(url, timeout=5.0), await _daemon(config, log))
+            stage = Stage(world, config, url, log, HttpClient(url, timeout=5.0), await _daemon(config, log, world))
             try:
                 yield stage
             finally:
@@ -263,14 +268,14 @@ def _with_webhooks(text: str, world: World, folder: Path) -> str:
     return json.dumps(document, indent=2)
 
 
-async def _daemon(config: Path, log: Path) -> asyncio.subprocess.Process:
+async def _daemon(config: Path, log: Path, world: World) -> asyncio.subprocess.Process:
     with log.open("ab") as output:
-        return await _arc_monitor("run", "--config", str(config), stdout=output, stderr=output)
+        return await _module("monitor.demo.daemon", str(config), str(world.timeline.pace), stdout=output, stderr=output)
 
 
-async def _arc_monitor(*arguments: str, stdout: object, stderr: object) -> asyncio.subprocess.Process:
+async def _module(*arguments: str, stdout: object, stderr: object) -> asyncio.subprocess.Process:
     return await asyncio.create_subprocess_exec(
-        sys.executable, "-m", "monitor", *arguments,
+        sys.executable, "-m", *arguments,
         stdin=asyncio.subprocess.DEVNULL, stdout=stdout, stderr=stderr, env=os.environ | {"COLUMNS": "110"},  # type: ignore[arg-type]
     )  # fmt: skip
 

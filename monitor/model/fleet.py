@@ -349,6 +349,16 @@ class Pool:
         cost = self.last_resort_cost or "per-minute charges may apply"
         return f"GitHub-hosted runners ({self.last_resort.scale_set}, {cost})"
 
+    @property
+    def exclusive(self) -> bool:
+        """Whether it can never have two members open."""
+        return self.policy.order is Order.FENCE_FIRST or any(member.gate.variable for member in self.members)
+
+    @property
+    def overflows(self) -> bool:
+        """Whether the daemon may open a second member, and shed load."""
+        return self.policy.overflow is not Overflow.NEVER and not self.exclusive
+
     def called(self, cluster: str) -> str:
         """Return what a reader should see for a cluster of its desired state: for ``HOSTED`` the last resort."""
         return self.hosted if cluster == HOSTED and self.hosted else cluster
@@ -433,6 +443,36 @@ class Pace:
 
 
 @dataclass(frozen=True, slots=True)
+class Delays:
+    """How many seconds GitHub and ARC take for a job. No setting changes them; the demo's world has shorter ones.
+
+    Attributes:
+        assigned_late: after a gate has closed, GitHub may still assign jobs to the member.
+        seen_assigned_late: the same, as long as its cluster asks for more runners. Later requests are for canaries or
+            warm runners.
+        demand_lag: from queueing a job until the cluster that it is assigned to asks for a runner.
+        out_of_order: jobs that were queued closer together may start in any order.
+        overtaken_by: a member was not assigned a queued job if it has started one that was queued so much later.
+        no_start: a failed member that has started a job within this time may still start the others.
+        given_up_after: GitHub ends a job after three offers, five minutes apart, at the earliest. An earlier end is a
+            cancellation.
+        unnoticed_for: a member may look healthy and idle for so long while GitHub has assigned it a job.
+    """
+
+    assigned_late: float = 120.0
+    seen_assigned_late: float = 900.0
+    demand_lag: float = 20.0
+    out_of_order: float = 10.0
+    overtaken_by: float = 60.0
+    no_start: float = 45.0
+    given_up_after: float = 840.0
+    unnoticed_for: float = 900.0
+
+
+DELAYS = Delays()
+
+
+@dataclass(frozen=True, slots=True)
 class Fleet:
     """All watched pools, clusters and connections.
 
@@ -447,6 +487,7 @@ class Fleet:
     timing: Timing = field(default_factory=Timing)
     thresholds: Thresholds = field(default_factory=Thresholds)
     pace: Pace = field(default_factory=Pace)
+    delays: Delays = DELAYS
     members: tuple[Member, ...] = field(init=False, compare=False, repr=False)
     places: tuple[Member, ...] = field(init=False, compare=False, repr=False)
     alike: Mapping[str, int] = field(init=False, compare=False, repr=False)

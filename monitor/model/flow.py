@@ -227,6 +227,34 @@ NO_LEDGER: Final = Ledger()
 
 
 @dataclass(frozen=True, slots=True)
+class Outcomes:
+    """How a member's newest jobs ended.
+
+    Attributes:
+        counted: the counter as it was read last.
+        failures: jobs that have failed since one last succeeded, the newest at ``failed_at``.
+    """
+
+    counted: JobCounts = NO_JOBS
+    failures: int = 0
+    failed_at: float = 0.0
+    succeeded_at: float = 0.0
+
+    def add(self, counted: JobCounts, at: float) -> "Outcomes":
+        """Return the outcomes with one more reading of the counter."""
+        if counted is NO_JOBS or (counted.succeeded, counted.failed) == (self.counted.succeeded, self.counted.failed):
+            return self
+        more = counted.since(self.counted)
+        if more.succeeded:
+            return Outcomes(counted, succeeded_at=at)
+        return Outcomes(counted, self.failures + more.failed, at, self.succeeded_at)
+
+    def failing(self, now: float) -> bool:
+        """Return whether several jobs failed, and none succeeded since or shortly before. That counts for a day."""
+        return self.failures > 1 and self.failed_at - self.succeeded_at > WINDOW and now - self.failed_at < 86_400.0
+
+
+@dataclass(frozen=True, slots=True)
 class Flow:
     """What comes of a member's jobs.
 
@@ -242,6 +270,9 @@ class Flow:
         limit: its ``maxRunners``; None if it has none, or that is unknown.
         peak: the most runners that it has wanted at once in the last day or two.
         kept_up_since: since when its service has been idle or serving without a break; None while it is not.
+        untested: it has started no job since it stalled or its load was shed.
+        behind_for: seconds for which it has not kept up recently.
+        failing: its newest jobs have all failed; see ``Outcomes``.
         shared: its runner group has other scale sets, so that ``listed`` counts their jobs too.
         from_listener: ``jobs`` is the listener's count, whose waits begin when a job is assigned.
     """
@@ -261,6 +292,9 @@ class Flow:
     kept_up_since: float | None = None
     shared: bool = False
     from_listener: bool = False
+    untested: bool = False
+    behind_for: float = 0.0
+    failing: bool = False
 
     def ledger(self, now: float) -> Ledger:
         """Return what a later process needs to know; what GitHub lists is kept unless webhooks count the jobs."""

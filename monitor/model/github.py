@@ -362,6 +362,8 @@ class GitHubObservation:
             scale set; ``contested`` has their label lists.
         overtaken: by runner group, when the newest job of the sentinel repositories that started there was created,
             without canaries; as ``JobFeed.created``.
+        outcomes: by ``scale_set_key``, how many ended runs of the sentinel repositories had a job that succeeded there,
+            and how many had only failed ones. Runs are only counted while a member is in doubt.
     """
 
     connection: str
@@ -385,6 +387,7 @@ class GitHubObservation:
     runners_skipped: tuple[str, ...] = ()
     scale_set_waits: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     lists_read_at: Mapping[str, float] = field(default_factory=dict)
+    outcomes: Mapping[str, JobCounts] = field(default_factory=dict)
 
 
 class ServiceStatus(StrEnum):
@@ -419,7 +422,8 @@ FurtherLabels = Mapping[str, frozenset[str] | None]
 class Need(IntEnum):
     """How much GitHub's list of a member's runners is needed.
 
-    ``LOW``: its cluster answers and shows no problem. ``DOUBT``: it has a problem, or a switch waits for a job there.
+    ``LOW``: its cluster answers and shows no problem. ``DOUBT``: it has a problem, is an overflow, or a switch
+    waits for a job there.
     ``URGENT``: a failover depends on it, because its cluster is unreachable, or it is failing while its gate is open.
     """
 

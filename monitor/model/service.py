@@ -18,17 +18,27 @@ class Service(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Relief:
-    """What would shorten the queue of a member, short of a failover.
+    """What the response table asks for, for a member that does not keep up.
 
     Attributes:
         overflow: a standby should be open next to it; the pool's ``overflow`` setting is applied already.
         shed: its gate should be closed for a while if another open member keeps up, as more jobs would only wait.
         reason: what was seen, as a sentence without its full stop.
+        failover: it should be left, if a finding says that a switch helps.
+        outperformed_by: the open clusters that have started a job since it fell behind, and don't fail their jobs.
+        passed_over: the open clusters that can't start one, because GitHub gives all new jobs to this member.
     """
 
     overflow: bool = False
     shed: bool = False
     reason: str = ""
+    failover: bool = False
+    outperformed_by: tuple[str, ...] = ()
+    passed_over: tuple[str, ...] = ()
+
+    def justified_by(self, cluster: str) -> bool:
+        """Return whether there is enough evidence to close the member and leave its jobs to this cluster."""
+        return cluster in self.outperformed_by or cluster in self.passed_over
 
 
 NO_RELIEF = Relief()

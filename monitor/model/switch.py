@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from urllib.parse import urlsplit
 
-from monitor.model.fleet import GateRef, Order
+from monitor.model.fleet import GateRef, Order, Pool
 from monitor.model.github import Repository, Variable, Visibility
 from monitor.model.text import count
 
@@ -388,9 +388,16 @@ class Intent:
         return next((self.canary_runs[name] for name in step.members if name in self.canary_runs), "")
 
 
+DAEMON = "arc-monitor"
+"""The requester of automatic switches."""
+
+FORCED = "Forced"
+"""Code of a failover for which an operator's judgement is the reason."""
+
+
 @dataclass(frozen=True, slots=True)
 class Fence:
-    """A member that a switch has shut and that stays shut until an operator or the policy clears the fence.
+    """A member that a switch has shut, and that is not active again until an operator or the policy lifts the fence.
 
     Attributes:
         kind: of the switch that shut it.
@@ -409,6 +416,11 @@ class Fence:
     until: float | None = None
     code: str = ""
     failed_return: bool = False
+
+    def keeps_closed(self, pool: Pool) -> bool:
+        """Return whether the member stays closed whatever happens. After the daemon's own failover it is a standby."""
+        own = self.kind is SwitchKind.FAILOVER and self.by == DAEMON and self.code != FORCED
+        return not (own and pool.overflows)
 
 
 @dataclass(frozen=True, slots=True)
@@ -440,6 +452,7 @@ class PoolState:
             before that says nothing about the desired state.
         overflow: those of ``open`` that are standbys, open next to the active member for as long as it needs them.
         shed: active clusters that are not in ``open`` while they work off their backlog. They are not fenced.
+        suspended: the fences of members in ``overflow``. Each applies again when its overflow ends.
     """
 
     pool: str
@@ -455,6 +468,7 @@ class PoolState:
     switched_at: float | None = field(default=None, compare=False)
     overflow: tuple[str, ...] = ()
     shed: tuple[str, ...] = ()
+    suspended: tuple[Fence, ...] = ()
 
     @property
     def active(self) -> tuple[str, ...]:
@@ -466,12 +480,20 @@ class PoolState:
     def with_roles(self, overflow: Iterable[str], shed: Iterable[str]) -> "PoolState":
         """Return the state with these roles, as far as they fit its open and fenced clusters.
 
-        If no active member is left, the first overflow becomes the active one.
+        If no active member is left, the first overflow becomes the active one. The fence of an overflow is suspended.
         """
         standbys = sorted({*overflow} & {*self.open})
-        closed = tuple(sorted({*shed} - {*self.open} - self.fenced))
+        fences = tuple(fence for fence in self.all_fences if fence.cluster not in self.open)
+        closed = tuple(sorted({*shed} - {*self.open} - {fence.cluster for fence in fences}))
         promoted = not closed and len(standbys) == len(self.open)
-        return replace(self, overflow=tuple(standbys[promoted:]), shed=closed)
+        overflow = tuple(standbys[promoted:])
+        suspended = tuple(fence for fence in self.all_fences if fence.cluster in overflow)
+        return replace(self, fences=fences, overflow=overflow, shed=closed, suspended=suspended)
+
+    @property
+    def all_fences(self) -> tuple[Fence, ...]:
+        """The fences, including suspended ones."""
+        return self.fences + self.suspended
 
     @property
     def fenced(self) -> frozenset[str]:
@@ -481,6 +503,18 @@ class PoolState:
     def fence(self, cluster: str) -> Fence | None:
         """Return the fence of a cluster's member; None if there is none."""
         return next((fence for fence in self.fences if fence.cluster == cluster), None)
+
+    def any_fence(self, cluster: str) -> Fence | None:
+        """Return the fence of a cluster's member, even if it is suspended; None if there is none."""
+        return next((fence for fence in self.all_fences if fence.cluster == cluster), None)
+
+    def disabled(self, pool: Pool, cluster: str) -> bool:
+        """Return whether a fence keeps a cluster's member closed whatever happens."""
+        return (fence := self.fence(cluster)) is not None and fence.keeps_closed(pool)
+
+    def closed_by_daemon(self, pool: Pool, cluster: str) -> bool:
+        """Return whether the member is closed only because the daemon shed its load or failed over."""
+        return cluster in self.shed or (cluster in self.fenced and not self.disabled(pool, cluster))
 
 
 class IncidentEvent(StrEnum):

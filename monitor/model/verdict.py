@@ -291,7 +291,7 @@ class Assessment:
         thresholds: by member name, those that follow from it where they differ from the configured ones.
         unmanaged: scale sets of no pool by connection and case-folded name of their runner group.
         hosted: verdicts of the pools' last resorts by name: GitHub-hosted runners are as well as GitHub is.
-        relief: what would shorten the queue, by member name; without members that need none.
+        relief: what the response table asks for, by member name; without members that need nothing.
     """
 
     at: float
@@ -378,6 +378,7 @@ class BlockCode(StrEnum):
     OTHER_REGION = "other-region"
     ASK_FIRST = "ask-first"
     LESS_CAPACITY = "less-capacity"
+    TARGET_UNTESTED = "target-untested"
 
 
 _TEMPORARY = frozenset(
@@ -393,6 +394,7 @@ _TEMPORARY = frozenset(
         BlockCode.SWITCH_RUNNING,
         BlockCode.MANY_AT_ONCE,
         BlockCode.OTHER_REGION,
+        BlockCode.TARGET_UNTESTED,
     }
 )
 """Blocks that further readings or the end of another switch may clear."""
@@ -444,6 +446,8 @@ class Decision:
         remedy: what an operator can do now so that jobs run again, with its command in backticks; empty if nothing is
             known to help, or if the switch begins by itself within minutes.
         relief: the routine switch that the pool needs meanwhile, with a ``Routine`` as its code; None if there is none.
+        unused: a cluster that stays closed although jobs wait and it looks usable; ``opens_with`` is the command that
+            opens it, without ``arc-monitor``. Both are empty if there is none.
     """
 
     pool: str
@@ -465,6 +469,8 @@ class Decision:
     undoes: str = ""
     remedy: str = ""
     relief: "Decision | None" = None
+    unused: str = ""
+    opens_with: str = ""
 
     @property
     def wanted(self) -> bool:

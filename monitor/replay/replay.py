@@ -2,8 +2,7 @@
 
 The recorded data does not react to switches that only the replay makes. Such a switch counts as done at once, for the
 cool-down and the budget, and the observations stay as recorded. An overflow that only the replay opens is shown for as
-long as it is wanted. A replay can't show what would have happened to the
-jobs.
+long as it is wanted, and is assumed to start its jobs. A replay can't show what would have happened to them.
 
 A simulation repeats the latest recorded observations poll by poll, changed only where the fault would be visible. If a
 data source is not configured, such as the sentinel repository or the status page, it does not show the fault here
@@ -108,15 +107,21 @@ def replay_changing_frames(frames: Iterable[Frame], fleet: Fleet) -> Iterator[Re
 def _judged(held: Held, frame: Frame, fleet: Fleet) -> tuple[Held, ReplayedCycle]:
     # A cycle decides by the state before it acts, and reports its decisions by the state after it.
     memory, assessment = assess(held.memory, frame.snapshot, fleet, held.situation.pools, frame.at)
-    before = after = decide(fleet, assessment, _with(held.situation, held.imagined), frame.at)
+    assumed = fleet.pools.keys() - {pool for pool, recorded in frame.decided.items() if _untested(recorded)}
+    before = after = decide(fleet, assessment, _with(held.situation, held.imagined), frame.at, assumed)
     situation = held.situation
     if (situation.pools, situation.intents, situation.pauses) != (frame.pools, frame.switches, frame.pauses):
         situation = replace(situation, pools=frame.pools, intents=frame.switches, pauses=frame.pauses)
-        after = decide(fleet, assessment, _with(situation, held.imagined), frame.at)
+        after = decide(fleet, assessment, _with(situation, held.imagined), frame.at, assumed)
     decided = {pool: each if _switches(each, frame) else after[pool] for pool, each in before.items()}
     imagined = held.imagined + tuple(_done(each, fleet) for each in decided.values() if _only_here(each, frame))
     following = Held(memory, situation, imagined)
     return following, ReplayedCycle(frame, frame.decided, decided, assessment, following)
+
+
+def _untested(recorded: Decision) -> bool:
+    """Return whether the recording shows that a failover had to wait for its target's first job, or for approval."""
+    return any(block.code in {BlockCode.TARGET_UNTESTED, BlockCode.ASK_FIRST} for block in recorded.blocks)
 
 
 def _all_healthy(cycle: ReplayedCycle) -> bool:

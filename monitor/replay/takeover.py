@@ -16,8 +16,8 @@ from monitor.assess.rules.pools import STANDBY_NOT_READY
 from monitor.decide import Situation
 from monitor.decide.forecast import change, connected
 from monitor.decide.manual import manual_switch
-from monitor.decide.moves import ABLE, doubts
-from monitor.decide.wording import UNRELIABLE_DATA, agreeing, health_of
+from monitor.decide.moves import ABLE, RUNNERS, doubts
+from monitor.decide.wording import UNRELIABLE_DATA, agreeing, health_of, not_ready
 from monitor.model.board import Frame, Snapshot
 from monitor.model.fleet import Fleet, Member, Mode, Pool, Serve
 from monitor.model.status import Takeover, TakeoverOutcome
@@ -318,6 +318,12 @@ def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeo
     others = [member for member in pool.members if member.cluster not in lost]
     if pool.last_resort is None and not any(member.eligible for member in others):
         return _alone(pool, failure, [member.cluster for member in others])
+    # The simulation leaves out other pools, whose runners may show that a standby's cluster has no nodes.
+    standbys = [member for member in others if member.eligible]
+    if pool.last_resort is None and all(checks := [_without_nodes(assessment, member) for member in standbys]):
+        return _no_takeover(
+            failure, not_ready(f"Standby {standbys[0].cluster}", checks[0]).rstrip("."), standbys[0].name
+        )
     if not present.situation.store_writable:
         return Takeover(
             failure.name, TakeoverOutcome.UNKNOWN, "failover won't start, because the state store is not writable"
@@ -327,6 +333,12 @@ def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeo
         why = UNRELIABLE_DATA if observer.seen is Health.BLIND else health_of("GitHub", github.seen)
         return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"failover will be on hold. {why.rstrip('.')}")
     return None
+
+
+def _without_nodes(assessment: Assessment, member: Member) -> str:
+    """Return why a standby's runners can't start; empty if that is not known."""
+    failing = assessment.readiness[member.name].failing if member.name in assessment.readiness else ()
+    return next((check.text for check in failing if check.name == RUNNERS and check.passed is False), "")
 
 
 def _active_active_takeover(present: Present, pool: Pool, state: PoolState) -> Takeover:

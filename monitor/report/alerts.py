@@ -116,6 +116,7 @@ WITHOUT_ALERT = frozenset(
         BlockCode.NOT_CONFIRMED,
         BlockCode.QUIET_START,
         BlockCode.SWITCH_RUNNING,
+        BlockCode.TARGET_UNTESTED,
     }
 )
 """Blocks that belong to the beginning of every switch, or that an operator has chosen: they need no alert."""
@@ -176,6 +177,8 @@ def severity_of(finding: Finding, status: Status) -> Severity:
     if finding.severity is Severity.PAGE and moved_to(finding, status.running):
         return Severity.TICKET
     verdict = status.assessment.verdicts.get(finding.subject)
+    if finding.severity is Severity.PAGE and _awaits_first_job(finding, status):
+        return Severity.TICKET
     if finding.severity is not Severity.PAGE or verdict is None or not _unconfirmed(verdict, finding):
         return finding.severity
     handled = finding.code in REPAIRABLE or _moves_by_itself(finding, status.decisions.values())
@@ -191,6 +194,16 @@ def moved_to(finding: Finding, running: Iterable[Intent]) -> tuple[str, ...]:
 
 def _unconfirmed(verdict: Verdict, finding: Finding) -> bool:
     return finding.reaction.switches and verdict.seen is Health.FAILED and verdict.health is not Health.FAILED
+
+
+def _awaits_first_job(finding: Finding, status: Status) -> bool:
+    """Return whether every failover that a finding leads to only waits for the first job of an open standby."""
+    pool, _, cluster = finding.subject.name.rpartition("@")
+    leaving = [one for one in status.decisions.values() if cluster in one.source and pool in {"", one.pool}]
+    return bool(leaving) and all(
+        {block.code for block in one.blocks} == {BlockCode.TARGET_UNTESTED} and len(status.pools[one.pool].open) > 1
+        for one in leaving
+    )
 
 
 def _moves_by_itself(finding: Finding, decisions: Iterable[Decision]) -> bool:

@@ -11,7 +11,15 @@ from rich.table import Table
 from rich.text import Text
 
 from monitor.model.text import ago, count, duration, name_list, plain, span, span_ago
-from monitor.report.document.schema import FindingDoc, HistoryDoc, MemberDoc, PoolDoc, StatusDocument, VerdictDoc
+from monitor.report.document.schema import (
+    FindingDoc,
+    HistoryDoc,
+    MemberDoc,
+    PoolDoc,
+    StatusDocument,
+    VerdictDoc,
+    shown_role,
+)
 from monitor.report.layout import GAP, ROOM, Line, Listing, clock, date, page, rule
 from monitor.report.problems import checklist_lines, incident_lines
 from monitor.report.records.schema import OverviewDoc, PoolRowDoc
@@ -310,7 +318,7 @@ def _lost(pool: PoolDoc) -> bool:
 
 
 def _standby(pool: PoolDoc) -> Text:
-    ready = [member.ready for member in pool.members if member.role == "standby"]
+    ready = [member.ready for member in pool.members if shown_role(member) == "standby"]
     if not ready:
         fenced = any(member.role == "fenced" for member in pool.members)
         return Text("disabled", style="yellow") if fenced else Text("-")
@@ -386,7 +394,7 @@ def _pool(pool: PoolDoc, now: float) -> _Members:
     rows = [
         (
             _cell(member.cluster),
-            _cell(role_name(member.role)),
+            _cell(role_name(shown_role(member))),
             _health(member.verdict),
             _cell("? not set" if member.wanted is None else gate_name(member.wanted)),
             _gate(member),

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 from monitor.model import text
 from monitor.model.switch import IncidentEvent, SwitchKind
+from monitor.model.verdict import Decision
 from monitor.report.layout import clock
 
 IF_IT_CONTINUES = " if this continues"
@@ -111,3 +112,10 @@ def route(source: Sequence[str], target: Sequence[str]) -> str:
     if not target:
         return f"away from {text.name_list(source)}"
     return f"from {text.name_list(source)} to {text.name_list(target)}" if source else f"to {text.name_list(target)}"
+
+
+def opening_step(decision: Decision) -> str:
+    """Return how to open a pool's closed cluster that looks usable, with the command in backticks; empty if none."""
+    if not decision.unused:
+        return ""
+    return f"{decision.unused} is closed but looks usable. To open it: `arc-monitor {decision.opens_with}`"

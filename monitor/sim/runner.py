@@ -342,7 +342,13 @@ class EphemeralRunner:
             self.arc.cluster.put("pods", kube_objects.unschedulable(pod, self._why_unschedulable(message), since))
 
     def _why_unschedulable(self, message: str) -> str:
-        return message.replace("Insufficient cpu", "node(s) were unschedulable") if self.arc.cordoned else message
+        """Return the scheduler's message. For cordoned nodes it is that of Kubernetes 1.34."""
+        if not self.arc.cordoned:
+            return message
+        return (
+            "0/3 nodes are available: 3 node(s) were unschedulable. no new claims to deallocate, "
+            "preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling."
+        )
 
     def _status(self, **fields: object) -> None:
         self.arc.cluster.patch("ephemeralrunners", self.scale_set.namespace, self.name, status=fields)

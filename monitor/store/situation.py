@@ -46,12 +46,14 @@ def _own(fleet: Fleet, state: PoolState) -> PoolState:
     if pool is None:
         return state
     here = {member.cluster for member in pool.places}
-    overflow = state.overflow if pool.policy.serve is Serve.ONE else ()
+    # An active/active pool has no standby, except for a fenced member.
+    overflow = tuple(one for one in state.overflow if pool.policy.serve is Serve.ONE or state.any_fence(one))
     if here.issuperset((*state.open, *state.shed, *state.fenced)) and overflow == state.overflow:
         return state
     own = replace(
         state,
         open=tuple(cluster for cluster in state.open if cluster in here),
         fences=tuple(fence for fence in state.fences if fence.cluster in here),
+        suspended=tuple(fence for fence in state.suspended if fence.cluster in here),
     )
     return own.with_roles(overflow, here.intersection(state.shed))

@@ -20,7 +20,7 @@ _ACTIVE_ACTIVE = {"policy": {"serve": "all", "rescue": "auto"}, "layout": "activ
 
 def hour(seed: int, number: int) -> Scenario:
     """Return one hour of a seed; every third is active/active. It has no expectations of its own."""
-    random, timeline, at = Random(f"{seed}:{number}"), [], 0
+    random, timeline, at = Random(f"{seed}:{number}"), [], 0  # noqa: S311 - hours must repeat
     faults = [{"fault": "region_dark"}, random.choice(_PENDING), *_OTHER_FAULTS]
     for fault in random.sample(faults, random.choice((2, 2, 3))):
         cluster = random.choice(("eu-west", "us-east")) if timeline else "eu-west"

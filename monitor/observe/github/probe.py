@@ -319,7 +319,7 @@ class RestProbe:
         used = self._groups.used(groups)
         runners, queue, lists, _, (service, scale_sets), variables = await asyncio.gather(
             self._groups.runners(used, self._by_group(used, needs), part),
-            self._queue(part),
+            self._queue(part, outcomes=any((needs or {}).values())),
             self._groups.access_lists(used, part),
             part.read("version", self._look_up_version),
             self._scale_sets.poll(at, part.deadline, gaps),
@@ -351,6 +351,7 @@ class RestProbe:
             waits=self._queues.started(),
             scale_set_waits=self._queues.started_by_scale_set(),
             overtaken=self._queues.overtaken,
+            outcomes=self._queues.outcomes,
             unroutable=self._unroutable,
             runners_skipped=tuple(sorted(self._groups.runner_lists.skipped)),
             lists_read_at={one.name: read for one in used if (read := self._groups.lists.read_at(one.id)) is not None},
@@ -426,9 +427,11 @@ class RestProbe:
     def _feed(self) -> JobFeed | None:
         return self._jobs.value(self._names) if self._jobs is not None else None
 
-    async def _queue(self, part: Part) -> dict[str, QueuedJobs] | None:
+    async def _queue(self, part: Part, *, outcomes: bool) -> dict[str, QueuedJobs] | None:
         """Return waiting jobs by scale set, from the sentinel repositories and from webhooks."""
-        polled = await part.read("queue", lambda: self._queues.read(self._routing)) if self._sentinels else None
+        polled = None
+        if self._sentinels:
+            polled = await part.read("queue", lambda: self._queues.read(self._routing, outcomes=outcomes))
         self._unroutable = unroutable_of(polled.jobs if polled else (), self._routing)
         jobs = self._jobs
         if jobs is None:

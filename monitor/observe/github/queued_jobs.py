@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 from typing import Final, TypeVar
 
-from monitor.model.errors import Transient
+from monitor.model.errors import MonitorError, Transient
 from monitor.model.flow import JobCounts, waited
 from monitor.model.github import JobRouting, QueuedJobs, folded, scale_set_key
 from monitor.model.ports import Clock
@@ -106,6 +106,9 @@ HELD_RUNS_EVERY = 60.0
 
 HELD_RUNS_PER_POLL = 10
 """Most of these runs whose jobs are read in one pass."""
+
+ENDED_RUNS_PER_POLL = 10
+"""Most runs that are read once more after their end, to see how their jobs ended."""
 
 PROMPT = 60.0
 """A job that is read as queued within this many seconds of its creation has probably been queued since then.
@@ -206,13 +209,14 @@ class QueueReader:
         canaries: folded names of repositories whose jobs may run behind a closed gate.
 
     Attributes:
-        overtaken: as in ``GitHubObservation``.
+        overtaken: as in ``GitHubObservation``; ``outcomes`` likewise.
     """
 
     def __init__(
         self, client: GitHubClient, repositories: tuple[str, ...], clock: Clock, canaries: frozenset[str] = frozenset()
     ) -> None:
         self.overtaken: Mapping[str, float] = {}
+        self.outcomes: Mapping[str, JobCounts] = {}
         self._canary_paths = tuple(f"/repos/{name}/" for name in canaries)
         self._client = client
         self._repositories = repositories
@@ -243,11 +247,11 @@ class QueueReader:
         found, self._by_scale_set = self._by_scale_set, {}
         return {key: jobs.waits for key, jobs in found.items()}
 
-    async def read(self, routing: JobRouting) -> Waiting:
+    async def read(self, routing: JobRouting, *, outcomes: bool = False) -> Waiting:
         """Read waiting jobs if the budget allows as many requests as last time; otherwise return the last result.
 
         After ``HELD_FOR`` seconds, as many runs are read as the budget allows. Jobs that can't go to any scale set of
-        ``routing`` are left out.
+        ``routing`` are left out. With ``outcomes``, the runs that have just ended are read too, if requests are left.
 
         Raises:
             MonitorError: a part can't be read completely, or there has been no budget for too long.
@@ -261,18 +265,19 @@ class QueueReader:
                 raise Transient(f"queue polling paused ({self._spare.why})", cause=UnknownCause.STALE)
         self._cost = 0
         try:
-            self._last = await self._poll(now, min(RUNS_PER_POLL, spare))
+            self._last = await self._poll(now, min(RUNS_PER_POLL, spare), outcomes=outcomes)
         finally:
             self._spare.spend(self._cost)
         return self._last
 
-    async def _poll(self, now: float, most: int) -> Waiting:
+    async def _poll(self, now: float, most: int, *, outcomes: bool) -> Waiting:
         lists = await self._lists(STATUSES)
         if self._held_at is None or now - self._held_at >= HELD_RUNS_EVERY:
             held_lists = await self._lists(HELD_STATUSES)
             self._held, self._held_at = tuple(path for one in held_lists for path in one.paths), now
         listed = {path for one in lists for path in one.paths}
         held = tuple(dict.fromkeys(path for path in self._held if path not in listed))
+        ended = [path for path in self._opened if outcomes and path not in listed and path not in held]
         self._opened = {path: self._opened[path] for path in (*listed, *held) if path in self._opened}
         slow = sorted(held, key=self._turn)[: min(HELD_RUNS_PER_POLL, max(1, most // 4))]
         paths = (*slow, *self._chosen([one.paths for one in lists]))[:most]
@@ -292,10 +297,25 @@ class QueueReader:
             self._opened[path] = _Opened(now, {job.id: job.created_at for job in found.values()}, begun)
             waiting |= found
             self._note_overtaking(path, jobs)
+        await gather_all(map(self._count_outcome, ended[: min(ENDED_RUNS_PER_POLL, most - len(paths))]))
         unread = sum(not self._known(path, now, math.inf) for path in held)
         unread += sum(not self._known(path, now, HELD_FOR) for path in listed)
         unlisted = sum(max(0, one.total - len(one.paths)) for one in lists)
         return Waiting(now, tuple(waiting.values()), unread + unlisted)
+
+    async def _count_outcome(self, run: str) -> None:
+        """Count an ended run once for each scale set, because one bad commit can fail a whole matrix."""
+        try:
+            jobs = await self._jobs(run)
+        except MonitorError:
+            return  # it may have been deleted, and the waiting jobs are known without it
+        ends: dict[str, set[str | None]] = defaultdict(set)
+        for job in jobs:
+            if job.runner_group_name and len(names := self._routing.candidates(job.labels).fit) == 1:
+                ends[scale_set_key(job.runner_group_name, *names)].add(job.conclusion)
+        for key, found in ends.items():
+            more = JobCounts(succeeded=1) if "success" in found else JobCounts(failed=int("failure" in found))
+            self.outcomes = {**self.outcomes, key: self.outcomes.get(key, JobCounts()) + more}
 
     def _note_overtaking(self, run: str, jobs: Iterable[JobShape]) -> None:
         if run.casefold().startswith(self._canary_paths):

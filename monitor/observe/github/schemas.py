@@ -124,6 +124,7 @@ class JobShape(msgspec.Struct, frozen=True):
     runner_group_name: str | None = None
     html_url: str | None = None
     labels: list[str] = []
+    conclusion: str | None = None
 
 
 class JobsShape(msgspec.Struct, frozen=True):

@@ -8,7 +8,7 @@ from msgspec import structs
 
 from monitor.assess import RULES
 from monitor.decide.manual import joint_remedy
-from monitor.decide.moves import candidates
+from monitor.decide.moves import ABLE, candidates
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.flow import FlowState
 from monitor.model.service import Service
@@ -16,6 +16,7 @@ from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
 from monitor.model.text import count, full_stop, name_list, span
 from monitor.model.verdict import (
+    BlockCode,
     Decision,
     DecisionKind,
     Finding,
@@ -31,7 +32,7 @@ from monitor.report.document.outlook import progress, stopped_because
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.document.stranded import with_stranded_jobs
 from monitor.report.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
-from monitor.report.wording import kind_name
+from monitor.report.wording import kind_name, opening_step
 
 T = TypeVar("T")
 
@@ -63,8 +64,24 @@ def _general(status: Status) -> HeadlineDoc:
     found = _first(status)
     remedy = _remedy(status)
     if remedy or any(_queued_until_operator_acts(status, decision) for decision in status.decisions.values()):
-        return structs.replace(found, attention=NOW, remedy=remedy)
+        found = structs.replace(found, attention=NOW, remedy=remedy)
+    unused = next((decision for decision in status.decisions.values() if decision.unused), None)
+    if unused is not None:
+        found = _with_unused(found, unused)
     return found if found.attention else structs.replace(found, attention=_ATTENTION[found.level])
+
+
+def _with_unused(found: HeadlineDoc, decision: Decision) -> HeadlineDoc:
+    """Return the headline with a closed cluster that looks usable, and with the command that opens it."""
+    waiting = f"{decision.pool} jobs are queued"
+    if found.level == "ok":
+        found = HeadlineDoc("warn", US, waiting, "")
+    return structs.replace(
+        found,
+        title=f"{found.title}; {decision.unused} is closed but looks usable",
+        sentence=found.sentence or f"No open cluster is keeping up with {decision.pool} jobs.",
+        remedy=found.remedy or opening_step(decision),
+    )
 
 
 def _remedy(status: Status) -> str:
@@ -227,7 +244,7 @@ def _leaves_by_itself(status: Status, pool: str) -> bool:
         or status.fleet.pools[pool].policy.mode is not Mode.AUTO
     ):
         return False
-    return all(block.clears_at is not None for block in decision.blocks)
+    return all(block.clears_at is not None or block.code is BlockCode.TARGET_UNTESTED for block in decision.blocks)
 
 
 def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
@@ -245,7 +262,7 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
     hosted = any(HOSTED in state.open for state in states)
     if moved and not hosted and all(one.verdict.seen is Health.HEALTHY for one in failed):
         left = name_list(_distinct(one.cluster for one in failed))
-        why = f"Health checks are passing again in {left}. No new jobs go there until you fail back."
+        why = f"No problem is visible in {left} now, but it isn't tested until it has run a job."
     if moved:
         jobs = jobs_of(status, pools)
         moved_to = f"{name_list(pools)} failed over to {serving}"
@@ -271,7 +288,8 @@ def _distinct(names: Iterable[T]) -> list[T]:
 
 
 def _count_of(pool: str, failed: Iterable[_Failed]) -> int:
-    return sum(one.pool.name == pool for one in failed)
+    """Return how many members of a pool have failed, without closed ones that show no problem any more."""
+    return sum(one.pool.name == pool and (one.serves or one.verdict.seen not in ABLE) for one in failed)
 
 
 def _not_starting(status: Status) -> HeadlineDoc | None:

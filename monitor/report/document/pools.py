@@ -40,6 +40,7 @@ from monitor.report.document.schema import (
 )
 from monitor.report.document.switches import evidence_docs, verdict_doc
 from monitor.report.records.load import queues as pool_queues
+from monitor.report.wording import opening_step
 
 JOBS, RUNNERS = "jobs", "runners"
 
@@ -349,7 +350,7 @@ def decision_doc(decision: Decision) -> DecisionDoc:
         loses=list(decision.loses),
         gets=list(decision.gets),
         cut_off=list(decision.cut_off),
-        remedy=decision.remedy,
+        remedy=decision.remedy or opening_step(decision),
     )
 
 
@@ -376,7 +377,7 @@ def member_doc(
         differs=wanted is not None and actual is not GateState.UNKNOWN and wanted != actual,
         ready=ready(readiness),
         checks=check_docs(readiness.checks if readiness else ()),
-        fence=fence_doc(member, state),
+        fence=fence_doc(pool, member, state),
         last_job_at=assessment.last_job_at.get(member.name),
         listener_starts=assessment.listener_starts.get(member.name),
         runners=_runners(status, pool, member),
@@ -442,12 +443,14 @@ def drill_doc(pool: Pool, state: PoolState | None) -> DrillDoc:
     return DrillDoc(every, due_at, last_at, state.drill_passed_at if state else None)
 
 
-def fence_doc(member: Member, state: PoolState | None) -> FenceDoc | None:
+def fence_doc(pool: Pool, member: Member, state: PoolState | None) -> FenceDoc | None:
     """Return why the member is fenced; None if it is not."""
     fence = state.fence(member.cluster) if state else None
     if fence is None:
         return None
-    return FenceDoc(fence.intent, fence.since, fence.reason, fence.kind, fence.by, fence.until)
+    return FenceDoc(
+        fence.intent, fence.since, fence.reason, fence.kind, fence.by, fence.until, not fence.keeps_closed(pool)
+    )
 
 
 def runner_set(status: Status, member: Member) -> RunnerSetDoc | None:

@@ -230,10 +230,11 @@ class RegionDoc(Struct, frozen=True):
 
 
 class FenceDoc(Struct, frozen=True):
-    """Why and since when a member is disabled.
+    """Why and since when a member is not active.
 
     ``intent`` is the ID of the switch that closed it, ``kind`` the kind of that switch, ``by`` who requested it.
-    ``until`` is when the fence ends automatically, null if it does not.
+    ``until`` is when the fence ends automatically, null if it does not. With ``standby``, the daemon opens the member
+    again if the open ones don't keep up; otherwise it is disabled.
     """
 
     intent: str
@@ -242,6 +243,12 @@ class FenceDoc(Struct, frozen=True):
     kind: str = ""
     by: str = ""
     until: float | None = None
+    standby: bool = False
+
+
+def shown_role(member: "MemberDoc") -> str:
+    """Return the role to display: a fenced member that opens when it is needed is a standby."""
+    return "standby" if member.fence is not None and member.fence.standby else member.role
 
 
 class QueueDoc(Struct, frozen=True):

@@ -22,6 +22,7 @@ from monitor.report.document.schema import (
     PoolDoc,
     StatusDocument,
     VerdictDoc,
+    shown_role,
 )
 from monitor.report.explain.sections import (
     HEAD,
@@ -257,9 +258,8 @@ def _overview(members: Iterable[MemberDoc], now: float) -> Iterator[Line]:
         if member.differs and member.wanted is not None:
             gate += f" (should be {gate_name(member.wanted)})"
         ready = {True: ", ready", False: ", not ready", None: ""}[member.ready] if member.role != "active" else ""
-        text = (
-            f"{health_name(health):<9} {role_name(member.role)}, {gate}{ready}, last job {ago(member.last_job_at, now)}"
-        )
+        role = role_name(shown_role(member))
+        text = f"{health_name(health):<9} {role}, {gate}{ready}, last job {ago(member.last_job_at, now)}"
         yield Line(text, indent=2, lead=f"{member.name:<{width}}  ", style=STYLES.get(health, ""), lead_style=HEAD)
 
 
@@ -305,7 +305,7 @@ def _readiness(member: MemberDoc, now: float, *, all_of_them: bool = True) -> It
 def _facts(member: MemberDoc, now: float) -> Iterator[Line]:
     desired = "not set" if member.wanted is None else gate_name(member.wanted)
     yield Line(
-        f"Role: {role_name(member.role)}. Region: {member.region}. "
+        f"Role: {role_name(shown_role(member))}. Region: {member.region}. "
         f"Gate: {gate_name(member.actual)} (desired: {desired}). Last job: {ago(member.last_job_at, now)}.",
         indent=2,
         style="" if member.differs else QUIET,
@@ -364,7 +364,10 @@ def _fence(fence: FenceDoc, now: float) -> Line:
     by = f" ({fence.by})" if fence.by else ""
     manually = "until failback" if fence.kind == "failover" else "until you resume it"
     ends = manually if fence.until is None else f"until {date(fence.until)} ({ago(fence.until, now)})"
-    text = f"Disabled {ago(fence.since, now)} by {fence.kind or 'switch'} {fence.intent}{by}. It stays disabled {ends}."
+    switch = f"{ago(fence.since, now)} by {fence.kind or 'switch'} {fence.intent}{by}"
+    text = f"Disabled {switch}. It stays disabled {ends}."
+    if fence.standby:
+        text = f"Closed {switch}. Until failback, it opens only if no other cluster keeps up."
     text += f" Reason: {fence.reason}" if fence.reason else ""
     return Line(text, indent=2, style="yellow")
 

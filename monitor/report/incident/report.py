@@ -130,7 +130,7 @@ def _fences(intent: Intent, fenced: Collection[str]) -> Iterator[str]:
         if HOSTED in intent.target:
             yield f"In auto mode, jobs move back once a cluster can run them. In other modes, run {back}."
             return
-        yield (f"No new jobs go to {names(intent.source)} until you fail back. After it has recovered, run {back}.")
+        yield f"Jobs stay in {names(intent.target)} for now. After {names(intent.source)} has recovered, run {back}."
         return
     for member in _fenced(intent, fenced):
         resume = f"`arc-monitor resume {code(member)}`"

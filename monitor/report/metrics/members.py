@@ -29,7 +29,7 @@ GATE_DIFFERS = gauge(
     "pool",
     "cluster",
 )
-FENCED = gauge("fenced", "1 for each member that a switch has disabled until it is resumed.", "pool", "cluster")
+FENCED = gauge("fenced", "1 for each member that a failover or drain has closed.", "pool", "cluster")
 FENCE_START = gauge(
     "fence_start_timestamp_seconds",
     "Unix time at which the member was fenced. The kind label is the type of switch that fenced it.",

@@ -6,8 +6,7 @@ It holds if the outage continues, a target is ready, and GitHub responds.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from monitor.decide.overflow import exclusive
-from monitor.model.fleet import Fleet, GateRef, GateStrategy, Mode, Order, Overflow, Pool, Serve, Thresholds, Timing
+from monitor.model.fleet import Fleet, GateRef, GateStrategy, Mode, Order, Pool, Serve, Thresholds, Timing
 from monitor.model.text import duration
 from monitor.observe.github.queued_jobs import HELD_FOR
 from monitor.report.preflight.results import Area, Row
@@ -73,7 +72,7 @@ def overflow_time(pool: Pool, timing: Timing, thresholds: Thresholds) -> float |
     One poll sees the first queued job, and another one that no runner has started in half of ``pending_after``.
     """
     policy = pool.policy
-    if policy.overflow is Overflow.NEVER or policy.serve is Serve.ALL or exclusive(pool) or len(pool.members) < 2:
+    if not pool.overflows or policy.serve is Serve.ALL or len(pool.members) < 2:
         return None
     return thresholds.pending_after / 2 + 2 * timing.poll + timing.cycle + BEGINNING + SPACING
 

@@ -15,7 +15,7 @@ from monitor.model.text import is_command, listed, one_line, quoted
 from monitor.model.verdict import Finding, Health, Severity, Subject, SubjectKind
 from monitor.report.alerts import finding_title, is_chore, severity_of
 from monitor.report.records.load import BEHIND, open_clusters
-from monitor.report.wording import kind_name
+from monitor.report.wording import kind_name, opening_step
 
 JOBS_FAIL = "JobsFail"
 _RAN = "in_progress"
@@ -178,6 +178,8 @@ def next_step(status: Status, harms: Sequence[Harm]) -> str:
         return one_line(joint_remedy(status.fleet, status.pools, remedies) or remedies[0].remedy)
     if running := next((switch for switch in status.running if switch.target and names & {*switch.pools}), None):
         return f"No action needed yet. The {kind_name(running.kind)} to {listed(running.target)} is in progress."
+    if step := next(filter(None, map(opening_step, decisions)), ""):
+        return step
     wanted = next((one for one in decisions if one.wanted and one.target and not one.needs_operator), None)
     if wanted is not None and status.fleet.pools[wanted.pool].policy.mode is Mode.AUTO:
         return f"No action needed yet. Jobs will move to {listed(wanted.target)} automatically if this continues."

@@ -195,7 +195,7 @@ def _standby(status: Status, pool: Pool, active: Sequence[str], untested: set[st
         if member.cluster in active or not member.eligible:
             continue
         readiness = status.assessment.readiness.get(member.name)
-        if state is not None and state.fence(member.cluster):
+        if state is not None and state.disabled(pool, member.cluster):
             word = "disabled"
         elif readiness is not None and readiness.ready:
             word = "untested" if member.name in untested else "ready"

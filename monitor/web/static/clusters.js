@@ -4,7 +4,7 @@ import { h } from "./dom.js";
 import { checks, findings, health, signals } from "./evidence.js";
 import { badge, card, dashboard, facts, fold, heading, poolLink, quiet, state, table } from "./parts.js";
 import { stamp, when } from "./time.js";
-import { HEALTH, ROLE, SERVICE, capital, count, listed, rank, term } from "./words.js";
+import { HEALTH, ROLE, SERVICE, capital, count, listed, rank, shownRole, term } from "./words.js";
 
 const ROWS = 200;
 
@@ -54,7 +54,7 @@ function cluster(status, item, shown, members) {
       ...unreadable(item.gaps),
     ]),
     table(`Pools in ${item.name}`, ["Pool", "Role", "State"], members.slice(0, ROWS).map((member) =>
-      [poolLink(member.pool), term(ROLE, member.role)[0], state(term(SERVICE, member.state))])),
+      [poolLink(member.pool), term(ROLE, shownRole(member))[0], state(term(SERVICE, member.state))])),
     item.scale_sets ? table(`Scale sets in ${item.name}`, ["Scale set", "ID", "Runner group", "Phase", "ARC"], item.scale_sets.slice(0, ROWS).map((each) =>
       [each.scale_set, each.id, each.group || "Default", each.phase || null, each.version || null])) : null,
     checks("Installation checks", item.drift),

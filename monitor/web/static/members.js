@@ -4,13 +4,13 @@ import { h } from "./dom.js";
 import { checks, findings, health, signals } from "./evidence.js";
 import { badge, clusterLink, facts, fold, missing, quiet, state } from "./parts.js";
 import { when } from "./time.js";
-import { GATE, HEALTH, ROLE, SERVICE, SERVICE_MEANING, SWITCH, sentence, term } from "./words.js";
+import { GATE, HEALTH, ROLE, SERVICE, SERVICE_MEANING, SWITCH, sentence, shownRole, term } from "./words.js";
 
 const TROUBLES_SHOWN = 8;
 
 export function members(pool) {
   return pool.members.map((member) => fold(`member/${member.name}`, [
-    h("span", { class: "member-name" }, h("strong", {}, member.cluster), " ", badge(term(ROLE, member.role)), h("span", { class: "quiet" }, member.region)),
+    h("span", { class: "member-name" }, h("strong", {}, member.cluster), " ", badge(term(ROLE, shownRole(member))), h("span", { class: "quiet" }, member.region)),
     cell("Jobs", state(term(SERVICE, member.state), SERVICE_MEANING[member.state])),
     cell("Health", state(term(HEALTH, health(member.verdict)))),
     cell("Gate", gate(member)),
@@ -45,8 +45,9 @@ function details(member) {
     facts([
       role === "overflow" && ["Overflow", "Accepting jobs alongside the active cluster. It closes automatically when no longer needed."],
       role === "shed" && ["Catching up", "Temporarily closed to clear its backlog. It reopens automatically."],
-      fence && ["Disabled", `${SWITCH[fence.kind] ?? "Switch"} by ${fence.by || "arc-monitor"}, `, when(fence.since), `: ${sentence(fence.reason)} `,
-        fence.until === null ? "It stays disabled until you fail back or resume it." : ["It reopens ", when(fence.until), "."]],
+      fence && [fence.standby ? "Closed" : "Disabled", `${SWITCH[fence.kind] ?? "Switch"} by ${fence.by || "arc-monitor"}, `, when(fence.since), `: ${sentence(fence.reason)} `,
+        fence.standby ? "Until you fail back, it opens only if no other cluster keeps up."
+          : fence.until === null ? "It stays disabled until you fail back or resume it." : ["It reopens ", when(fence.until), "."]],
       ["Cluster", clusterLink(member.cluster)],
       ["Scale set", member.scale_set],
       ["Gate", `${member.control} (${member.strategy})`],

@@ -24,6 +24,9 @@ export const STANDBY = {
   untested: ["Untested", "idle"], open: ["Overflow", "busy"], ready: ["Ready", "ok"], none: ["None", "idle"],
 };
 
+/** Return the role to display: a fenced member that opens when it is needed is a standby. */
+export const shownRole = (member) => (member.fence?.standby ? "standby" : member.role);
+
 export const ROLE = {
   active: ["Active", "ok"], overflow: ["Overflow", "busy"], shed: ["Catching up", "busy"],
   standby: ["Standby", "idle"], fenced: ["Disabled", "warn"], never: ["Not a target", "idle"],
