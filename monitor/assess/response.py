@@ -10,7 +10,6 @@ from enum import StrEnum
 
 from monitor.assess.evidence import describe
 from monitor.assess.flow import KEEPS_UP
-from monitor.assess.runner_facts import busy_runners
 from monitor.assess.service import JobFlow, usual_wait
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import Overflow, Thresholds
@@ -31,6 +30,7 @@ class Outlook:
         blind: not all queued jobs are known.
         lost: a rule has found that its cluster is down or its control plane starts no jobs.
         failing: a rule has found that its jobs fail, while they succeed elsewhere.
+        rescues: the daemon re-runs its jobs once it is closed.
     """
 
     flow: JobFlow
@@ -41,6 +41,7 @@ class Outlook:
     blind: bool = False
     lost: bool = False
     failing: bool = False
+    rescues: bool = False
 
 
 class Failover(StrEnum):
@@ -58,8 +59,7 @@ class Row:
     Attributes:
         when: ``applies`` in words.
         overflow: the least eager setting of ``overflow`` with which a standby opens; None if none does.
-        shed: whether the member's gate is closed for a while, if another open member does better. In a row that asks
-            for a failover, only if that is blocked.
+        shed: whether the member's gate is closed for a while, if another open member does better.
         urgency: of the finding that explains the state; None leaves it as the rule has it.
     """
 
@@ -97,6 +97,14 @@ TABLE: tuple[Row, ...] = (
         "for `pending_after`, while jobs are queued or are starting in another cluster",
         _stopped,
         _ON_FAILURE,
+        failover=Failover.YES,
+        urgency=_PAGE,
+    ),
+    Row(
+        _STALLED,
+        "same as the next row, but failover is blocked and a job has been queued for `queue_age`",
+        lambda it: _stopped(it) and not it.flow.holding and it.flow.overdue,
+        _ON_FAILURE,
         shed=True,
         failover=Failover.YES,
         urgency=_PAGE,
@@ -106,7 +114,6 @@ TABLE: tuple[Row, ...] = (
         "for `pending_after`, while runners are being lost or half of them are missing",
         lambda it: _stopped(it) and not it.flow.holding,
         _ON_FAILURE,
-        shed=True,
         failover=Failover.YES,
         urgency=_PAGE,
     ),
@@ -115,7 +122,6 @@ TABLE: tuple[Row, ...] = (
         "the cluster is unreachable, and GitHub confirms that jobs aren't starting there",
         lambda it: it.lost,
         _ON_FAILURE,
-        shed=True,
         failover=Failover.YES,
     ),
     Row(_ANY, "its jobs fail, and succeed in another cluster", lambda it: it.failing, failover=Failover.YES),
@@ -125,6 +131,13 @@ TABLE: tuple[Row, ...] = (
         _unseen,
         _ON_FAILURE,
         urgency=_PAGE,
+    ),
+    Row(
+        _DOWN,
+        "with `rescue: auto`, jobs have been queued for the usual start time and are starting in another cluster",
+        lambda it: it.rescues and it.outperformed and it.flow.stalled_for >= usual_wait(it.limits),
+        _ON_FAILURE,
+        shed=True,
     ),
     Row(_DOWN, "otherwise", _always, _ON_FAILURE),
     Row(
@@ -199,6 +212,7 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
         blind=feed is None or not feed.whole,
         lost=SubjectKind.CLUSTER in harms,
         failing=SubjectKind.MEMBER in harms,
+        rescues=pool.policy.rescues,
     )
     if (row := row_for(state, outlook)) is None:
         return None
@@ -235,9 +249,8 @@ def _passed_over(view: View, member: MemberView, other: MemberView, since: float
 
     GitHub may prefer one scale set until that is full. Only closing it then shows what the other one can do.
     """
-    memory = view.memory.flows[other.name]
-    chance = max(since or view.now, memory.moved_at or 0.0)
-    unused = view.flows[other.name].backlog is None and not busy_runners(other)
+    chance = max(since or view.now, view.memory.flows[other.name].moved_at or 0.0)
+    unused = view.flows[other.name].backlog is None and (other.last_job_at or 0.0) <= chance
     more = view.memory.flows[member.name].grew_at > chance
     return unused and more and view.now - chance >= usual_wait(member.thresholds) / 2
 
@@ -254,7 +267,6 @@ def markdown() -> str:
     settings = {None: "no", Overflow.ON_FAILURE: "`on-failure`, `on-load`", Overflow.ON_LOAD: "`on-load`"}
     for row in TABLE:
         states = "any" if row.services == _ANY else ", ".join(row.services)
-        shed = "no" if not row.shed else "if the failover is blocked" if row.failover is Failover.YES else "yes"
-        cells = (states, row.when, settings[row.overflow], shed, row.failover)
+        cells = (states, row.when, settings[row.overflow], "yes" if row.shed else "no", row.failover)
         lines.append(f"| {' | '.join(cells)} | {row.urgency or '-'} |")
     return "\n".join(lines)

@@ -308,7 +308,8 @@ class Judge:
         if response is not None and response.relief.failover:
             # A single runner that does not start may have a slow node, and proves nothing of the next one.
             quick = member.quick and flow.backlog is not None and flow.backlog.count > 1
-            if (response.comparison is not None or quick) and view.service[member.name] is not Service.SLOW:
+            compared = response.comparison is not None or response.relief.passed_over
+            if (compared or quick) and view.service[member.name] is not Service.SLOW:
                 began = min(filter(None, (began, flow.since)), default=None)
         if began is not None:
             limits = limits.stopped(quick=member.quick)

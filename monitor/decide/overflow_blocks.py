@@ -31,7 +31,10 @@ from monitor.model.verdict import Assessment, Block, BlockCode, Decision, Decisi
 PER_HOUR, PER_DAY = 60, 400
 """Writes by the routine switches of all pools, after which no further one starts because of load."""
 
-_UNCONFIRMED = frozenset({BlockCode.NOT_CONFIRMED, BlockCode.DENIED})
+_AFTER_A_FAILOVER = frozenset(
+    {BlockCode.COOL_DOWN, BlockCode.BUDGET_SPENT, BlockCode.OTHER_REGION, BlockCode.NO_READY_TARGET}
+)
+"""The limits, and a target that has not been healthy for ``clear_after`` yet."""
 
 _ACTIONS = {
     SwitchKind.OVERFLOW: ActionWords("Overflow of {pool} to {cluster}", "Opening {cluster} as overflow for {pool}"),
@@ -53,7 +56,7 @@ def relief_decisions(
     strained = {name.rpartition("@")[0] for name in assessment.relief}
     moving = {name for one in decisions.values() if _supersedes(fleet, one) for name in (one.pool, *one.scope)}
     loads = [
-        PoolLoad(fleet, fleet.pools[name], state, assessment, situation, now, _confirmed(decisions.get(name)))
+        PoolLoad(fleet, fleet.pools[name], state, assessment, situation, now, _limited(decisions.get(name)))
         for name, state in situation.pools.items()
         if (name in strained or state.overflow or state.shed or state.fences)
         and name in fleet.pools
@@ -91,9 +94,9 @@ def _rank(load: PoolLoad, need: RoutineNeed) -> tuple[bool, bool, str]:
     return not need.urgent, not (readiness and readiness.ready), load.pool.name
 
 
-def _confirmed(decision: Decision | None) -> tuple[str, ...]:
-    """Return the cluster whose failure is confirmed, if the pool's decision is to leave one."""
-    if decision is None or decision.back or any(block.code in _UNCONFIRMED for block in decision.blocks):
+def _limited(decision: Decision | None) -> tuple[str, ...]:
+    """Return the cluster that a pool would leave now, if its last failover did not hold this one back."""
+    if decision is None or decision.back or not {block.code for block in decision.blocks} <= _AFTER_A_FAILOVER:
         return ()
     return decision.source
 

@@ -1,6 +1,6 @@
 id: D1b
 title: Runner pods can't be scheduled, and GitHub provides no job data
-why: A single source never triggers an automatic failover. The standby opens, the missing source is reported, and an operator decides.
+why: A single source never triggers an automatic failover, but the jobs that start in the open standby are a second one.
 catalogue: [D1]
 fleet:
   config: {github: {acme: {sentinel_repositories: []}}}
@@ -11,11 +11,9 @@ lasts: 15m
 expect:
   found:
     - {code: RunnersPending, subject: linux@eu-west, within: 3m30s}
-  decided:
-    - {pool: linux, kind: hold, code: RunnersPending, blocks: [one-path-only]}
+  switches:
+    - {kind: failover, source: [eu-west], target: [us-east], within: 5m}
   opened: {us-east: 2m}
 never:
-  fenced: [eu-west]
-  switch: true
   codes: [GitHubUnwell]
 sources: ["design: two independent paths must agree"]

@@ -1,6 +1,6 @@
 id: P16
 title: The new active region fails during the cool-down after a failover
-why: The first region is still disabled, and the cool-down blocks a second automatic failover. An operator decides.
+why: The first region has recovered, so it reopens. The cool-down only keeps it from becoming the active one.
 timeline:
   - {at: 0s, fault: runners_pending, cluster: eu-west}
   - {at: 9m, clear: runners_pending}
@@ -11,9 +11,10 @@ expect:
     - {code: RunnersPending, subject: linux@eu-west, within: 3m30s}
     - {code: RunnersPending, subject: linux@us-east, within: 15m30s}
   decided:
-    - {pool: linux, kind: hold, blocks: [no-ready-target, cool-down]}
+    - {pool: linux, blocks: [cool-down]}
   switches:
     - {kind: failover, source: [eu-west], target: [us-east], outcome: done, within: 5m30s}
-  open: [us-east]
+  open: [eu-west]
+  wait: {at_most: 2m, since: 15m}
 never: {}
 sources: ["design: several faults at once"]

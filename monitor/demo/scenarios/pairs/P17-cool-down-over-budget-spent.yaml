@@ -1,6 +1,6 @@
 id: P17
 title: A second outage occurs after the daily failover limit is reached
-why: A pool that keeps failing over needs an operator's attention.
+why: Another failover needs approval, but the recovered region reopens and runs the jobs meanwhile.
 fleet:
   policy: {cooldown: 5m, max_switches_per_day: 1}
 timeline:
@@ -13,9 +13,10 @@ expect:
     - {code: RunnersPending, subject: linux@eu-west, within: 3m30s}
     - {code: RunnersPending, subject: linux@us-east, within: 15m30s}
   decided:
-    - {pool: linux, kind: hold, blocks: [budget-spent]}
+    - {pool: linux, blocks: [budget-spent]}
   switches:
     - {kind: failover, source: [eu-west], target: [us-east], outcome: done, within: 5m30s}
-  open: [us-east]
+  open: [eu-west]
+  wait: {at_most: 2m, since: 15m}
 never: {}
 sources: ["design: several faults at once"]
