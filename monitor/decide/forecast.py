@@ -11,6 +11,7 @@ from monitor.decide.decide import decide
 from monitor.decide.situation import Situation, observed
 from monitor.decide.wording import agreeing
 from monitor.model.fleet import Fleet, Mode, Pace, Pool, Serve
+from monitor.model.service import Relief
 from monitor.model.signal import Path
 from monitor.model.switch import PoolState
 from monitor.model.text import listed
@@ -145,7 +146,8 @@ def _decided(
     now = {name: PoolState(name, 0, opened[name]) for name in chosen if name in opened}
     found: dict[str, Obstacle] = {}
     for cluster in dict.fromkeys(cluster for state in now.values() for cluster in state.open):
-        for name, decision in decide(part, _without(part, now, unmanaged, cluster), Situation(now), 0.0).items():
+        down = _without(part, now, unmanaged, cluster)
+        for name, decision in decide(part, down, Situation(now), 0.0, assumed=chosen).items():
             promised = _PROMISED.get(chosen[name].policy.mode, DecisionKind.NONE)
             if name not in found and decision.wanted and decision.kind < promised:
                 found[name] = _obstacle(part, decision)
@@ -192,6 +194,7 @@ def _without(fleet: Fleet, states: Mapping[str, PoolState], unmanaged: Unmanaged
         readiness={
             member.name: Readiness(member.name, (Check("assumed", True, "assumed", None),)) for member in fleet.places
         },
+        relief={member.name: Relief(failover=True) for member in fleet.places if member.cluster == cluster},
         unmanaged={
             group: tuple(one._replace(healthy=one.cluster != cluster) for one in found)
             for group, found in unmanaged.items()

@@ -94,8 +94,8 @@ def choose_target(pool: Pool, state: PoolState, source: str, assessment: Assessm
 
 
 def lost_either_way(state: PoolState | None, assessment: Assessment) -> bool:
-    """Return whether no open member of a pool starts jobs, so that no other member can do worse (scenario W5)."""
-    names = [f"{state.pool}@{cluster}" for cluster in state.open] if state else []
+    """Return whether no active member of a pool starts jobs, so that no other member can do worse (scenario W5)."""
+    names = [f"{state.pool}@{cluster}" for cluster in state.active] if state else []
     return bool(names) and all(assessment.flows.get(name, UNKNOWN_FLOW).service in FAILING for name in names)
 
 

@@ -22,10 +22,14 @@ _KUBECONFIG = {
 }
 
 
-def configuration() -> dict[str, Any]:
-    """Return a configuration that only overflows: a failover would need a longer outage than the story has."""
+ABSENT: Final = "127.0.0.1:5000/absent:1"
+"""An image that can't be pulled, because nothing listens there."""
+
+
+def configuration(confirm_after: str = "30m") -> dict[str, Any]:
+    """Return the configuration. By default it only overflows: a failover needs a longer outage than a story has."""
     members = [{"cluster": cluster, "runner_group": group} for cluster, group in GROUPS.items()]
-    pool = {"mode": "auto", "confirm_after": "30m", "canary_repositories": ["canary"], "members": members}
+    pool = {"mode": "auto", "confirm_after": confirm_after, "canary_repositories": ["canary"], "members": members}
     return CONFIG | {
         "clusters": {
             "active": {"in_cluster": True, "runner_namespaces": ["active"]},
@@ -38,7 +42,7 @@ def configuration() -> dict[str, Any]:
 
 def install_with_broken_active_member(here: Installed) -> None:
     """Install both scale sets, the active one with an image that can't be pulled, and let the daemon watch them."""
-    here.install(POOL, "active", image="127.0.0.1:5000/absent:1")  # nothing listens there
+    here.install(POOL, "active", image=ABSENT)
     here.install(POOL, "standby", group=GROUPS["standby"])
     secret = {"metadata": {"name": "standby"}, "stringData": {"config": json.dumps(_KUBECONFIG)}}
     here.node.plane.ensure(f"/api/v1/namespaces/{NAMESPACE}/secrets", secret)

@@ -106,6 +106,7 @@ class Scene:
     regions: Mapping[str, str] = field(default_factory=dict)
     flows: dict[str, Flow] = field(default_factory=dict)
     relief: dict[str, Relief] = field(default_factory=dict)
+    justified: bool = True
 
     def __post_init__(self) -> None:
         for item in self.pools:
@@ -148,12 +149,21 @@ class Scene:
     def assessment(self) -> Assessment:
         return Assessment(
             NOW, self.verdicts, self.gates, {name: _readiness(name, ok) for name, ok in self.ready.items()},
-            quiet_until=self.quiet_until, last_job_at=self.started, flows=self.flows, relief=self.relief,
+            quiet_until=self.quiet_until, last_job_at=self.started, flows=self.flows, relief=self._responses(),
             hosted={
                 item.last_resort.name: self.verdicts[Subject(SubjectKind.GITHUB, "acme")]
                 for item in self.pools if item.last_resort is not None
             },
         )  # fmt: skip
+
+    def _responses(self) -> dict[str, Relief]:
+        """The response table's answers. With ``justified``, there is enough evidence for every other cluster."""
+        found = dict(self.relief)
+        for subject, item in self.verdicts.items():
+            if subject.kind is SubjectKind.MEMBER and any(one.impact for one in item.findings):
+                relief = found.get(subject.name, Relief())
+                found[subject.name] = replace(relief, failover=True, passed_over=(EU, US, AP) * self.justified)
+        return found
 
     def with_states(self) -> Situation:
         return replace(self.situation, pools=_states(self.states))

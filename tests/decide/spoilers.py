@@ -252,6 +252,21 @@ def small_standby(scene: Scene) -> Scene:
     return scene.flow(FAILING, Service.STALLED, running=6, started_at=NOW - 100).flow(SPARE, Service.IDLE, limit=1)
 
 
+def untested_standby(scene: Scene) -> Scene:
+    scene.justified = False
+    return scene
+
+
+def untested_overflow(scene: Scene) -> Scene:
+    scene.states["linux"] = PoolState("linux", 1, (EU, US), overflow=(US,))
+    scene.gates[SPARE] = GateState.OPEN
+    return untested_standby(scene)
+
+
+def untested_overflow_and_overdue_jobs(scene: Scene) -> Scene:
+    return untested_overflow(scene).flow(FAILING, Service.STALLED, waiting=3, oldest=300.0)
+
+
 SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
     (observe, BlockCode.MODE_OBSERVE),
     (paused_pool, BlockCode.PAUSED),
@@ -274,6 +289,8 @@ SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
     (last_gate, BlockCode.LAST_OPEN_GATE),
     (survivor_in_doubt, BlockCode.LAST_OPEN_GATE),
     (survivor_not_known, BlockCode.LAST_OPEN_GATE),
+    (untested_standby, BlockCode.TARGET_UNTESTED),
+    (untested_overflow, BlockCode.TARGET_UNTESTED),
     (small_standby, BlockCode.LESS_CAPACITY),
     (running, BlockCode.SWITCH_RUNNING),
     (unwritable, BlockCode.STORE_UNWRITABLE),
@@ -289,6 +306,7 @@ SPOILERS: tuple[tuple[Callable[[Scene], Scene], BlockCode], ...] = (
     (busy, BlockCode.MANY_AT_ONCE),
     (another_region_left, BlockCode.OTHER_REGION),
     (asks_first, BlockCode.ASK_FIRST),
+    (untested_overflow_and_overdue_jobs, BlockCode.ASK_FIRST),
     (new_cause, BlockCode.NOT_CONFIRMED),
     (new_cause_while_asked, BlockCode.ASK_FIRST),
     (only_new_causes, BlockCode.NOT_CONFIRMED),

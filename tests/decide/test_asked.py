@@ -7,7 +7,7 @@ import pytest
 from decide.scene import EU, NOW, US, Scene, hold, intent, pool, verdict
 
 from monitor.decide import Situation, decide
-from monitor.decide.drains import draining, drilling, due, reopens, undoing
+from monitor.decide.drains import draining, drilling, due_drill, reopens, undoing
 from monitor.decide.manual import forced, members_named, overruled
 from monitor.decide.moves import Move
 from monitor.decide.returns import rejoins
@@ -126,16 +126,16 @@ def test_scheduled_drill_starts_when_due(changes: dict[str, object], drilled_at:
     scene = Scene()
     policy(**changes)(scene)
     scene.states[LINUX] = replace(scene.states[LINUX], drilled_at=drilled_at)
-    assert (due(scene.fleet, scene.assessment, scene.with_states(), NOW) is not None) is begins
+    assert (due_drill(scene.fleet, scene.assessment, scene.with_states(), NOW) is not None) is begins
 
 
 def test_drill_is_not_scheduled_if_a_sharing_pool_is_not_in_auto_mode() -> None:
     """It would wait for ever, and keep every failover waiting."""
     drilled = Policy(mode=Mode.AUTO, drill_every=HOUR)
     scene = Scene(pools=(pool(policy=drilled), pool("windows", Policy(mode=Mode.PROPOSE))))
-    assert due(scene.fleet, scene.assessment, scene.with_states(), NOW) is None
+    assert due_drill(scene.fleet, scene.assessment, scene.with_states(), NOW) is None
     scene = Scene(pools=(pool(policy=drilled), pool("windows")))
-    assert due(scene.fleet, scene.assessment, scene.with_states(), NOW) is not None
+    assert due_drill(scene.fleet, scene.assessment, scene.with_states(), NOW) is not None
 
 
 def left(**changes: object) -> Scene:

@@ -15,6 +15,7 @@ from decide.spoilers import (
 )
 
 from monitor.decide.blocks import BLOCKS, SOFT
+from monitor.decide.guard import GUARD
 from monitor.model.verdict import BlockCode, DecisionKind
 
 
@@ -33,7 +34,7 @@ def test_block_names_the_member_that_cannot_take_more_jobs() -> None:
 
 def test_every_block_has_a_case() -> None:
     assert {code for _, code in SPOILERS} == set(BlockCode)
-    assert len(BLOCKS) == len(BlockCode)
+    assert len(GUARD + BLOCKS) == len(BlockCode)
 
 
 @pytest.mark.parametrize(

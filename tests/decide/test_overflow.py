@@ -208,12 +208,13 @@ def test_shared_overflow_lasts_while_any_pool_needs_it():
     assert (step(scene), step(scene, "gpu")) == (None, None)
 
 
-def test_repeated_overflow_lasts_longer():
+@pytest.mark.parametrize(("behind_for", "hold"), [(3600, 4 * HOLD), (150, 300), (30, HOLD)])
+def test_repeated_overflow_lasts_longer_if_the_active_member_was_behind_for_long(behind_for, hold):
     def after(kept_up):
-        scene = scene_of(overflow=(US,)).flow(HOME, Service.SERVING, kept_up_since=NOW - kept_up)
+        scene = scene_of(overflow=(US,)).flow(HOME, Service.SERVING, kept_up_since=NOW - kept_up, behind_for=behind_for)
         return step(past(scene, Routine.OVERFLOW, 3000, 2000, 1000))
 
-    assert (after(4 * HOLD - 1), after(4 * HOLD)) == (None, (Routine.OVERFLOW_END, US))
+    assert (after(hold - 1), after(hold)) == (None, (Routine.OVERFLOW_END, US))
 
 
 @pytest.mark.parametrize(
@@ -247,7 +248,24 @@ def test_failed_overflow_is_closed_and_not_failed_over():
     ],
 )
 def test_failed_standby_stays_closed_for_a_while(ago, expected):
-    assert step(past(stalled(), Routine.OVERFLOW_FAILED, *ago)) == expected
+    scene = scene_of().flow(HOME, Service.STALLED, OPEN_STANDBY, running=3)
+    assert step(past(scene, Routine.OVERFLOW_FAILED, *ago)) == expected
+
+
+def test_failed_standby_reopens_at_once_if_no_open_member_runs_a_job():
+    assert step(past(stalled(), Routine.OVERFLOW_FAILED, 10)) == (Routine.OVERFLOW, US)
+
+
+@pytest.mark.parametrize(
+    ("home", "closes"), [({"running": 2}, True), ({"running": 2, "failing": True}, False), ({"running": 0}, False)]
+)
+def test_standby_that_fails_its_jobs_is_closed_only_if_the_active_member_does_better(home, closes):
+    opened = scene_of(overflow=(US,)).flow(STANDBY, Service.SERVING, failing=True)
+    closed = scene_of().flow(STANDBY, Service.IDLE, failing=True)
+    steps = [step(scene.flow(HOME, Service.SLOW, OPEN_STANDBY, **home)) for scene in (opened, closed)]
+    assert steps == (
+        [(Routine.OVERFLOW_FAILED, US), [BlockCode.NO_READY_TARGET]] if closes else [None, (Routine.OVERFLOW, US)]
+    )
 
 
 def test_rolled_back_overflow_is_retried_later():
@@ -279,31 +297,43 @@ def test_budget_counts_each_request_of_a_list_that_is_changed_entry_by_entry():
     assert step(past(scene, Routine.OVERFLOW, 500, records=records)) == [BlockCode.BUDGET_SPENT]
 
 
+STARTED, PASSED_OVER = replace(SHED_LOAD, outperformed_by=(US,)), replace(SHED_LOAD, passed_over=(US,))
+
+
 @pytest.mark.parametrize(
-    ("standby", "sheds"),
+    ("standby", "relief", "sheds"),
     [
-        ({"service": Service.IDLE}, True),
-        ({"service": Service.SERVING, "running": 3, "limit": 10}, True),
-        ({"service": Service.SERVING, "running": 9, "waiting": 1, "limit": 10}, False),
-        ({"service": Service.SERVING, "running": 1, "limit": 2, "started_at": NOW - 10}, False),
-        ({"service": Service.IDLE, "limit": 1}, True),
-        ({"service": Service.SERVING, "waiting": 2}, False),
-        ({"service": Service.SLOW, "waiting": 2, "started_at": NOW - 10}, True),
-        ({"service": Service.SLOW, "relief": SHED_LOAD, "started_at": NOW - 10}, False),
-        ({"service": Service.UNKNOWN}, False),
+        ({"service": Service.IDLE}, SHED_LOAD, False),
+        ({"service": Service.IDLE}, PASSED_OVER, True),
+        ({"service": Service.SERVING, "running": 3, "limit": 10}, STARTED, True),
+        ({"service": Service.SERVING, "running": 3, "limit": 10, "failing": True}, STARTED, False),
+        ({"service": Service.SERVING, "running": 9, "waiting": 1, "limit": 10}, STARTED, False),
+        ({"service": Service.SERVING, "running": 1, "limit": 2}, STARTED, False),
+        ({"service": Service.IDLE, "limit": 1}, PASSED_OVER, True),
+        ({"service": Service.SERVING, "waiting": 2}, SHED_LOAD, False),
+        ({"service": Service.SLOW, "waiting": 2}, STARTED, True),
+        ({"service": Service.SLOW, "relief": SHED_LOAD}, STARTED, False),
+        ({"service": Service.UNKNOWN}, STARTED, False),
     ],
 )
 @pytest.mark.parametrize("serve", list(Serve))
-def test_load_is_shed_only_to_a_member_that_keeps_up_and_has_room(standby, sheds, serve):
+def test_load_is_shed_only_to_a_member_that_keeps_up_and_has_room(standby, relief, sheds, serve):
     scene = scene_of(pool(policy=Policy(mode=Mode.AUTO, serve=serve)), overflow=(US,))
     if serve is Serve.ALL:
         scene.states["linux"] = PoolState("linux", 1, (EU, US))
-    scene.flow(HOME, Service.SLOW, SHED_LOAD, running=6, oldest=120).flow(STANDBY, **standby)
-    assert step(scene) == ((Routine.SHED, EU) if sheds else None)
+    scene.flow(HOME, Service.SLOW, relief, running=6, oldest=120).flow(STANDBY, **standby)
+    assert (step(scene) == (Routine.SHED, EU)) is sheds
+
+
+@pytest.mark.parametrize(("opened_ago", "expected"), [(RETRY - 1, [BlockCode.COOL_DOWN]), (RETRY, (Routine.SHED, EU))])
+def test_shedding_waits_until_the_first_jobs_of_the_standby_could_have_failed(opened_ago, expected):
+    scene = scene_of(overflow=(US,)).flow(HOME, Service.SLOW, STARTED, running=2).flow(STANDBY, Service.SERVING)
+    scene.states["linux"] = replace(scene.states["linux"], switched_at=NOW - opened_ago)
+    assert step(scene) == expected
 
 
 def test_shedding_does_not_cut_off_another_pool():
-    scene = scene_of(pool(), overflow=(US,)).flow(HOME, Service.SLOW, SHED_LOAD)
+    scene = scene_of(pool(), overflow=(US,)).flow(HOME, Service.SLOW, STARTED)
     scene.pools = (*scene.pools, pool("gpu", groups=("arc-eu",), clusters=(EU,)))
     scene.__post_init__()
     assert step(scene) is None

@@ -9,6 +9,7 @@ from monitor.assess.stranding import Alternative, Demand, Holding, QueuePosition
 from monitor.decide.demand import DemandRecord, with_reading
 from monitor.decide.rescue import PastRescues, decide_runs
 from monitor.decide.stranding_evidence import StrandingEvidence
+from monitor.model.fleet import DELAYS, Thresholds, Timing
 from monitor.model.github import Job
 from monitor.model.runs import RunJobs
 from monitor.model.settings import RescueSettings
@@ -97,7 +98,9 @@ def test_old_job_is_judged_by_its_state_and_age(job, holder, other, state) -> No
     ],
 )
 def test_member_keeps_up_only_while_open_and_without_backlog(demand, healthy, serves, started_at, kept_up) -> None:
-    record = with_reading(None, DemandRecord(demand), healthy=healthy, serves=serves, started_at=started_at)
+    record = with_reading(
+        None, DemandRecord(demand), healthy=healthy, serves=serves, started_at=started_at, delays=DELAYS
+    )
     assert record.kept_up == kept_up
 
 
@@ -175,3 +178,11 @@ def test_re_run_needs_another_member_that_starts_jobs(health, started_at, rescue
     scene.put(verdict(SubjectKind.MEMBER, f"linux@{US}", health))
     scene.started[f"linux@{US}"] = started_at
     assert [job.rescue for job in listed(scene, OLD)] == [rescue]
+
+
+def test_faster_polls_do_not_shorten_the_time_in_which_github_assigns_jobs_late():
+    scene = Scene()
+    fleet = replace(scene.fleet, timing=Timing(poll=5.0), thresholds=Thresholds(queue_age=100.0))
+    evidence = StrandingEvidence(fleet, scene.assessment, scene.with_states(), {})
+    holder = Holding("linux@eu-west", "arc-eu", serves=False, failed=True, closed_at=1000.0)
+    assert holder.assigned_until(evidence.delays) == 1120.0

@@ -85,6 +85,18 @@ class Beginning:
     def policy(self) -> Policy:
         return self.fleet.pools[self.intent.pools[0]].policy
 
+    def closed_by_daemon(self, cluster: str) -> bool:
+        """Whether the daemon shed the member's load or failed over from it, in a pool that may overflow."""
+        fence, pool = self.state.fence(cluster), self.fleet.pools[self.intent.pools[0]]
+        exclusive = self.policy.order is Order.FENCE_FIRST or any(one.gate.variable for one in pool.members)
+        own = fence is not None and (fence.kind, fence.by) == (SwitchKind.FAILOVER, "arc-monitor")
+        return cluster in self.state.shed or (own and self.policy.overflow is not Overflow.NEVER and not exclusive)
+
+    @property
+    def reopens(self) -> bool:
+        """Whether it only opens what the daemon has closed."""
+        return self.intent.kind.routine and any(map(self.closed_by_daemon, self.intent.target))
+
     @property
     def before(self) -> list[Intent]:
         """The pool's automatic switches of the last day, without this one and those that move nothing."""
@@ -146,7 +158,8 @@ def _routine(it: Beginning) -> None:
     """An overflow or shedding: allowed by every pool, needed, not flapping, and leaving a member that works."""
     kind, pools = it.intent.kind, [it.fleet.pools[name] for name in it.intent.pools]
     if kind in {SwitchKind.OVERFLOW, SwitchKind.SHED}:
-        _same_everywhere(it)
+        if not it.reopens:
+            _same_everywhere(it)
         for pool in pools:
             exclusive = pool.policy.order is Order.FENCE_FIRST or any(one.gate.variable for one in pool.members)
             if exclusive or pool.policy.overflow is Overflow.NEVER:
@@ -192,6 +205,8 @@ def _own_pace(it: Beginning) -> None:
 
 def _sight(it: Beginning) -> None:
     for trouble in it.troubles:
+        if trouble.kind == "status_incident" and it.reopens:
+            continue
         if trouble.kind in GITHUB_TROUBLES and trouble.lasts(it.now):
             raise Broken("S10", f"began by itself while GitHub had {trouble.kind}")
     dark = {one.cluster for one in it.troubles if one.kind in BLINDING and one.lasts(it.now)}
@@ -243,7 +258,7 @@ def _over(it: Beginning, trouble: Trouble) -> float:
 
 def _target(it: Beginning) -> None:
     for cluster in it.intent.target:
-        if cluster in it.state.fenced:
+        if cluster in it.state.fenced and not it.closed_by_daemon(cluster):
             raise Broken("S12", f"{cluster} is fenced and became a target")
         for trouble in _of(it.troubles, cluster):
             if trouble.lasts(it.now):

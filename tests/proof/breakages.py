@@ -14,7 +14,7 @@ from monitor.act.gate_writer import Guard
 from monitor.act.gates import runner_group_access as strategy
 from monitor.act.starter import Preview, SwitchStarter
 from monitor.cycle import Cycle
-from monitor.decide import blocks
+from monitor.decide import blocks, guard
 from monitor.decide.moves import Effect, candidates
 from monitor.model.errors import Transient
 from monitor.model.fleet import Order
@@ -63,6 +63,7 @@ def without(*removed: object) -> Patch:
             return blocks.blocks(case, tuple(check for check in checks if check not in removed))
 
         patch.setattr(DECIDE, "blocks", fewer)
+        patch.setattr(guard, "GUARD", tuple(check for check in guard.GUARD if check not in removed))
 
     return apply
 
@@ -71,8 +72,8 @@ def nothing(*_args: object, **_more: object) -> None:
     """In the place of a check that raises."""
 
 
-async def no_epochs(guard: Guard, _of: object) -> None:
-    if guard.stopped():
+async def no_epochs(writes: Guard, _of: object) -> None:
+    if writes.stopped():
         raise Transient("stopped")
 
 
@@ -210,7 +211,7 @@ async def ends_none(_: Executor, intent: Any, __: str) -> Any:
 
 
 TWO_AT_ONCE = together(
-    without(blocks.switch_running),
+    without(guard.switch_running),
     put("monitor.store.sqlite.SqliteStore.pools", _none_runs),
     put("monitor.store.sqlite.check_begin", nothing),
     put("monitor.decide.manual.refuse_running", nothing),
@@ -263,12 +264,8 @@ BLIND_TO_OTHERS = together(
 
 ANY_STANDBY = together(
     put("monitor.decide.overflow_blocks._of_gate", lambda *_: ()),
-    put("monitor.decide.overflow_blocks._GUARDS", (blocks.switch_running,)),
+    put("monitor.decide.guard.GUARD", (guard.switch_running,)),
     put("monitor.decide.blocks.correlated", nothing),
 )
-NEVER_EXCLUSIVE = together(
-    put("monitor.decide.overflow.exclusive", nothing),
-    put("monitor.decide.overflow_moves.exclusive", nothing),
-    put("monitor.assess.response._overflow_of", lambda pool: pool.policy.overflow),
-)
+NEVER_EXCLUSIVE = put("monitor.model.fleet.Pool.exclusive", property(nothing))
 FORGETS_ROLES = put("monitor.model.switch.PoolState.with_roles", lambda state, *_: state)

@@ -267,22 +267,26 @@ class Judge:
         if (old.open, old.fenced) != (new.open, new.fenced) and new.epoch == old.epoch:
             raise Broken("S1", f"{old.open} became {new.open} within epoch {old.epoch}")
         if cause is not None and cause.kind.routine and cause.outcome is not Outcome.ABANDONED:
-            roles = [({*one.open, *one.shed} - {*one.overflow}, one.fenced) for one in (old, new)]
+            roles = [({*one.open, *one.shed} - {*one.overflow}, _fenced(one)) for one in (old, new)]
             if roles[0] != roles[1]:
                 raise Broken(
                     "S24", f"{cause.kind} changed the active and fenced clusters from {roles[0]} to {roles[1]}"
                 )
-        for fence in old.fences:
-            if fence.cluster not in new.fenced:
+        for fence in (*old.fences, *old.suspended):
+            if fence.cluster not in _fenced(new):
                 self._may_lift(fence, new.pool, cause)
 
     def _may_lift(self, fence: Fence, pool: str, cause: Intent | None) -> None:
-        """A fence ends with a person's word, or by the policy's, or with the rollback of the switch that set it."""
+        """A fence ends with a person's word, or by the policy's, or with the rollback of the switch that set it.
+
+        The daemon's own fence also ends when another failover makes the member the active one.
+        """
         self.tally["a fence ended"] += 1
         if cause is None or not cause.automatic or cause.id == fence.intent:
             return
         by_policy = fence.kind is SwitchKind.FAILOVER and self.fleet.pools[pool].policy.failback is Failback.AUTO
-        if not by_policy:
+        promoted = cause.kind is SwitchKind.FAILOVER and fence.kind is SwitchKind.FAILOVER and fence.by == cause.by
+        if not by_policy and not promoted:
             raise Broken("S21", f"{cause.kind} {cause.id} lifted the fence of {fence.cluster} by itself")
 
     def begun(self, intent: Intent, running: Sequence[Intent], recent: Sequence[Intent], state: PoolState) -> None:
@@ -353,3 +357,8 @@ class Judge:
         epochs = [intents[one].epochs[self.pool] for one in ended if self.pool in intents[one].epochs]
         if epochs != sorted(epochs):
             raise Broken("S18", f"history tells the epochs {epochs} in another order")
+
+
+def _fenced(state: PoolState) -> set[str]:
+    """Return the fenced clusters, also those that are open as an overflow."""
+    return {fence.cluster for fence in (*state.fences, *state.suspended)}

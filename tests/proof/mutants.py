@@ -24,7 +24,7 @@ from proof.breakages import Patch, any_mode, decides, put, together, without
 from proof.holds import HOLDS
 from proof.house import POOL, House
 
-from monitor.decide import blocks
+from monitor.decide import blocks, guard
 from monitor.decide.moves import Effect
 from monitor.model.request import Verb
 from monitor.model.verdict import BlockCode, GateState
@@ -200,7 +200,7 @@ def _in_turn(code: BlockCode) -> tuple[Callable[..., object], BlockCode]:
 
 
 def _unasked(code: BlockCode) -> Patch:
-    check = next(one for one in blocks.BLOCKS if one.__name__ == code.name.lower())
+    check = next(one for one in (*guard.GUARD, *blocks.BLOCKS) if one.__name__ == code.name.lower())
     return together(without(check), decides("_kind", any_mode)) if code is BlockCode.MODE_OBSERVE else without(check)
 
 
@@ -219,6 +219,7 @@ RULE_OF = {
     BlockCode.GATE_UNKNOWN: "S12",
     BlockCode.NO_READY_TARGET: "S12",
     BlockCode.LESS_CAPACITY: "S12",
+    BlockCode.TARGET_UNTESTED: "S12",
     BlockCode.CORRELATED: "S13",
     BlockCode.OTHER_REGION: "S13",
     BlockCode.COOL_DOWN: "S14",
@@ -274,7 +275,7 @@ MUTANTS = (
            _between("lease"), _E),
     Mutant("quiet start ignored", "S9", put(_WAITS, broken.never_waits),
            _staged(switches.test_quiet_start_holds_a_resumed_automatic_switch), _E),
-    Mutant("no veto when GitHub is unwell", "S10", without(blocks.github_unwell), _held(BlockCode.GITHUB_UNWELL), _M),
+    Mutant("no veto when GitHub is unwell", "S10", without(guard.github_unwell), _held(BlockCode.GITHUB_UNWELL), _M),
     Mutant("a blind observer goes on counting", "S10", put("monitor.assess.memory_update._forget_durations",
                                                           broken.padded),
            _plain(BLINDED, {"cycle_late": 7.5}), _K),

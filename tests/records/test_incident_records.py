@@ -114,7 +114,7 @@ async def test_the_headline_names_jobs_that_do_not_start_before_any_cause_is_con
     await rig.run(3 * MINUTE)
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(5 * MINUTE, lambda status: status.records.loads["linux"].service == "stalled")
-    assert document(rig.status).headline.title == f"Jobs aren't starting: linux in {HOME}"
+    assert document(rig.status).headline.title.startswith(f"Jobs aren't starting: linux in {HOME};")
 
 
 async def test_down_cluster_is_never_reported_as_starting_jobs(tmp_path):

@@ -12,6 +12,7 @@ from monitor.decide import decide
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Mode
 from monitor.model.flow import Flow, FlowState
+from monitor.model.service import Relief
 from monitor.model.status import Status
 from monitor.model.switch import Fence, HistoryEntry, Pause
 from monitor.model.verdict import Health, Reaction, Subject, SubjectKind
@@ -75,9 +76,11 @@ def east_fails(mode: Mode = Mode.AUTO, pauses: tuple[Pause, ...] = (), *, west: 
                 verdicts.get(found.subject) or verdicts[east.subject],
                 health=Health.FAILED, seen=Health.FAILED, findings=(found,),
             )  # fmt: skip
-    assessment = replace(status.assessment, verdicts=verdicts, quiet_until=0.0)
+    assessment = replace(
+        status.assessment, verdicts=verdicts, quiet_until=0.0, relief={member.name: Relief(failover=True)}
+    )
     situation = Situation(states, (switch,), pauses)
-    decisions = decide(fleet, assessment, situation, status.at)
+    decisions = decide(fleet, assessment, situation, status.at, assumed=fleet.pools)
     return replace(
         status, fleet=fleet, assessment=assessment, pools=states, pauses=pauses, switches=(switch,),
         decisions=decisions, proposals=(),
@@ -225,7 +228,7 @@ def test_kill_switch_replaces_the_healthy_headline() -> None:
     ("seen", "why"),
     [
         (Health.FAILED, "East-1 keeps winning"),
-        (Health.HEALTHY, "Health checks are passing again in east-1. No new jobs"),
+        (Health.HEALTHY, "No problem is visible in east-1 now, but it isn't tested"),
     ],
 )
 def test_headline_after_failover_shows_the_health_of_the_source(seen: Health, why: str) -> None:

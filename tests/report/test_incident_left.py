@@ -49,7 +49,7 @@ def left(intent: Intent) -> str:
 CASES = {
     "a failover fences, and leaves jobs behind": (
         switch(SwitchKind.FAILOVER, **BOTH),
-        ["No new jobs go to east-1 until you fail back"],
+        ["After east-1 has recovered"],
         ["arc-monitor switchover --back s-1", "arc-monitor stranded east-1"],
     ),
     "a member that another one stands in for has no target": (
@@ -147,9 +147,9 @@ def test_completed_follow_ups_are_not_listed() -> None:
     """It was failed back, and its jobs run again."""
     failover = switch(SwitchKind.FAILOVER, **BOTH)
     fenced = PoolState("linux-x64", 8, ("west-1",), (Fence("east-1", "s-1", T, "it was dark"),))
-    assert "No new jobs go to" in incident(failover, pools={"linux-x64": fenced})
+    assert "has recovered, run" in incident(failover, pools={"linux-x64": fenced})
     after = incident(failover, pools={"linux-x64": PoolState("linux-x64", 9, ("east-1",))})
-    assert "No new jobs go to" not in after
+    assert "has recovered, run" not in after
     assert "arc-monitor stranded east-1" in after
     freed = replace(failover, stranded=LeftBehind(T, (replace(samples.left_behind(T).jobs[0], freed_at=T),)))
     assert "arc-monitor stranded" not in incident(freed)

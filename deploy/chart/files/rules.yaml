@@ -290,7 +290,7 @@ groups:
 - name: arc-monitor-switches
   rules:
   - alert: ArcMonitorSwitchBlocked
-    expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (pool) pool_code:arc_monitor_block:max{code!~"ask-first|mode-observe|not-confirmed|quiet-start|switch-running"} == 1 unless on (pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
+    expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (pool) pool_code:arc_monitor_block:max{code!~"ask-first|mode-observe|not-confirmed|quiet-start|switch-running|target-untested"} == 1 unless on (pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
     for: 2m
     labels:
       severity: page

@@ -120,6 +120,7 @@ def _first(status: Status) -> HeadlineDoc:
         or _lost_source(status)
         or _decided(status)
         or _remarks(status)
+        or _shedding(status)
         or _barred(status)
         or _newly_lost_source(status)
         or HeadlineDoc("ok", NO_PROBLEM, "All healthy", _healthy_summary(status))
@@ -548,6 +549,18 @@ def _remarks(status: Status) -> HeadlineDoc | None:
     same = _distinct(finding.subject for finding in findings if finding.code == first.code)
     jobs = jobs_of(status, [subject.name.partition("@")[0] for subject in same])
     return HeadlineDoc("warn", US, f"{_problem_title(first, same)}; {jobs}", first.sentence)
+
+
+def _shedding(status: Status) -> HeadlineDoc | None:
+    """Return the headline for members that are closed to shed load. They look healthy because they get no jobs."""
+    shed = {name: state.shed for name, state in status.pools.items() if state.shed}
+    if not shed:
+        return None
+    closed = [Subject(SubjectKind.MEMBER, f"{pool}@{cluster}") for pool in shed for cluster in shed[pool]]
+    title = f"Closed to shed load: {_places(closed)}{_and(jobs_of(status, shed, ''))}"
+    return HeadlineDoc(
+        "warn", US, title, "It reopens automatically, and isn't tested until it runs a job.", NO_ATTENTION
+    )
 
 
 def _barred(status: Status) -> HeadlineDoc | None:

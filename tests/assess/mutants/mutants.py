@@ -33,7 +33,7 @@ from monitor.assess.rules.clusters import REGION_DARK
 from monitor.assess.rules.pools import SAME_FAULT_EVERYWHERE
 from monitor.assess.rules.sessions import CONFLICT_EVERYWHERE, DUPLICATE_SCALE_SET, STALE_SESSION
 from monitor.assess.view import View
-from monitor.decide import blocks, decide, moves
+from monitor.decide import blocks, decide, guard, moves
 from monitor.model.fleet import Member, Mode, Policy, Pool
 from monitor.model.signal import Answer
 from monitor.model.signal import Path as Way
@@ -92,7 +92,11 @@ def _without(*removed: object) -> Patch:
     def fewer(case: blocks.Case, checks: Any = kept) -> Any:
         return whole(case, tuple(check for check in checks if check not in removed))
 
-    return lambda patch: patch.setattr(DECIDE, "blocks", fewer)
+    def apply(patch: pytest.MonkeyPatch) -> None:
+        patch.setattr(DECIDE, "blocks", fewer)
+        patch.setattr(guard, "GUARD", tuple(check for check in guard.GUARD if check not in removed))
+
+    return apply
 
 
 def _without_rules(*removed: Rule) -> Patch:
@@ -276,7 +280,7 @@ def _decided(scene: Scene) -> DecisionKind:
 
 
 def _modes_alike(patch: pytest.MonkeyPatch) -> None:
-    _without(blocks.mode_observe)(patch)
+    _without(guard.mode_observe)(patch)
     patch.setattr(DECIDE, "_kind", lambda _, found: DecisionKind.HOLD if found else DecisionKind.SWITCH)
 
 
@@ -354,9 +358,7 @@ MUTANTS = (
         "P41",
     ),
     Mutant("the status page counts", "the status page is ignored", _page_ignored, "E1a"),
-    Mutant(
-        "no failover while GitHub is degraded", "the GitHub block is removed", _without(blocks.github_unwell), "P01"
-    ),
+    Mutant("no failover while GitHub is degraded", "the GitHub block is removed", _without(guard.github_unwell), "P01"),
     Mutant(
         "a problem in all clusters blames none",
         "clusters are not compared",
@@ -390,7 +392,7 @@ MUTANTS = (
     Mutant(
         "a blind observer does nothing",
         "it acts",
-        _without(blocks.observer_blind),
+        _without(guard.observer_blind),
         case=a_blind_observer_switches_nothing,
     ),
     Mutant(
@@ -425,7 +427,7 @@ MUTANTS = (
         _without(blocks.cool_down, blocks.budget_spent),
         "P16",
     ),
-    Mutant("a pause holds", "the pause is ignored", _without(blocks.paused), "P18"),
+    Mutant("a pause holds", "the pause is ignored", _without(guard.paused), "P18"),
     Mutant("mode observe never switches", "all modes are alike", _modes_alike, case=mode_observe_switches_nothing),
     Mutant(
         "two independent paths agree", "one path is enough", _without(blocks.one_path_only), case=one_path_is_not_enough
