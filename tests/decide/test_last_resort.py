@@ -8,11 +8,10 @@ from decide.scene import EU, NOW, US, Scene, decided, fleet, hold, intent, verdi
 from decide.test_asked import policy, ready, situation, unhealthy
 
 from monitor.decide.forecast import obstacles
-from monitor.decide.manual import FORCED
 from monitor.decide.pace import limiting
 from monitor.model.fleet import HOSTED, GateRef, GateStrategy, Member, Mode, Policy, Pool
 from monitor.model.signal import Path
-from monitor.model.switch import Fence, Pause, PoolState, SwitchKind
+from monitor.model.switch import FORCED, Fence, Pause, PoolState, SwitchKind
 from monitor.model.verdict import OBSERVER, DecisionKind, Evidence, Finding, Health, Reaction, Severity, SubjectKind
 
 Change = Callable[[Scene], None]

@@ -11,10 +11,11 @@ from monitor.report.document.build import document
 
 pytestmark = pytest.mark.anyio
 
+STANDBY = FleetPart(jobs_every="30s")
 ACTIVE_ACTIVE = FleetPart(layout="active-active", policy={"serve": "all"}, jobs_every="30s")
 
 
-async def failed_over(folder, fleet=FleetPart(jobs_every="30s")):
+async def failed_over(folder, fleet=STANDBY):
     """Return a rig in which eu-west was fenced, and has recovered since."""
     rig = ScenarioRig(folder, fleet=fleet)
     await rig.run(SETTLED)
@@ -30,7 +31,7 @@ async def request(rig, verb, **arguments):
     await rig.run(20)
 
 
-@pytest.mark.parametrize("fleet", [FleetPart(jobs_every="30s"), ACTIVE_ACTIVE], ids=["standby", "active-active"])
+@pytest.mark.parametrize("fleet", [STANDBY, ACTIVE_ACTIVE], ids=["standby", "active-active"])
 async def test_fence_survives_a_restart_and_applies_again_after_the_overflow(fleet, tmp_path):
     rig = await failed_over(tmp_path, fleet)
     fence = rig.status.pools["linux"].fence(HOME)

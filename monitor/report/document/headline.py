@@ -10,7 +10,7 @@ from monitor.assess import RULES
 from monitor.decide.manual import joint_remedy
 from monitor.decide.moves import ABLE, candidates
 from monitor.model.fleet import HOSTED, Mode, Pool
-from monitor.model.flow import FlowState
+from monitor.model.flow import UNKNOWN_FLOW, FlowState
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
@@ -121,6 +121,7 @@ def _first(status: Status) -> HeadlineDoc:
         or _decided(status)
         or _remarks(status)
         or _shedding(status)
+        or _untested(status)
         or _barred(status)
         or _newly_lost_source(status)
         or HeadlineDoc("ok", NO_PROBLEM, "All healthy", _healthy_summary(status))
@@ -561,6 +562,18 @@ def _shedding(status: Status) -> HeadlineDoc | None:
     return HeadlineDoc(
         "warn", US, title, "It reopens automatically, and isn't tested until it runs a job.", NO_ATTENTION
     )
+
+
+def _untested(status: Status) -> HeadlineDoc | None:
+    """Return the headline for members that a failover left, and that look healthy because they get no jobs."""
+    left = [
+        _Failed(status.fleet.pools[name], fence.cluster, status.assessment.member(member), serves=False)
+        for name, state in status.pools.items()
+        for fence in state.fences
+        if fence.kind is SwitchKind.FAILOVER
+        and status.assessment.flows.get(member := f"{name}@{fence.cluster}", UNKNOWN_FLOW).untested
+    ]
+    return _left(status, left) if left else None
 
 
 def _barred(status: Status) -> HeadlineDoc | None:
