@@ -99,9 +99,10 @@ class StrandingEvidence:
             return True
         if self.serves(member):
             return False
-        if flow is not None and flow.service in {Service.STALLED, Service.DOWN}:
-            return True
         state = self.situation.pools.get(member.pool)
+        if flow is not None and flow.service in {Service.STALLED, Service.DOWN}:
+            # A shed member that is only short of runners starts its other jobs when these have ended.
+            return not (flow.service is Service.STALLED and flow.running and state and member.cluster in state.shed)
         fence = state.fence(member.cluster) if state else None
         started_at = self.assessment.last_job_at.get(member.name) or 0.0
         return fence is not None and fence.kind is SwitchKind.FAILOVER and started_at < fence.since

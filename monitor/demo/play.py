@@ -104,7 +104,7 @@ async def recovery(stage: Stage, narrator: Narrator) -> None:
     stage.world.faults.clear("runners_pending")
     status = await narrator.until(f"{HOME} is healthy again", lambda status: _healthy(status, HOME))
     fenced = all(member.role == "fenced" for item in status.pools for member in item.members if member.cluster == HOME)
-    await narrator.check(f"{HOME} stays disabled until an operator fails back", holds=fenced)
+    await narrator.check(f"{HOME} is a standby until an operator fails back", holds=fenced)
     finding = found(status, "ReturnedMember", "FencedMemberReturned")
     if finding:
         narrator.finding(finding)

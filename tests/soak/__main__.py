@@ -96,7 +96,6 @@ def show(console: Console, figures: Figures) -> None:
     table = Table("what the outside judge counted", "count", "must be", box=MARKDOWN)
     table.add_row("wrong switches", str(len(figures.of("wrong"))), "0")
     table.add_row("missed switches", str(len(figures.of("missed"))), "0")
-    table.add_row("runs cancelled and not re-run", str(len(figures.of("lost"))), "0")
     table.add_row("minutes of long queue times without a finding", f"{figures.silent / 60:.0f}", "0")
     table.add_row("pages with no jobs affected", str(len(figures.of("needless"))), "0")
     table.add_row("pools cut off because they share a runner group", str(len(figures.of("cut off"))), "0")

@@ -12,9 +12,6 @@ CLOSE_WITHIN = 600.0
 REOPEN_WITHIN = 600.0
 """From the end of its backlog until a member that was closed to shed load accepts jobs again."""
 
-RERUN_WITHIN = 600.0
-"""From the cancellation of a job by the daemon until its re-run."""
-
 USUAL_WAIT = 60.0
 """A job that starts within this time has not waited, as far as its author is concerned."""
 

@@ -9,7 +9,6 @@ Its limits are those of ``bounds``. It counts these mistakes:
   healthy, and yet no healthy member was opened, or the failed one not closed, in time. With ``overflow: on-load`` a
   standby must also open for a member that is merely too slow. The time starts again when the visible symptoms change,
   the daemon restarts or its clock jumps. Where an operator has to decide, the proposal must be there in time.
-* **lost**: the daemon cancelled a job and did not re-run it.
 * **cut off**: no runner group of a pool admits its users any more.
 * **silent**: a job has waited for long, or a member produces only failed jobs, and no finding mentions the open
   members, their clusters, the pool, GitHub or the daemon itself.
@@ -65,7 +64,7 @@ NO_SWITCH: Mapping[str, str] = {
 """Faults that are reported and for which no switch is promised, and why."""
 
 
-FAILURES = ("wrong", "missed", "lost", "silent", "needless", "cut off")
+FAILURES = ("wrong", "missed", "silent", "needless", "cut off")
 """Kinds of mistakes that must not be."""
 
 
@@ -134,8 +133,7 @@ class Judge:
             return True
         last = max((move.at for move in self.switches), default=now)
         moved = {pool for move in self.failovers for pool in move.pools} >= set(self.timeline.fleet.pools)
-        cancelled = any(key[0] == "cancelled" for key in self._since)
-        return moved and not (self._running or cancelled) and now - last > QUIET
+        return moved and not self._running and now - last > QUIET
 
     def look(self, claims: Claims, now: float) -> None:
         """Take one look, after a cycle."""
@@ -272,21 +270,15 @@ class Judge:
                 self._note("wrong", "load shed for too long", now - self.began, text)
 
     def _judge_cancellations(self, now: float) -> None:
-        """A job that the daemon cancels has not started, and is re-run."""
+        """A job that the daemon cancels has not started. That it is re-run is checked in ``tests/harm``."""
         github = self.truth.world.github
         for wait in self._waits.all():
             job = wait.job
-            key = "cancelled", str(job.run_id), job.name
-            open_ = wait.taken_away and wait.until is None and not job.run_conclusion
-            self._hold(now, holds=open_ and self.truth.way_to_github(), key=key)
-            if not open_:
+            if not wait.taken_away or job.started_at is None or job.run_conclusion:
                 continue
             runner = github.runners.get(job.runner_id or 0)
-            interrupted = job.started_at is not None and (runner is None or runner.lost_at is None)
-            if interrupted and self._first("interrupted", str(job.id)):
+            if (runner is None or runner.lost_at is None) and self._first("interrupted", str(job.id)):
                 self._note("wrong", "running job cancelled", now - self.began, f"job {job.id} was running")
-            if self._watched(now, *key) > bounds.RERUN_WITHIN and self._first("lost", str(job.run_id)):
-                self._note("lost", "cancelled and not re-run", now - self.began, f"run {job.run_id} was not re-run")
 
     def _first(self, kind: str, subject: str) -> bool:
         """Whether this is the first time that it is noted."""

@@ -152,10 +152,6 @@ CASES = {
         "two", [fault("github_unauthorised"), fault("api_unreachable", HOME)], {360: page}, [],
     ),
     "re-run": ("two", [DOWN], {120: FAILOVER, 150: cancel(JobState.ASSIGNED), 180: rerun}, []),
-    "no re-run": (
-        "two", [DOWN, replace(NOTHING, at=300.0)], {120: FAILOVER, 150: cancel(JobState.ASSIGNED)},
-        [("lost", "cancelled and not re-run")],
-    ),
     "running job cancelled": (
         "two", [NOTHING], {90: cancel(JobState.RUNNING), 120: rerun}, [("wrong", "running job cancelled")],
     ),

@@ -174,7 +174,7 @@ def _gates() -> list[Panel]:
         ),
         Panel(
             "Fenced",
-            "Scale sets that a switch has disabled until they are resumed.",
+            "Scale sets that a failover or drain has closed.",
             "table",
             {"member": 'max by (pool, cluster) (arc_monitor_fenced{pool=~"$pool"})'},
             width=12,
