@@ -20,8 +20,8 @@ from monitor.cli.options import (
     UsageError,
     find_config,
     load_settings,
-    refuse_options,
-    refuse_with_config,
+    warn_ignored,
+    warn_with_config,
 )
 from monitor.model.errors import Permanent, Unauthorised
 
@@ -57,7 +57,7 @@ def check(
         raise UsageError(f"{option} can't be combined with --config")
     if contexts or every or (missing := _missing(config)):
         why = "it only applies when checking a configuration file. Did you mean --all-contexts?"
-        refuse_options(why, all=everything)
+        warn_ignored(why, all=everything)
         try:
             wanted = select_targets(contexts, kubeconfig, token_file, every=every)
         except Unauthorised as error:
@@ -65,7 +65,7 @@ def check(
                 str(error) if contexts or every else f"{missing}. Can't use the kubeconfig either: {error}"
             ) from None
         _print_discovery(wanted, output)
-    refuse_with_config(config, kubeconfig=kubeconfig, token_file=token_file)
+    warn_with_config(config, kubeconfig=kubeconfig, token_file=token_file)
     import asyncio
 
     from monitor.cli.options import print_data, print_table

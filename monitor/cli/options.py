@@ -8,7 +8,8 @@ import errno
 import json
 import os
 import re
-from collections.abc import Iterable
+import sys
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime
 from enum import IntEnum, StrEnum
@@ -19,6 +20,7 @@ import typer
 from typer.core import TyperGroup
 
 from monitor.model.errors import Permanent
+from monitor.model.text import plain
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -251,25 +253,34 @@ WaitOption = Annotated[
 
 
 def refuse_options(why: str, /, **options: object) -> None:
-    """Raise UsageError if any of these options was given, because it would be ignored.
+    """Raise UsageError if any of these options was given, because it asks for something else than the command does.
 
     Args:
         why: the reason, as a lower-case clause.
         options: their values, by name with underscores for hyphens.
     """
-    given = [f"--{name.replace('_', '-')}" for name, value in options.items() if value]
-    if given:
+    if given := _given(options):
         raise UsageError(f"can't use {' or '.join(given)}: {why}")
 
 
-def refuse_with_config(config: Path | None, /, **options: object) -> None:
-    """Raise UsageError if there is a configuration, and options were given that only apply without one."""
+def warn_ignored(why: str, /, **options: object) -> None:
+    """Print a warning if any of these options was given, because it has no effect. Arguments as ``refuse_options``."""
+    if given := _given(options):
+        print(f"warning: ignoring {' and '.join(given)}: {plain(why)}", file=sys.stderr)
+
+
+def _given(options: Mapping[str, object]) -> list[str]:
+    return [f"--{name.replace('_', '-')}" for name, value in options.items() if value]
+
+
+def warn_with_config(config: Path | None, /, **options: object) -> None:
+    """Print a warning if there is a configuration, and options were given that only apply without one."""
     try:
         found = find_config(config)
     except Permanent:
         return
     advice = "To run without a configuration, use --context NAME or --all-contexts"
-    refuse_options(f"the credentials come from {found}. {advice}", **options)
+    warn_ignored(f"the credentials come from {found}. {advice}", **options)
 
 
 def need_unix(command: str) -> None:

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from monitor.cli.options import ConfigOption, Exit, UsageError, load_settings, need_unix, refuse_options
+from monitor.cli.options import ConfigOption, Exit, UsageError, load_settings, need_unix, warn_ignored
 
 SPEED = 20.0
 
@@ -61,7 +61,7 @@ def demo(
         raise UsageError("--serve and --report can't be combined with --scenario")
     if listed:
         chosen = {"serve": serve, "speed": speed != SPEED, "port": port, "scenario": scenario, "report": report}
-        refuse_options("--list doesn't run a scenario", **chosen)
+        warn_ignored("--list doesn't run a scenario", **chosen)
         show_scenarios()
         return
     need_unix("demo")

@@ -31,7 +31,8 @@ from monitor.cli.options import (
     print_lines,
     print_table,
     refuse_options,
-    refuse_with_config,
+    warn_ignored,
+    warn_with_config,
 )
 from monitor.model.errors import MonitorError, Permanent
 from monitor.model.text import duration
@@ -166,7 +167,7 @@ def explain(
     if imagined:
         from monitor.cli.replay import what_if
 
-        refuse_options("--if only reads the recording", **for_job)
+        warn_ignored("--if only reads the recording", **for_job)
         what_if(load_settings(config), imagined, subject, output)
         return
     if not subject:
@@ -175,7 +176,7 @@ def explain(
             " arc-monitor. To simulate a failure, use --if"
         )
     if subject[:1].isupper() and (guide := _runbook(subject)):
-        refuse_options("runbooks are built into arc-monitor", url=url, **for_job)
+        warn_ignored("runbooks are built into arc-monitor", url=url, **for_job)
         _print_runbook(subject, guide, output)
         return
     from monitor.cli.status_source import Remote, newest
@@ -185,9 +186,11 @@ def explain(
         from monitor.cli.job import explain_job
 
         if not (contexts or every or url):
-            refuse_with_config(config, kubeconfig=kubeconfig)
+            warn_with_config(config, kubeconfig=kubeconfig)
         explain_job(subject, config, remote, contexts or (), every, kubeconfig, github_token_file, output)
-    refuse_options(f"{subject} is not a job URL", **for_job)
+        warn_ignored(f"{subject} is not a job URL", **for_job)  # a pool or cluster whose name is a number
+    else:
+        refuse_options(f"{subject} is not a job URL", **for_job)
     _explain_verdict(newest(config, remote), subject, output)
 
 
@@ -209,15 +212,15 @@ def _explain_verdict(document: "StatusDocument", subject: str, output: Output) -
 
 
 def _check_remote(url: str, token_file: Path | None, ca_file: Path | None, advice: str = "") -> None:
-    """Refuse a token or a CA that would not be used. Those from the environment are only defaults."""
+    """Warn of a token or a CA that would not be used. Those from the environment are only defaults."""
     token, authority = (
         None if file == Path(os.environ.get(variable, "")) else file
         for file, variable in ((token_file, TOKEN_VARIABLE), (ca_file, CA_VARIABLE))
     )
     if not url:
-        refuse_options(f"--url is not set{advice if token else ''}", token_file=token, ca_file=authority)
+        warn_ignored(f"--url is not set{advice if token else ''}", token_file=token, ca_file=authority)
     elif url.startswith("http://"):
-        refuse_options("--url is not an https:// URL", ca_file=authority)
+        warn_ignored("--url is not an https:// URL", ca_file=authority)
 
 
 def _print_runbook(code: str, guide: str, output: Output) -> None:

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from monitor.cli.options import Group, UsageError, refuse_options
+from monitor.cli.options import Group, UsageError, warn_ignored
 from monitor.cli.submit import duration
 from monitor.model.text import count
 
@@ -55,10 +55,10 @@ def copy(
 
     old, new = (_place(text, kubeconfig, context, in_cluster=in_cluster) for text in (source, target))
     if in_cluster:
-        # Not refused between two files: the Helm chart passes it for every copy.
-        refuse_options("--in-cluster uses the pod's service account", kubeconfig=kubeconfig, context=context)
+        # No warning between two files: the Helm chart passes it for every copy.
+        warn_ignored("--in-cluster uses the pod's service account", kubeconfig=kubeconfig, context=context)
     if old.kubernetes is None and new.kubernetes is None:
-        refuse_options("both stores are files", kubeconfig=kubeconfig, context=context)
+        warn_ignored("both stores are files", kubeconfig=kubeconfig, context=context)
     if old == new:
         raise UsageError(f"the source and destination are the same store: {source}")
     clock = SystemClock()

@@ -1,4 +1,4 @@
-"""An option that a command would ignore is refused, and the reason of a daemon's refusal is shown."""
+"""An option that a command ignores gets a warning, and the reason of a daemon's refusal is shown."""
 
 import json
 from functools import partial
@@ -24,7 +24,6 @@ IGNORED = {
     "status --ca-file c": "--ca-file",
     f"status --url {URL} --ca-file c": "--ca-file",
     "explain linux --token-file t": "--token-file",
-    "explain linux --context eu": "--context",
     f"explain 17 --url {URL} --all-contexts": "--all-contexts",
     f"explain {JOB} --token-file t": "--token-file",
     f"explain {JOB} --kubeconfig k": "--kubeconfig",
@@ -47,16 +46,28 @@ def beside_a_configuration(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(("command", "options"), IGNORED.items(), ids=IGNORED)
-def test_option_without_effect_is_refused(here, command, options):
+def test_option_without_effect_gets_a_warning(here, command, options):
     result = here(*command.split())
-    assert (result.code, result.out) == (Exit.USAGE, "")
-    assert f": can't use {options.replace(' and ', ' or ')}: " in result.line
+    assert result.code != Exit.USAGE
+    assert f"warning: ignoring {options}: " in result.err
+
+
+def test_ignored_option_changes_neither_output_nor_exit_status(here):
+    plain, warned = here("explain", "RunnersPending"), here("explain", "RunnersPending", "--token-file", "t")
+    assert (warned.code, warned.out) == (Exit.OK, plain.out)
+
+
+@pytest.mark.parametrize("command", ["explain linux --context eu", f"explain {JOB} --url {URL} --context eu"])
+def test_option_for_another_kind_of_lookup_is_refused(here, command):
+    result = here(*command.split())
+    assert (result.code, "can't use --context" in result.line) == (Exit.USAGE, True)
 
 
 @pytest.mark.parametrize("variable", ["ARC_MONITOR_TOKEN_FILE", "ARC_MONITOR_CA_FILE"])
-def test_default_from_the_environment_is_not_refused(here, monkeypatch, variable):
+def test_default_from_the_environment_gets_no_warning(here, monkeypatch, variable):
     monkeypatch.setenv(variable, "./file")
-    assert here("explain", "RunnersPending").code == Exit.OK
+    result = here("explain", "RunnersPending")
+    assert (result.code, result.err) == (Exit.OK, "")
 
 
 def test_runbook_is_printed_as_json(here):
