@@ -195,7 +195,7 @@ def _reconciler(
 ) -> Reconciler:
     fleet, clock, store, lease = settings.fleet, base.clock, base.store, base.lease
     stopped = KillSwitch(settings.kill_switch_file)
-    gates = make_gates(probes.clients, clock)
+    gates = make_gates(probes.clients, clock, settings.fleet.canaries)
     jobs, guard = GitHubJobs(probes.clients), Guard(fleet, store, lease, stopped)
     starter = SwitchStarter(fleet, store, gates, clock)
     executor = Executor(fleet, store, gates, guard, clock, jobs, removed)

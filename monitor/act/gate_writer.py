@@ -27,7 +27,6 @@ from monitor.act.gates.base import single_entry
 from monitor.decide.wording import kill_switch_on, step_label
 from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef, GateStrategy
-from monitor.model.github import Visibility
 from monitor.model.ports import Call, Clock, Gate, Lease, Store
 from monitor.model.switch import Access, Course, GateImage, Intent, Step, StepAction
 from monitor.model.verdict import BlockCode, GateState
@@ -93,15 +92,6 @@ class GateShutAgain(Refused):
         self.steps = tuple(steps)
 
 
-def _with_canaries(intent: Intent, ref: GateRef, canaries: frozenset[str]) -> Access:
-    """Return the switch's access; for a group that had no list, with the canaries that its new list needs."""
-    if not any(image.gate == ref and image.visibility is not Visibility.SELECTED for image in intent.before):
-        return intent.access
-    names = {name.casefold() for name in canaries}
-    known = {one for image in intent.before for one in image.repositories if one.full_name.casefold() in names}
-    return replace(intent.access, repositories=tuple(sorted({*intent.access.repositories, *known})))
-
-
 class GateReader:
     """Reads gates, and compares them with what switches need."""
 
@@ -141,8 +131,7 @@ class GateReader:
             case StepAction.OPEN:
                 return gate.open_calls(image, intent.access)
             case StepAction.SHUT:
-                canaries = self._fleet.canaries(step.gate)
-                return gate.shut_calls(image, _with_canaries(intent, step.gate, canaries), canaries)
+                return gate.shut_calls(image, intent.access, self._fleet.canaries(step.gate))
 
     def state(self, image: GateImage, access: Access) -> GateState:
         """Return whether a gate is open, shut or partly open for ``access``."""

@@ -229,6 +229,7 @@ class GateImage:
         variable: only for ``runs-on-variable``.
         workflow_restrictions_read_only: whether ``restricted_to_workflows`` and ``selected_workflows`` are read-only.
         partial_view: the credentials may not see every entry of the list, so only single entries are changed.
+        unlisted_canaries: the configured canaries that exist and are not on the list; closing the gate adds them.
     """
 
     gate: GateRef
@@ -243,6 +244,7 @@ class GateImage:
     variable: Variable | None = None
     workflow_restrictions_read_only: bool = field(default=False, compare=False)
     partial_view: bool = field(default=False, compare=False)
+    unlisted_canaries: tuple[Repository, ...] = field(default=(), compare=False)
 
     @property
     def setting(self) -> str:

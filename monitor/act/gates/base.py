@@ -1,6 +1,7 @@
 """Client access and runner group reading that the gate strategies share."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import TypeAlias
 from urllib.parse import quote
 
 from monitor.model.errors import Refused
@@ -11,6 +12,14 @@ from monitor.model.switch import Access, GateImage, Placement
 from monitor.observe.github.access_lists import pager, read_fresh
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.schemas import GroupShape
+
+Canaries: TypeAlias = Callable[[GateRef], frozenset[str]]
+"""Returns the full names of the repositories that have access while a gate is closed."""
+
+
+def no_canaries(_gate: GateRef) -> frozenset[str]:
+    """Return no names."""
+    return frozenset()
 
 
 def bare_image(
@@ -105,9 +114,11 @@ class GateBase:
     Args:
         clients: by connection name.
         clock: time of the readings.
+        canaries: of each gate.
     """
 
-    def __init__(self, clients: Mapping[str, GitHubClient], clock: Clock) -> None:
+    def __init__(self, clients: Mapping[str, GitHubClient], clock: Clock, canaries: Canaries = no_canaries) -> None:
+        self._canaries = canaries
         self._clients = clients
         self._clock = clock
 

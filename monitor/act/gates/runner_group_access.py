@@ -15,11 +15,13 @@ written after it. Credentials that may see only a part of a list never replace i
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
+import msgspec
+
 from monitor.act.gates.base import GateBase, groups_path, list_path, read_group, single_entry
 from monitor.assess.gates import lets_through, without
 from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.fleet import GateRef
-from monitor.model.github import Repository, Visibility
+from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.ports import Call
 from monitor.model.switch import Access, GateImage
 from monitor.model.text import count
@@ -62,13 +64,13 @@ def open_calls(image: GateImage, access: Access) -> tuple[Call, ...]:
 def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tuple[Call, ...]:
     """Return the requests that shut a group to ``access``; () if it is shut already.
 
-    Canaries keep their access, and those that ``access`` contains are restored. Other repositories on the group's list
-    are kept too, as they are not part of the switch. A group without a list (``all``, ``private``) can only be shut to
+    The canaries have access afterwards, also if they were not on the list. Other repositories on the group's list
+    are kept, as they are not part of the switch. A group without a list (``all``, ``private``) can only be shut to
     all repositories. Its PATCH comes first, because GitHub accepts a list only for a group that uses one. An old list
     may then be in effect until the PUT. All of its repositories had access before, with one exception: public ones on
     the old list of a ``private`` group that allows public repositories.
     """
-    known = (*image.repositories, *access.repositories)
+    known = (*image.repositories, *image.unlisted_canaries, *access.repositories)
     kept = {repository.id for repository in known} - without(known, canary)
     if image.visibility is not Visibility.SELECTED:
         settings = _Settings.of(image, Visibility.SELECTED)
@@ -147,7 +149,7 @@ def edits(before: GateImage, after: GateImage, access: Access) -> tuple[str, ...
     """Describe changes by others in a group between two readings, around a write to ``access``; all are kept."""
     found = []
     if before.visibility is after.visibility is Visibility.SELECTED and access.visibility is Visibility.SELECTED:
-        ours = {repository.id for repository in access.repositories}
+        ours = {repository.id for repository in (*access.repositories, *before.unlisted_canaries)}
         then, now = ({one for one in image.repositories if one.id not in ours} for image in (before, after))
         found += [f"Kept an external change: {_names(now - then)} added."] if now - then else []
         found += [f"Kept an external change: {_names(then - now)} removed."] if then - now else []
@@ -186,7 +188,24 @@ class RunnerGroupAccess(GateBase):
             at=at,
             workflow_restrictions_read_only=group.workflow_restrictions_read_only,
             partial_view=not gate.enterprise and not await sees_whole(client, private),
+            unlisted_canaries=await self._unlisted_canaries(gate, group),
         )
+
+    async def _unlisted_canaries(self, gate: GateRef, group: RunnerGroup) -> tuple[Repository, ...]:
+        """Look up the gate's canaries that its list lacks. One that GitHub would refuse must not prevent a failover."""
+        listed = {entry.full_name.casefold() for entry in group.repositories or ()}
+        names = sorted(name for name in self._canaries(gate) if name.casefold() not in listed)
+        found = []
+        for name in names:
+            try:
+                entry = (await self._client(gate).get(_entry_path(gate, name), fresh=True, shape=_Entry)).data
+            except (Permanent, Unauthorised):
+                continue
+            # GitHub redirects to a repository that was renamed or transferred.
+            same = (entry.full_name or entry.login).casefold() == name.casefold()
+            if same and (entry.private or group.allows_public_repositories):
+                found.append(Repository(entry.id, entry.full_name or entry.login))
+        return tuple(found)
 
     async def send(self, gate: GateRef, call: Call) -> str:
         """Send one request without retries; return GitHub's request id.
@@ -208,9 +227,21 @@ class RunnerGroupAccess(GateBase):
         Raises:
             MonitorError: there is no usable token, or no response.
         """
-        client, kind = self._client(gate), "orgs" if gate.enterprise else "repos"
-        answers = await gather_all(client.look(f"/{kind}/{one.full_name}") for one in repositories)
+        answers = await gather_all(self._client(gate).look(_entry_path(gate, one.full_name)) for one in repositories)
         return tuple(one for one, answer in zip(repositories, answers, strict=True) if answer.status == 404)
+
+
+class _Entry(msgspec.Struct, frozen=True):
+    """A repository, or an organization with a ``login``."""
+
+    id: int
+    full_name: str = ""
+    login: str = ""
+    private: bool = True
+
+
+def _entry_path(gate: GateRef, name: str) -> str:
+    return f"/{'orgs' if gate.enterprise else 'repos'}/{name}"
 
 
 @dataclass(frozen=True, slots=True)
