@@ -133,7 +133,8 @@ defaults:
   #clear_readings: 10
   # Minimum time between automatic switches of the pool.
   #cooldown: 1h
-  # Maximum number of automatic switches of the pool in 24 hours.
+  # Maximum number of automatic switches of the pool in 24 hours. With 0, overflow defaults to
+  # never.
   #max_switches_per_day: 2
   # How long a proposal waits for approval before it expires.
   #proposal_expires: 30m
@@ -155,7 +156,7 @@ defaults:
   # Queue time objective for the pool. Rounded down to 10s, 20s, 30s, 40s, 1m, 90s, 2m, 3m, 5m, 10m,
   # 20m or 1h. If 0, thresholds.queue_age is used.
   #objective_within: 0s
-  # Percentage of jobs that should start within objective_within.
+  # Percentage of jobs that should start within objective_within, such as 99.5 or 99.5%.
   #objective_percent: 95
   # Cost of one runner hour in your currency, used by 'arc-monitor report --since'. If 0, costs are
   # not reported.

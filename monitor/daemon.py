@@ -115,6 +115,7 @@ class Daemon:
             Permanent: it changes something that needs a restart.
         """
         fit, kept = applicable(self.settings, settings)
+        log_warnings(settings)
         for key in kept:
             log.warning("setting requires a restart; keeping the current value", key=key)
         if fit != self.settings:
@@ -339,3 +340,9 @@ def _render(status: Status, metrics: Exposition | None) -> tuple[Exposition, byt
     began = time.thread_time()
     rendered, data, status_summary = metrics or render(status), packed(status), summary(status)
     return rendered, data, status_summary, time.thread_time() - began
+
+
+def log_warnings(settings: Settings) -> None:
+    """Log the values of a configuration that probably don't mean what was intended."""
+    for warning in settings.warnings:
+        log.warning("questionable setting", reason=warning)

@@ -16,7 +16,7 @@ import structlog
 
 from monitor.config import load
 from monitor.config.load import ConfigFile
-from monitor.daemon import Daemon
+from monitor.daemon import Daemon, log_warnings
 from monitor.model.errors import ConfigError, MonitorError
 from monitor.model.settings import Settings
 from monitor.observe.clock import SystemClock, wall_offset
@@ -141,6 +141,7 @@ async def serve(settings: Settings) -> bool:
     stop = _listen(reading)
     log.info("monitoring started", clusters=len(settings.clusters), pools=len(settings.fleet.pools),
              config=settings.source, page=site.url)  # fmt: skip
+    log_warnings(settings)
     restart = await _wait_for_stop(stop)
     log.info("stopping")
     turns.stop()

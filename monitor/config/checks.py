@@ -11,11 +11,13 @@ from typing import Any
 
 from monitor.config.gate_checks import gate_flaws
 from monitor.config.problems import did_you_mean, dotted
+from monitor.config.rendering import flow
 from monitor.config.schema import (
     ClusterSection,
     GitHubSection,
     KubernetesStoreSection,
     MemberSection,
+    PolicySection,
     PoolSection,
     Root,
     TimingSection,
@@ -76,6 +78,7 @@ def _flaw(document: Document, loc: Loc, message: str) -> Flaw:
 _LEVEL = {Scope.ORGANIZATION: "organization", Scope.REPOSITORY: "repository", Scope.ENTERPRISE: "enterprise"}
 
 _VARIABLE = re.compile(r"\$[{(]([A-Za-z_]\w*)[^{}()]*[)}]|^\$([A-Za-z_]\w*)(?=/|$)")
+_SECRET = re.compile(r"(?:^|_)(?:token|secret|password|key|pat|webhook|webhook_url)$", re.IGNORECASE)
 
 
 def broken(root: Root, document: Document) -> Iterator[Flaw]:
@@ -101,8 +104,38 @@ def variables(document: Document) -> Iterator[Flaw]:
     for loc, text in _texts(document.value, ()):
         # Show only its name: the rest of the text may contain a secret.
         if found := _VARIABLE.search(text):
-            message = f"variables are not expanded; replace ${found[1] or found[2]} with its value"
-            yield Flaw(document.place(loc), loc, message)
+            yield Flaw(document.place(loc), loc, f"variables are not expanded; {_instead(loc, found[1] or found[2])}")
+
+
+def _instead(loc: Loc, variable: str) -> str:
+    """Return what to write instead of a variable. A secret never belongs in the file."""
+    key = str(loc[-1])
+    if not (_SECRET.search(key) or _SECRET.search(variable) or key == "token_env"):
+        return f"replace ${variable} with its value"
+    if loc[0] == "github" and key.startswith("token"):
+        return f"to read the token from the environment, write 'token_env: {variable}'"
+    return f"store the value of ${variable} in a file, and set the key that ends in _file to its path"
+
+
+def empty_keys(document: Document) -> Iterator[str]:
+    """Yield a warning for every key of a policy that has no value; the document must be valid."""
+    sections: dict[Loc, Any] = {("defaults",): document.value.get("defaults")}
+    sections |= {("pools", name): pool for name, pool in document.value["pools"].items()}
+    for loc, section in sections.items():
+        for key, value in (section or {}).items():
+            if value is None and key in PolicySection.model_fields:
+                inherited = (sections["defaults",] or {}).get(key)
+                used = inherited or flow(PolicySection.model_fields[key].default)
+                yield f"{dotted((*loc, key))}: no value is given, so the default applies ({used})"
+
+
+def fractions(root: Root) -> Iterator[str]:
+    """Yield a warning for every objective that looks like a fraction instead of a percentage."""
+    sections = {"defaults": root.defaults} | {f"pools.{name}": pool for name, pool in root.pools.items()}
+    for where, section in sections.items():
+        if (percent := section.objective_percent) <= 1:
+            meant = f"{(percent * 100).normalize():f}"
+            yield f"{where}.objective_percent: {percent} means {percent}% of jobs. For {meant}%, write {meant}"
 
 
 def _texts(value: Any, loc: Loc) -> Iterator[tuple[Loc, str]]:
@@ -396,7 +429,7 @@ _LOOPBACK = {"127.0.0.1", "::1", "localhost"}
 
 def advise(settings: Settings) -> tuple[str, ...]:
     """Return one sentence for each warning, starting with its key."""
-    return (*_timing(settings), *_status_page(settings), *_web(settings.web), *_pools(settings))
+    return (*settings.warnings, *_timing(settings), *_status_page(settings), *_web(settings.web), *_pools(settings))
 
 
 def _timing(settings: Settings) -> Iterator[str]:

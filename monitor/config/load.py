@@ -10,7 +10,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from monitor.config.checks import broken, variables
+from monitor.config.checks import broken, empty_keys, fractions, variables
 from monitor.config.problems import flaw_of, printed
 from monitor.config.schema import Root
 from monitor.config.settings import settings_of
@@ -63,7 +63,7 @@ def parse(text: str | bytes, source: str) -> Settings:
         flaws.append(Flaw(Place(1, 1), (), "expected a mapping with the keys github, clusters and pools"))
     if flaws or root is None:
         raise _error(source, flaws)
-    return replace(settings_of(root, source), parts=parts_of(root))
+    return replace(settings_of(root, source), parts=parts_of(root), warnings=(*empty_keys(document), *fractions(root)))
 
 
 def json_schema() -> dict[str, Any]:

@@ -11,7 +11,7 @@ from typing import Annotated, Any, Literal, TypeVar
 
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
-from monitor.config.units import PATTERN, TOKEN, parse_duration, parse_size, shortened
+from monitor.config.units import PATTERN, TOKEN, parse_duration, parse_percent, parse_price, parse_size, shortened
 from monitor.config.units import SIZE_PATTERN as SIZE
 from monitor.config.yaml_positions import found
 from monitor.model.fleet import (
@@ -68,6 +68,14 @@ def _size(value: Any) -> int:
     if isinstance(value, bool) or not isinstance(value, (int, str)):
         raise ValueError(f"expected a size such as 512MiB, found {found(value)}")  # noqa: TRY004 - pydantic's way
     return parse_size(str(value))
+
+
+def _percent(value: Any) -> Any:
+    return parse_percent(value) if isinstance(value, str) else value
+
+
+def _price(value: Any) -> Any:
+    return parse_price(value) if isinstance(value, str) else value
 
 
 def _positive(seconds: float) -> float:
@@ -191,10 +199,12 @@ def _hours(text: str) -> str:
 
 _SIZE_SCHEMA = {"anyOf": [{"type": "string", "pattern": SIZE}, {"type": "integer", "minimum": 1}]}
 _DURATION_SCHEMA = {"anyOf": [{"type": "string", "pattern": PATTERN}, {"type": "number", "minimum": 0}]}
+_NUMBER_SCHEMA = {"anyOf": [{"type": "string", "pattern": "[0-9]"}, {"type": "number", "minimum": 0}]}
 
 Duration = Annotated[float, BeforeValidator(_duration), WithJsonSchema(_DURATION_SCHEMA)]
 PositiveDuration = Annotated[Duration, AfterValidator(_positive)]
-Number = Annotated[Decimal, WithJsonSchema({"type": "number", "minimum": 0})]
+Percent = Annotated[Decimal, BeforeValidator(_percent), WithJsonSchema(_NUMBER_SCHEMA)]
+Price = Annotated[Decimal, BeforeValidator(_price), WithJsonSchema(_NUMBER_SCHEMA)]
 Size = Annotated[int, BeforeValidator(_size), WithJsonSchema(_SIZE_SCHEMA)]
 Hours = Annotated[str, AfterValidator(_hours)]
 Name = Annotated[str, AfterValidator(_name)]
@@ -390,7 +400,7 @@ class PolicySection(Section):
         default=_POLICY.max_switches_per_day,
         ge=0,
         le=1000,
-        description="Maximum number of automatic switches of the pool in 24 hours.",
+        description="Maximum number of automatic switches of the pool in 24 hours. With 0, overflow defaults to never.",
     )
     proposal_expires: PositiveDuration = Field(
         default=_POLICY.proposal_expires, description="How long a proposal waits for approval before it expires."
@@ -430,13 +440,13 @@ class PolicySection(Section):
         " 20m or 1h. If 0, thresholds.queue_age is used.",
         examples=["1m"],
     )
-    objective_percent: Number = Field(
+    objective_percent: Percent = Field(
         default=_POLICY.objective_percent,
         gt=0,
         le=100,
-        description="Percentage of jobs that should start within objective_within.",
+        description="Percentage of jobs that should start within objective_within, such as 99.5 or 99.5%.",
     )
-    runner_hour_price: Number = Field(
+    runner_hour_price: Price = Field(
         default=_POLICY.runner_hour_price,
         ge=0,
         le=1_000_000,

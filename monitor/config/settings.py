@@ -31,6 +31,7 @@ from monitor.model.fleet import (
     GateRef,
     GateStrategy,
     Member,
+    Overflow,
     Pace,
     Policy,
     Pool,
@@ -159,9 +160,15 @@ def scale_set_of(pool: str, member: MemberSection) -> str:
 
 
 def merged_policy(root: Root, pool: PoolSection) -> dict[str, Any]:
-    """Return the policy's keys from the pool, with ``defaults`` for missing ones."""
+    """Return the policy's keys from the pool, with ``defaults`` for missing ones.
+
+    A pool that allows no automatic switches doesn't overflow either, unless ``overflow`` is set.
+    """
     keys = type(root.defaults).model_fields
-    return {key: getattr(pool if key in pool.model_fields_set else root.defaults, key) for key in keys}
+    policy = {key: getattr(pool if key in pool.model_fields_set else root.defaults, key) for key in keys}
+    if policy["max_switches_per_day"] == 0 and "overflow" not in pool.model_fields_set | root.defaults.model_fields_set:
+        policy["overflow"] = Overflow.NEVER
+    return policy
 
 
 # Most pools of a large fleet have the same policy and canaries, and the pools of a cluster the same gate. Sharing equal

@@ -1,6 +1,7 @@
-"""Parse and format durations and sizes."""
+"""Parse and format durations, sizes, percentages and prices."""
 
 import re
+from decimal import Decimal, InvalidOperation
 
 PATTERN = r"^(\d+(\.\d+)?(ms|s|m|h|d)?|(\d+(\.\d+)?(ms|s|m|h|d))+)$"
 EXPECTED = "a duration such as 250ms, 15s, 2m, 1h or 1h30m, or a number of seconds"
@@ -100,3 +101,42 @@ def format_size(size: int) -> str:
         if size and size % (1 << 10 * power) == 0:
             return f"{size >> 10 * power}{_SIZE_UNITS[power]}"
     return str(size)
+
+
+_CURRENCY = r"(?:[A-Z]{0,2}[$€£¥₹]|[A-Z]{3})"
+_AROUND_PRICE = re.compile(rf"^{_CURRENCY}\s*(?=[\d.])|(?<=\d)\s*{_CURRENCY}$")
+_THOUSANDS_OR_DECIMALS = re.compile(r"[1-9]\d{0,2},\d{3}")
+
+
+def parse_percent(text: str) -> Decimal:
+    """Return the number in ``99.5``, ``99.5%`` or ``99,5``.
+
+    Raises:
+        ValueError: it is not a percentage; the message is one sentence.
+    """
+    return _decimal(text.strip().removesuffix("%"), f"expected a percentage such as 99.5, found {shortened(text)}")
+
+
+def parse_price(text: str) -> Decimal:
+    """Return the amount in ``0.12``, ``$0.12`` or ``0,12 EUR``.
+
+    Raises:
+        ValueError: it is not a price, or its comma is ambiguous; the message is one sentence.
+    """
+    amount = _AROUND_PRICE.sub("", text.strip())
+    if _THOUSANDS_OR_DECIMALS.fullmatch(amount):
+        raise ValueError(
+            f"the comma in {shortened(text)} is ambiguous; write {amount.replace(',', '')} or"
+            f" {amount.replace(',', '.')}"
+        )
+    return _decimal(amount, f"expected the price of one hour, such as 0.12, found {shortened(text)}")
+
+
+def _decimal(text: str, problem: str) -> Decimal:
+    try:
+        number = Decimal(text.replace(",", "."))
+    except InvalidOperation:
+        raise ValueError(problem) from None
+    if not number.is_finite():
+        raise ValueError(problem)
+    return number

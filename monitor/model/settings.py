@@ -329,7 +329,8 @@ class Settings:
         store: location of the store.
         kill_switch_file: while it exists, nothing is changed; empty for none.
         digest: of the file's bytes, to detect changes.
-        parts: short digests of what replicas must share, by key; see ``config.reload.parts_of``.
+        parts: short digests of what replicas must share, by key; see ``config.load.parts_of``.
+        warnings: values in the file that probably don't mean what was intended; each starts with its key.
     """
 
     source: str
@@ -349,3 +350,4 @@ class Settings:
     tracing: TracingSettings = field(default_factory=TracingSettings)
     digest: bytes = field(default=b"", compare=False, repr=False)
     parts: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
+    warnings: tuple[str, ...] = field(default=(), compare=False, repr=False)
