@@ -86,6 +86,7 @@ DATA = {
     "ARC_INSTALLED": "the output of `helm template` for ARC's charts, in one subfolder per release",
     "ARC_RECORDED": "objects and listener logs recorded from ARC",
     "GITHUB_OPENAPI": "GitHub's published OpenAPI descriptions",
+    "OPENTOFU": "conda-forge's packages opentofu and terraform-provider-github",
 }
 """Data that is not in the repository, by the variable that names its folder."""
 
@@ -96,6 +97,7 @@ NEEDS_DATA = {
     "arc-installed": "ARC_INSTALLED",
     "arc-recorded": "ARC_RECORDED",
     "github-openapi": "GITHUB_OPENAPI",
+    "opentofu": "OPENTOFU",
 }
 """The variable that a real component depends on."""
 
@@ -134,6 +136,7 @@ REAL: dict[str, Callable[[], str | None]] = {
     "arc-recorded": _folder("ARC_RECORDED"),
     "arc-crds": _folder("ARC_CRDS"),
     "github-openapi": _folder("GITHUB_OPENAPI"),
+    "opentofu": _folder("OPENTOFU"),
 }
 """Real components by the name that ``@pytest.mark.real`` uses, each with a check that says what to install."""
 

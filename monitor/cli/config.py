@@ -75,6 +75,7 @@ def init(
     left = f" Review the {count(questions, 'line')} marked '# ?'." if questions else ""
     print(f"Wrote {file} ({_sizes(found.settings)}).{left}")
     print(f"To set up failover: {wanted.command('setup', () if every else wanted.contexts)}")
+    print(f"  Its plan includes a configuration that replaces {file}, which only monitors.")
     for name, host in found.tokens.items():
         token = quoted(str(file.parent / name))
         print(f"Next: (umask 077 && gh auth token --hostname {host} > {token})")

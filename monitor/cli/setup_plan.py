@@ -8,6 +8,7 @@ from pathlib import Path
 import msgspec
 
 from monitor.cli.discovery import OnProgress, Wanted, discover
+from monitor.cli.options import find_config
 from monitor.cli.setup_folder import PlanFolder, shipped_files
 from monitor.components import Seams
 from monitor.config import parse
@@ -85,7 +86,20 @@ async def write_plan(
     )
     kept = folder.write(plan.files | shipped_files(), choices, frozenset({CONFIG} if progress.config else ()))
     *lines, last = checklist(plan, str(path / PLAN))
-    return [*lines, *kept, last]
+    return [*lines, *kept, *_other_config(path), last]
+
+
+def _other_config(path: Path) -> Iterator[str]:
+    """Yield a note if commands in the working directory would use another configuration than the plan's."""
+    try:
+        other = find_config(None)
+    except Permanent:
+        return
+    if other.resolve() != (path / CONFIG).resolve():
+        yield (
+            f"Note: commands in this directory use {other}, but the plan uses {path / CONFIG}. Copy your own settings "
+            "there, and stop any daemon that uses the old file."
+        )
 
 
 def _connection(found: Discovery, wanted: Wanted) -> GitHubAccess:

@@ -5,8 +5,9 @@ Missing information is marked in the text by comments that start with a question
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import count
 from urllib.parse import urlsplit
 
 from monitor.config.recommended import OVERFLOW, RESCUE
@@ -180,6 +181,27 @@ def valid_name(text: str) -> str:
     return re.sub(r"[^A-Za-z0-9._-]+", "-", text).strip("-._")[:_LONGEST_NAME] or "cluster"
 
 
+def distinct(names: Iterable[str], shorten: Callable[[str], str], separator: str = "-") -> dict[str, str]:
+    """Return the short form of each name. Of names with the same one, ignoring case, all but one get a number.
+
+    A name that is its own short form keeps it. The result does not depend on the order of the names.
+    """
+    short = {name: shorten(name) for name in sorted(names, key=lambda name: (shorten(name) != name, name))}
+    reserved, taken = {wanted.casefold() for wanted in short.values()}, set[str]()
+    for name, wanted in short.items():
+        if wanted.casefold() in taken:
+            numbered = (f"{wanted[: _LONGEST_NAME - 4]}{separator}{number}" for number in count(2))
+            short[name] = next(each for each in numbered if each.casefold() not in reserved | taken)
+        taken.add(short[name].casefold())
+    return short
+
+
+def variable_name(pool: str) -> str:
+    """Return the name of a pool's Actions variable."""
+    name = f"{re.sub(r'[^A-Z0-9]+', '_', pool.upper()).strip('_')}_RUNNER"
+    return f"ARC_{name}" if name[0].isdigit() or name.startswith("GITHUB_") else name
+
+
 def draft(
     clusters: Sequence[FoundCluster],
     token_file: str = "",
@@ -197,6 +219,7 @@ def draft(
     answers = answers or GitHubAnswers()
     urls = _connections(clusters)
     pools = _pools(clusters, urls)
+    variables = distinct((pool.name for pool in pools), variable_name, "_")
     lines = [
         "github:",
         *_github(urls, pools, token_file, answers),
@@ -208,7 +231,7 @@ def draft(
         *_recommended(),
         "",
         "pools:",
-        *(line for pool in pools for line in _pool(pool, urls, answers)),
+        *(line for pool in pools for line in _pool(pool, urls, answers, variables[pool.name])),
         "",
         f"store: {{sqlite: {STORE}}}",
     ]
@@ -290,8 +313,8 @@ def _join(pool: _Pool, member: _Member) -> None:
         where = "twice in" if twin is here else f"in both {twin.cluster} and"
         pool.questions.append(
             f"{member.scale_set} is installed {where} {member.cluster} with {group}, so only one listener can connect."
-            " Give each cluster its own runner group by following the steps from 'arc-monitor check'. Don't edit"
-            " spec.runnerGroup. Then add the member here."
+            " Don't edit spec.runnerGroup. Run 'arc-monitor setup', which gives each cluster its own runner group and"
+            " writes the configuration to use instead of this one."
         )
     elif here is not None:
         pool.questions.append(f"{member.cluster} also has {member.scale_set} in runner group {member.group}.")
@@ -395,7 +418,7 @@ def _recommended() -> Iterator[str]:
         yield f"  #{setting.key}: {setting.value}"
 
 
-def _pool(pool: _Pool, urls: Mapping[str, GitHubUrl], answers: GitHubAnswers) -> Iterator[str]:
+def _pool(pool: _Pool, urls: Mapping[str, GitHubUrl], answers: GitHubAnswers, variable: str) -> Iterator[str]:
     scope = urls[pool.connection].scope
     yield f"  {flow(pool.name)}:"
     if len(urls) > 1:
@@ -405,7 +428,7 @@ def _pool(pool: _Pool, urls: Mapping[str, GitHubUrl], answers: GitHubAnswers) ->
             "    # Repositories don't have runner groups, so workflows select the scale set with a variable in runs-on."
         )
         yield "    gate: runs-on-variable"
-        yield f"    variable: {re.sub(r'[^A-Z0-9]+', '_', pool.name.upper()).strip('_')}_RUNNER"
+        yield f"    variable: {variable}"
     served = _served(pool, answers)
     reaches = [reach for _, reach in served]
     canaries = _canaries(reaches)

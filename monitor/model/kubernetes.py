@@ -353,6 +353,7 @@ class Controller:
         listener_endpoint: metrics path of its listeners.
         update_strategy: flag ``--update-strategy``, ``immediate`` or ``eventual``; empty if it is not set.
         watch_namespace: flag ``--watch-single-namespace``; empty if it watches all namespaces.
+        release: annotation ``meta.helm.sh/release-name``; empty if it was not installed by Helm.
     """
 
     name: str
@@ -363,6 +364,7 @@ class Controller:
     listener_endpoint: str = LISTENER_ENDPOINT
     update_strategy: str = ""
     watch_namespace: str = ""
+    release: str = ""
 
 
 @dataclass(frozen=True, slots=True)

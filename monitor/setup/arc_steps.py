@@ -11,10 +11,9 @@ The order follows ARC's ``AutoscalingRunnerSetReconciler``:
 
 from collections.abc import Iterator, Sequence
 
-from monitor.config.draft import valid_name
 from monitor.config.rendering import flow
 from monitor.model.errors import Permanent
-from monitor.model.kubernetes import Controller
+from monitor.model.kubernetes import Controller, ScaleSet
 from monitor.model.text import inline, listed, plain, quoted
 from monitor.model.urls import gh
 from monitor.setup.step import Block, Step, commands
@@ -23,6 +22,7 @@ from monitor.setup.target import Installation, Member, Target
 
 _CHARTS = "oci://ghcr.io/actions/actions-runner-controller-charts"
 _SCALE_SET_CHART = '"$charts/gha-runner-scale-set"'
+_CONTROLLER_CHART = '"$charts/gha-runner-scale-set-controller"'
 _CONTROLLER_PODS = "app.kubernetes.io/part-of=gha-rs-controller"
 
 
@@ -35,10 +35,11 @@ def cluster_step(survey: Survey, target: Target, cluster: Cluster) -> Step:
     script = f"arc/{cluster.name}.sh"
     files = {_values_file(member): _values(target, member) for member in members}
     blocks = ("\n".join(f"- {_describe(target, member)}" for member in members), *_advice(members))
-    if not all(member.source.scale_set.release for member in members):
+    sources = (*(member.source.scale_set for member in members), *_controllers_to_copy(cluster, members))
+    if not all(source.release for source in sources):
         return Step(title, False, (*blocks, *_without_helm(cluster, members)), files)
     body = _install(cluster, members) if members[0].missing else _change(cluster, members)
-    files[script] = "\n".join([*_preamble(survey, target, cluster, members), *body]) + "\n"
+    files[script] = "\n".join([*_preamble(survey, target, cluster, members), *body]).rstrip() + "\n"
     keep = f"Add the keys in `arc/{cluster.name}/` to your own Helm values, or your next upgrade will undo this step."
     return Step(title, False, (*blocks, commands(f"sh {script}"), keep), files)
 
@@ -57,7 +58,8 @@ def _advice(members: Sequence[Member]) -> Iterator[str]:
     if members[0].missing:
         yield (
             "The script copies the Helm values. First create anything they reference in the new cluster, such as "
-            "the Secret named in `githubConfigSecret`. Check that node selectors and images work there."
+            "the Secret named in `githubConfigSecret`. Check that node selectors and images work there. If ARC's "
+            "controller is already installed there, check that `controllerServiceAccount` names its account."
         )
         return
     yield (
@@ -72,7 +74,7 @@ def _advice(members: Sequence[Member]) -> Iterator[str]:
 
 
 def _values_file(member: Member) -> str:
-    return f"arc/{member.cluster.name}/{valid_name(member.name)}.yaml"
+    return f"arc/{member.cluster.name}/{member.file_name}.yaml"
 
 
 def _values(target: Target, member: Member) -> str:
@@ -103,7 +105,7 @@ def _preamble(survey: Survey, target: Target, cluster: Cluster, members: Sequenc
 def _controller(installation: Installation) -> Controller:
     """Return the controller of a scale set: the only one in its cluster, or the one beside its listener."""
     cluster, scale_set = installation.cluster, installation.scale_set
-    controllers = (cluster.seen.controllers if cluster.seen else None) or ()
+    controllers = _present_controllers(cluster)
     if len(controllers) > 1 and cluster.seen:
         namespaces = {
             listener.namespace
@@ -189,35 +191,56 @@ def _change(cluster: Cluster, members: Sequence[Member]) -> Iterator[str]:
         yield _upgrade(member)
 
 
+def _present_controllers(cluster: Cluster) -> Sequence[Controller]:
+    return (cluster.seen.controllers if cluster.seen else None) or ()
+
+
+def _controllers_to_copy(cluster: Cluster, members: Sequence[Member]) -> list[Controller]:
+    return _controllers(members) if members[0].missing and not _present_controllers(cluster) else []
+
+
 def _install(cluster: Cluster, members: Sequence[Member]) -> Iterator[str]:
-    """Yield the commands that copy scale sets into a cluster without any, and ARC's controller if it has none."""
-    model = _controller(members[0].source)
-    present = (cluster.seen.controllers if cluster.seen else None) or ()
-    # A controller deletes scale sets of another version.
-    version = quoted((present[0] if present else model).version)
-    if not present:
-        yield ""
-        yield (
-            f'{_helm(cluster, model.namespace)} upgrade --install arc "$charts/gha-runner-scale-set-controller"'
-            f" --version {version} --create-namespace --wait"
-        )
+    """Yield the commands that copy scale sets into a cluster without any, and ARC's controller if it has none.
+
+    Releases keep their names, because the controller's service account is named after its release.
+    """
+    present, sources = _present_controllers(cluster), {_controller(each.source): each.source for each in members}
+    yield ""
+    yield "# The values may contain credentials, so they are not written to a file."
+    copied: set[tuple[str, str]] = set()
+    for model in _controllers_to_copy(cluster, members):
+        if (model.namespace, model.release) in copied:
+            continue
+        copied.add((model.namespace, model.release))
+        if model.watch_namespace:  # the chart creates a Role there
+            kubectl = f"kubectl --context {quoted(cluster.context)}"
+            namespace = f"namespace {quoted(model.watch_namespace)}"
+            yield f"{kubectl} get {namespace} > /dev/null 2>&1 || {kubectl} create {namespace}"
+        options = f"{_CONTROLLER_CHART} --version {quoted(model.version)} --wait"
+        yield from _copy(model, sources[model].cluster, cluster, options)
     for member in members:
-        source, scale_set = member.source.cluster, member.source.scale_set
-        yield ""
-        yield "# The values may contain credentials, so they are not written to a file."
-        yield f"values=$({_helm(source, scale_set.namespace)} get values {quoted(scale_set.release)} --output yaml)"
-        yield (
-            f"printf '%s\\n' \"$values\" | {_helm(cluster, scale_set.namespace)} upgrade --install "
-            f"{quoted(scale_set.release)} {_SCALE_SET_CHART} --version {version} --create-namespace"
-            f" --values - --values {_values_file(member)}"
-        )
+        # A controller deletes scale sets of another version.
+        version = quoted((present[0] if present else _controller(member.source)).version)
+        options = f"{_SCALE_SET_CHART} --version {version}"
+        yield from _copy(member.source.scale_set, member.source.cluster, cluster, options, _values_file(member))
+
+
+def _copy(model: Controller | ScaleSet, source: Cluster, cluster: Cluster, chart: str, more: str = "") -> Iterator[str]:
+    """Yield the commands that install a Helm release with the values of its model, and those in the file ``more``."""
+    release = quoted(model.release)
+    yield f"values=$({_helm(source, model.namespace)} get values {release} --output yaml)"
+    yield (
+        f"printf '%s\\n' \"$values\" | {_helm(cluster, model.namespace)} upgrade --install {release} {chart}"
+        f" --create-namespace --values -{f' --values {more}' if more else ''}"
+    )
+    yield ""
 
 
 def _without_helm(cluster: Cluster, members: Sequence[Member]) -> Iterator[Block]:
     """Yield the instructions for scale sets that are no Helm releases, as with Argo CD."""
     files = listed([f"`{_values_file(member)}`" for member in members])
     if members[0].missing:
-        yield f"Helm did not install these scale sets. Deploy ARC to {cluster.name} with your own tool, adding {files}."
+        yield f"Helm did not install all of ARC. Deploy it to {cluster.name} with your own tool, adding {files}."
         return
     yield "Helm did not install these scale sets. Stop if one of these commands fails, and start the controller again:"
     yield commands(*_stop(cluster, members), *(line for member in members for line in _detach(member)))

@@ -32,7 +32,7 @@ def access_step(survey: Survey, target: Target, progress: Progress) -> Step:
     return Step("Give arc-monitor read-only access", not lines, (text, commands("mkdir -p kubeconfigs", *lines)))
 
 
-def run_step(survey: Survey, target: Target, choices: Choices, progress: Progress) -> Step:
+def run_step(survey: Survey, choices: Choices, progress: Progress) -> Step:
     """Return the step that starts the daemon on the operator's machine."""
     blocks: list[Block] = []
     if not (choices.app_id or survey.token_file or TOKEN in progress.files):
@@ -40,10 +40,8 @@ def run_step(survey: Survey, target: Target, choices: Choices, progress: Progres
             "Without an App, the daemon uses your own login:",
             commands(f"(umask 077 && {gh(survey.url.host)} auth token > {TOKEN})"),
         ]
-    unread = choices.app_id and target.layout is not Layout.VARIABLE
-    unknown = " `canary inputs` stays unknown, because the App has no access to your code." if unread else ""
     blocks += [
-        f"Test every connection and permission. Fix any failed checks.{unknown}",
+        "Test every connection and permission. Fix any failed checks.",
         commands("arc-monitor check"),
         "In `propose` mode, the daemon only fails over with your approval. Leave it running and open a new terminal.",
         commands("arc-monitor run"),
@@ -59,7 +57,7 @@ def failover_test_step(survey: Survey, target: Target, progress: Progress) -> St
 
 def _tests(survey: Survey, target: Target) -> Iterator[Block]:
     if target.layout is not Layout.VARIABLE and survey.url.scope is Scope.ORGANIZATION:
-        yield "Verify that GitHub routes jobs the way failover expects. The trial uses a temporary runner group."
+        yield "Verify that GitHub routes jobs the way failover expects. The trial uses two temporary runner groups."
         yield commands("arc-monitor trial")
     yield "Wait until `arc-monitor status` shows every pool as healthy, and every standby as ready."
     lines: list[str] = []
@@ -97,8 +95,8 @@ def _canary_runs(survey: Survey, target: Target) -> Iterator[str]:
 def auto_step(fleet: Fleet) -> Step:
     """Return the step that makes failover automatic; ``fleet`` is that of the present configuration."""
     done = all(pool.policy.mode is Mode.AUTO for pool in fleet.pools.values())
-    text = f"In `{CONFIG}`, change `mode: propose` to `mode: auto`. Then restart the daemon:"
-    return Step("Turn on automatic failover", done, (text, commands("arc-monitor run")))
+    text = f"In `{CONFIG}`, change `mode: propose` to `mode: auto`. The daemon reloads the file. Check the result:"
+    return Step("Turn on automatic failover", done, (text, commands("arc-monitor check")))
 
 
 def chart_step(values: ChartValues, again: str) -> Step:

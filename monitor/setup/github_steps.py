@@ -5,13 +5,13 @@ import re
 from collections.abc import Iterator, Mapping
 from urllib.parse import urlencode, urlsplit
 
-from monitor.config.draft import valid_name
+from monitor.config.draft import distinct, valid_name
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.text import inline, listed, name_list, quoted
 from monitor.model.urls import GitHubUrl, Scope, gh
 from monitor.setup import terraform
 from monitor.setup.step import Block, Commands, Step, commands
-from monitor.setup.survey import Choices, Layout, Progress, Survey
+from monitor.setup.survey import Choices, Progress, Survey
 from monitor.setup.target import CANARY_WORKFLOW, Gate, Target
 
 APP_KEY = "app.pem"
@@ -33,13 +33,15 @@ on:
 permissions: {}
 jobs:
   canary:
-    runs-on:RUNS_ON
+    # Without a runner group, the job asks by label alone, as your own jobs do.
+    runs-on: >-
+      ${{ inputs.runner_group
+      && fromJSON(format('{{"labels":{0},"group":{1}}}', toJSON(inputs.runs_on), toJSON(inputs.runner_group)))
+      || inputs.runs_on }}
     timeout-minutes: 5
     steps:
       - run: echo "Running on $RUNNER_NAME"
 """
-_IN_GROUP = "\n      group: ${{ inputs.runner_group }}\n      labels: ${{ inputs.runs_on }}"
-_BY_NAME = " ${{ inputs.runs_on }}"
 
 
 def api(url: GitHubUrl, method: str, path: str, options: str = "") -> str:
@@ -61,8 +63,7 @@ def canary_step(survey: Survey, target: Target, progress: Progress) -> Step:
         f"The workflow in `{target.canary}` runs one short job in the cluster you choose. It tests a standby without "
         "using real jobs. To add a workflow, `gh` needs the `workflow` scope: `gh auth refresh --scopes workflow`."
     )
-    workflow = _WORKFLOW.replace("RUNS_ON", _BY_NAME if target.layout is Layout.VARIABLE else _IN_GROUP)
-    return Step("Add the canary workflow", progress.canary_workflow, (text, Commands(tuple(lines))), {file: workflow})
+    return Step("Add the canary workflow", progress.canary_workflow, (text, Commands(tuple(lines))), {file: _WORKFLOW})
 
 
 def groups_step(survey: Survey, target: Target, progress: Progress) -> Step:
@@ -75,18 +76,26 @@ def groups_step(survey: Survey, target: Target, progress: Progress) -> Step:
     ]
     files = {terraform.FILE: terraform.groups(survey.url, target, progress.canary_branch)}
     done = True
+    file_names = distinct((gate.name for gate in target.gates), valid_name)
     # A group is opened before another one is closed.
-    for gate in sorted(target.gates, key=lambda gate: not gate.open):
-        present = survey.groups.get(gate.name.casefold())
+    for planned in sorted(target.gates, key=lambda gate: not gate.open):
+        gate, present = planned, survey.groups.get(planned.name.casefold())
+        text = _describe(gate, present, target.canary)
         if present is not None and (progress.daemon_ran or _is_ready(gate, present, target.canary)):
-            continue
+            gate = Gate(present.name, present, open=True)  # it keeps its own settings and list
+            if progress.daemon_ran or not gate.lacks_canary_workflow(target.canary):
+                continue
+            text = f"`{inline(gate.name)}` is restricted to workflows. The canary workflow is added to them."
         done = False
-        file = f"github/group-{valid_name(gate.name)}.json"
+        file = f"github/group-{file_names[planned.name]}.json"
         files[file] = json.dumps(_settings(survey.url, gate, target.canary, progress.canary_branch), indent=2) + "\n"
-        blocks += [_describe(gate, present, target.canary), Commands(tuple(_group(survey, target, gate, file)))]
+        if present is not None and _needs_patch(gate, present, target.canary) and gate.entries:
+            text += " Changing its settings empties its access list, so don't stop before the list is written again."
+        blocks += [text, Commands(tuple(_group(survey, target, gate, file)))]
     blocks.append(
-        f"If Terraform manages your groups, use `{terraform.FILE}` instead. Keep its `ignore_changes`, or the next "
-        "`terraform apply` will undo a failover. If you can't create groups, run setup with `--layout variable`."
+        f"If Terraform manages your groups, create the new ones with `{terraform.FILE}` instead. Every group above "
+        "needs `ignore_changes = all`, or a later `terraform apply` can undo a failover. "
+        "If you can't create groups, run setup with `--layout variable`."
     )
     return Step("Create a runner group for each cluster", done, tuple(blocks), files)
 
@@ -103,6 +112,12 @@ def _is_ready(gate: Gate, group: RunnerGroup, canary: str) -> bool:
     if group.visibility is Visibility.SELECTED:
         return gate.model.visibility is Visibility.SELECTED and _names(group) >= _names(gate.model) | canaries
     return group.visibility in {Visibility.ALL, gate.model.visibility}
+
+
+def _needs_patch(gate: Gate, group: RunnerGroup, canary: str) -> bool:
+    """Return whether an existing group's settings must change. A PATCH may empty its list, so it is avoided."""
+    own_settings = gate.model.id == group.id
+    return group.visibility is not gate.visibility or (own_settings and gate.lacks_canary_workflow(canary))
 
 
 def _settings(url: GitHubUrl, gate: Gate, canary: str, branch: str) -> dict[str, object]:
@@ -146,8 +161,7 @@ def _group(survey: Survey, target: Target, gate: Gate, file: str) -> Iterator[st
     else:
         yield f"group={present.id}"
         key = terraform.access_key(url)
-        # A PATCH may empty the access list, so an open group that keeps its visibility gets none.
-        if present.visibility is not gate.visibility:
+        if _needs_patch(gate, present, target.canary):
             yield f"jq 'del(.{key})' {file} | {api(url, 'PATCH', f'{groups}/{present.id}', '--input - --silent')}"
         if gate.visibility is Visibility.SELECTED:
             path = f"{groups}/{present.id}/{access}"

@@ -110,7 +110,7 @@ def make_plan(
     if survey.url.scope is not Scope.ENTERPRISE:
         steps.append(github_steps.app_step(survey, choices, progress, permissions, again))
     steps += [
-        daemon_steps.run_step(survey, target, choices, progress),
+        daemon_steps.run_step(survey, choices, progress),
         daemon_steps.failover_test_step(survey, target, progress),
         daemon_steps.auto_step(fleet),
         daemon_steps.chart_step(chart_values(config), again),

@@ -3,9 +3,9 @@
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from monitor.config.draft import valid_name
+from monitor.config.draft import distinct, valid_name, variable_name
 from monitor.model.errors import Permanent
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ScaleSet
@@ -51,6 +51,7 @@ class Member:
         group: its runner group.
         source: its installation, or the one to copy if the cluster has none.
         duplicate: it shares its scale set at GitHub with a preferred member, and must register its own.
+        file_name: for its files; no other member in the cluster has it.
     """
 
     cluster: Cluster
@@ -58,6 +59,7 @@ class Member:
     group: str
     source: Installation
     duplicate: bool = False
+    file_name: str = ""
 
     @property
     def missing(self) -> bool:
@@ -72,17 +74,17 @@ class Member:
 
 @dataclass(frozen=True, slots=True)
 class Pool:
-    """A pool with its members, the preferred one first; ``label`` is what its jobs have in ``runs-on`` today."""
+    """A pool with its members, the preferred one first.
+
+    Attributes:
+        label: what its jobs have in ``runs-on`` today.
+        variable: name of its Actions variable in the layout ``variable``.
+    """
 
     name: str
     label: str
+    variable: str
     members: tuple[Member, ...]
-
-    @property
-    def variable(self) -> str:
-        """Name of its Actions variable in the layout ``variable``."""
-        name = f"{re.sub(r'[^A-Z0-9]+', '_', self.name.upper()).strip('_')}_RUNNER"
-        return f"ARC_{name}" if name[0].isdigit() or name.startswith("GITHUB_") else name
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,6 +109,12 @@ class Gate:
     def entries(self) -> tuple[Repository, ...]:
         """Its first access list, before the canary repository is added."""
         return (self.model.repositories or ()) if self.open else ()
+
+    def lacks_canary_workflow(self, canary: str) -> bool:
+        """Return whether the model is restricted to workflows, and the canary's could be added to them."""
+        model, own = self.model, f"{canary}/.github/workflows/{CANARY_WORKFLOW}@".casefold()
+        allowed = any(workflow.casefold().startswith(own) for workflow in model.selected_workflows)
+        return bool(canary) and model.restricted_to_workflows and not (allowed or model.workflow_restrictions_read_only)
 
     def workflows(self, canary: str, branch: str) -> list[str]:
         """Return the workflows that may use it, if the model is restricted to some: those, and the canary's."""
@@ -153,7 +161,9 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
     new = [cluster for cluster in clusters if not cluster.scale_sets]
     left_out = {label: family[0] for label, family in families.items() if len(family) + len(new) < 2}
     owners = _group_owners(survey, clusters, left_out.values())
-    taken = {name.casefold() for cluster in clusters for name in (cluster.name, cluster.region)}
+    names = _pool_names(families.keys() - left_out.keys(), clusters)
+    variables = distinct(names.values(), variable_name, "_")
+    group_names = _GroupNames(survey, owners)
     pools, gates = list[Pool](), dict[str, Gate]()
     for label, family in families.items():
         if label in left_out:
@@ -166,14 +176,15 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
             members = tuple(_named_members(label, installed, new))
         else:
             model = max((_group(survey, each) for each in installed), key=_width)
-            members = tuple(_grouped_members(survey, installed, new, owners))
+            members = tuple(_grouped_members(installed, new, group_names))
             for member in members:
                 serves = layout is Layout.ACTIVE_ACTIVE or member is members[0]
                 known = gates.get(member.group.casefold())
                 if known is None or (serves and not known.open):  # never close a group that a pool depends on
                     gates[member.group.casefold()] = Gate(member.group, model, serves)
-        name = valid_name(label)
-        pools.append(Pool(f"{name}-runners" if name.casefold() in taken else name, label, members))
+        pools.append(Pool(names[label], label, variables[names[label]], members))
+    if layout is Layout.VARIABLE:
+        _refuse_equal_names(pools)
     if not pools:
         raise Permanent(
             "no scale set is installed in two clusters; add a second cluster with --context (it doesn't need ARC yet)"
@@ -181,7 +192,26 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
     involved = {member.cluster.name for pool in pools for member in pool.members}
     used = tuple(cluster for cluster in clusters if cluster.name in involved)
     notes = tuple(_alone(label, installation) for label, installation in left_out.items())
-    return Target(layout, used, tuple(pools), tuple(gates.values()), _canary(survey), notes)
+    return Target(layout, used, _with_file_names(pools), tuple(gates.values()), _canary(survey), notes)
+
+
+def _with_file_names(pools: Sequence[Pool]) -> tuple[Pool, ...]:
+    names = distinct({member.name for pool in pools for member in pool.members}, valid_name)
+    return tuple(
+        replace(pool, members=tuple(replace(member, file_name=names[member.name]) for member in pool.members))
+        for pool in pools
+    )
+
+
+def _pool_names(labels: Iterable[str], clusters: Sequence[Cluster]) -> dict[str, str]:
+    """Return the name of each label's pool. Commands accept pools, clusters and regions, so their names differ."""
+    taken = {name.casefold() for cluster in clusters for name in (cluster.name, cluster.region)}
+
+    def shorten(label: str) -> str:
+        name = valid_name(label)
+        return f"{name}-runners" if name.casefold() in taken else name
+
+    return distinct(labels, shorten)
 
 
 def _installations(clusters: Sequence[Cluster]) -> list[Installation]:
@@ -262,26 +292,62 @@ def _group_owners(survey: Survey, clusters: Sequence[Cluster], left_out: Iterabl
     return owners
 
 
-def _grouped_members(
-    survey: Survey, installed: Sequence[Installation], new: Sequence[Cluster], owners: Mapping[str, str]
-) -> Iterator[Member]:
-    """Yield members with one name and a runner group each. Pools in different groups stay in different groups."""
+class _GroupNames:
+    """Chooses the runner group of each member. Pools in different groups stay in different groups.
 
-    def group_for(cluster: Cluster, source: Installation) -> str:
-        group = _group(survey, source)
-        if owners.get(group.name.casefold()) == cluster.name:
+    Args:
+        survey: what is installed.
+        owners: the cluster that may keep each existing group.
+    """
+
+    def __init__(self, survey: Survey, owners: Mapping[str, str]) -> None:
+        self._survey = survey
+        self._owners = owners
+        self._copied_from: dict[str, int] = {}
+
+    def choose(self, cluster: Cluster, source: Installation, preferred: Installation) -> str:
+        """Return the group for ``source``, or its copy, in a cluster; ``preferred`` is the pool's first member."""
+        group, home = _group(self._survey, source), _group(self._survey, preferred)
+        if self._owners.get(group.name.casefold()) == cluster.name:
             return group.name
         stem = "arc" if group.default else valid_name(group.name).removesuffix(f"-{source.cluster.name}")
-        stem = stem.removesuffix(f"-{installed[0].cluster.name}")
-        name = f"{stem}-{cluster.name}"
-        return name if owners.get(name.casefold(), cluster.name) == cluster.name else f"{name}-failover"
+        stem = stem.removesuffix(f"-{preferred.cluster.name}")
+        name, unique = f"{stem}-{cluster.name}", f"{stem}-{home.id}-{cluster.name}"
+        if self._owners.get(name.casefold(), cluster.name) != cluster.name:
+            name = f"{name}-failover"
+        if unique.casefold() in self._survey.groups or self._serves_others(name, home):
+            return unique
+        return name if self._copied_from.setdefault(name.casefold(), home.id) == home.id else unique
 
-    name = installed[0].scale_set.scale_set_name
+    def _serves_others(self, name: str, home: RunnerGroup) -> bool:
+        """Return whether a group has scale sets of a pool that serves other repositories than ``home`` does."""
+        installations = _installations(self._survey.clusters)
+        pools = {
+            each.scale_set.scale_set_name.casefold()
+            for each in installations
+            if each.group.casefold() == name.casefold()
+        }
+        groups = [
+            _group(self._survey, each) for each in installations if each.scale_set.scale_set_name.casefold() in pools
+        ]
+        return bool(groups) and self._access(max(groups, key=_width)) != self._access(home)
+
+    def _access(self, group: RunnerGroup) -> tuple[object, ...]:
+        names = {entry.full_name.casefold() for entry in group.repositories or ()} - {_canary(self._survey).casefold()}
+        return group.visibility, names, group.allows_public_repositories, group.restricted_to_workflows
+
+
+def _grouped_members(
+    installed: Sequence[Installation], new: Sequence[Cluster], groups: _GroupNames
+) -> Iterator[Member]:
+    """Yield members with one name and a runner group each."""
+    first = installed[0]
     for number, each in enumerate(installed):
         duplicate = any(map(each.duplicates, installed[:number]))
-        yield Member(each.cluster, each.scale_set.scale_set_name, group_for(each.cluster, each), each, duplicate)
+        group = groups.choose(each.cluster, each, first)
+        yield Member(each.cluster, each.scale_set.scale_set_name, group, each, duplicate)
     for cluster in new:
-        yield Member(cluster, name, group_for(cluster, installed[0]), installed[0])
+        yield Member(cluster, first.scale_set.scale_set_name, groups.choose(cluster, first, first), first)
 
 
 def _named_members(label: str, installed: Sequence[Installation], new: Sequence[Cluster]) -> Iterator[Member]:
@@ -303,6 +369,12 @@ def _named_members(label: str, installed: Sequence[Installation], new: Sequence[
             yield Member(each.cluster, name, each.group, each)
     for cluster in new:
         yield Member(cluster, name_for(cluster), installed[0].group, installed[0])
+
+
+def _refuse_equal_names(pools: Sequence[Pool]) -> None:
+    counts = Counter(member.name.casefold() for pool in pools for member in pool.members)
+    if twice := [plain(name) for name, number in counts.items() if number > 1]:
+        raise Permanent(f"two scale sets would be named {listed(twice)}; rename one of the contexts or scale sets")
 
 
 def _refuse_twins(label: str, installed: Sequence[Installation]) -> None:

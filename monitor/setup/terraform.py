@@ -4,6 +4,7 @@ import json
 import re
 from collections.abc import Mapping
 
+from monitor.config.draft import distinct
 from monitor.model.github import Visibility
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.setup.target import Target
@@ -11,7 +12,8 @@ from monitor.setup.target import Target
 FILE = "github/arc-monitor.tf"
 
 _HEADER = """\
-# Terraform only sets the initial values of the ignore_changes attributes. arc-monitor manages them after that.
+# Terraform only creates these resources. Keep ignore_changes = all: with every update, the provider also writes
+# the access list or value that it has stored, which undoes a failover without showing it in the plan.
 # Import any existing resources before you apply this file."""
 
 
@@ -26,6 +28,7 @@ def groups(url: GitHubUrl, target: Target, branch: str) -> str:
     parts = [_HEADER]
     if target.canary:
         parts.append(f'data "github_repository" "arc_monitor_canary" {{\n  full_name = {_text(target.canary)}\n}}')
+    labels = distinct((gate.name for gate in target.gates), _label, "_")
     for gate in target.gates:
         arguments = {"enterprise_slug": _text(url.owner)} if enterprise else {}
         arguments |= {
@@ -41,7 +44,7 @@ def groups(url: GitHubUrl, target: Target, branch: str) -> str:
             workflows = ", ".join(map(_text, gate.workflows(target.canary, branch)))
             arguments |= {"restricted_to_workflows": "true", "selected_workflows": f"[{workflows}]"}
         kind = "github_enterprise_actions_runner_group" if enterprise else "github_actions_runner_group"
-        parts.append(_resource(kind, gate.name, arguments, f"visibility, {access_key(url)}"))
+        parts.append(_resource(kind, labels[gate.name], arguments))
     return "\n\n".join(parts) + "\n"
 
 
@@ -52,15 +55,18 @@ def variables(url: GitHubUrl, target: Target) -> str:
     parts = [_HEADER]
     for pool in target.pools:
         arguments = {"variable_name": _text(pool.variable), "value": _text(pool.members[0].name), **place}
-        parts.append(_resource(kind, pool.variable, arguments, "value"))
+        parts.append(_resource(kind, _label(pool.variable), arguments))
     return "\n\n".join(parts) + "\n"
 
 
-def _resource(kind: str, name: str, arguments: Mapping[str, str], ignored: str) -> str:
-    label = re.sub(r"^(?=\d)|[^a-z0-9]+", "_", name.lower())
+def _label(name: str) -> str:
+    return re.sub(r"^(?=\d)|[^a-z0-9]+", "_", name.lower())
+
+
+def _resource(kind: str, label: str, arguments: Mapping[str, str]) -> str:
     width = max(map(len, arguments))
     body = "".join(f"  {key:{width}} = {value}\n" for key, value in arguments.items())
-    return f'resource "{kind}" "{label}" {{\n{body}\n  lifecycle {{\n    ignore_changes = [{ignored}]\n  }}\n}}'
+    return f'resource "{kind}" "{label}" {{\n{body}\n  lifecycle {{\n    ignore_changes = all\n  }}\n}}'
 
 
 def _text(value: str) -> str:

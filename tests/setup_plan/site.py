@@ -19,7 +19,6 @@ from setup_plan.tools import Tools
 from typer.testing import CliRunner
 
 from monitor.cli.main import app
-from monitor.cli.options import Exit
 from monitor.components import Seams
 from monitor.config import load
 from monitor.report.document.build import document
@@ -93,9 +92,8 @@ class Site(Rig):
             await self.store.close()
 
     async def arc_monitor(self, arguments: list[str], _given: str = "") -> str:
-        """Run a command, and return its output. ``run`` starts or restarts the daemon, and returns."""
+        """Run a command, and return its output. ``run`` starts the daemon, and returns."""
         if arguments == ["run"]:
-            await self.close()
             self.settings = load(self.plan / "config.yaml")
             self.store = SqliteStore.open(self.settings.store.sqlite, self.clock)
             self.daemon = self.make_daemon(self.store, HeldLease(), self.seams())
@@ -104,8 +102,7 @@ class Site(Rig):
         if arguments[0] in {"setup", "check", "trial"}:
             result = await asyncio.to_thread(CliRunner().invoke, app, arguments, "y\n", catch_exceptions=False)
             self._next_poll = self._next_cycle = self.clock.now()  # no cycle has run meanwhile
-            unknown = set(re.findall(r"^unknown (.+?)  ", result.stdout, re.MULTILINE))
-            if result.exit_code and (result.exit_code, unknown) != (Exit.CHECK_UNKNOWN, {"canary inputs"}):
+            if result.exit_code:
                 raise Failed(result.output)
             return result.stdout
         printed = await Shell(self, 0.0)._arc_monitor(arguments)
@@ -134,6 +131,8 @@ class Site(Rig):
         if edit := re.search(r"In `(\S+)`, change `(.+?)` to `(.+?)`", text):
             file = self.plan / edit[1]
             file.write_text(file.read_text("utf-8").replace(edit[2], edit[3]), "utf-8")
+            self.settings = load(file)
+            self.daemon.apply_settings(self.settings)
         for before, block in re.findall(r"(.*?)^```sh\n(.*?)^```", text, re.MULTILINE | re.DOTALL):
             if "shows every pool as healthy" in before:
                 await self.run(600.0, self._ready)

@@ -23,7 +23,9 @@ def scale_set(name="linux", group="", *, number=None, created=0.0, release=None)
 
 
 def cluster(name, *scale_sets, strategy="immediate", **more):
-    controller = Controller("arc-gha-rs-controller", "arc-systems", "0.14.2", 2, 2, update_strategy=strategy)
+    controller = Controller(
+        "arc-gha-rs-controller", "arc-systems", "0.14.2", 2, 2, update_strategy=strategy, release="arc"
+    )
     signal = Signal(Path.KUBERNETES, Answer.OK, 0.0)
     seen = ClusterObservation(name, 0.0, signal, scale_sets, controllers=(controller,))
     return Cluster(name, **{"context": name, "scale_sets": scale_sets, "seen": seen} | more)

@@ -1,6 +1,7 @@
 """The target and the steps for what is installed."""
 
 import json
+import re
 import subprocess
 from dataclasses import replace
 
@@ -11,7 +12,7 @@ from setup_plan.surveys import DEFAULT, cluster, group, plan_for, scale_set, sur
 from monitor.config import parse
 from monitor.model.errors import Permanent
 from monitor.setup.config_files import chart_values
-from monitor.setup.survey import Choices, Layout
+from monitor.setup.survey import Choices, Cluster, Layout
 from monitor.setup.target import choose_target
 
 WEST, EAST, CI = group(2, "west", "web", "api"), group(3, "east", "canary"), group(4, "ci", "web")
@@ -140,7 +141,7 @@ def test_new_groups_serve_no_more_than_the_old_one():
             "selected_workflows": [workflow, canary],
             "selected_repository_ids": repositories,
         }
-    assert files["github/arc-monitor.tf"].count("ignore_changes = [visibility, selected_repository_ids]") == 2
+    assert files["github/arc-monitor.tf"].count("    ignore_changes = all") == 2
 
 
 def test_groups_are_left_to_the_daemon_once_it_has_run():
@@ -209,3 +210,64 @@ def test_chart_values_mount_every_file_of_the_configuration():
     assert in_pod["notify"]["webhook"]["token_file"] == "/etc/arc-monitor/secrets/arc-monitor-secrets/_url"
     assert in_pod["automation"] == {"kill_switch_file": "/tmp/STOP"}
     assert "store" not in in_pod
+
+
+@pytest.mark.parametrize(
+    ("first", "second"), [("CI Linux", "ci-linux"), ("ci_linux", "ci-linux"), ("本番", "開発"), ("ci", "ci-eu")]
+)
+def test_groups_with_similar_names_keep_their_own_repositories(first, second):
+    eu = cluster("eu", scale_set("one", first), scale_set("two", second))
+    groups = [group(7, first, "deploy"), group(8, second, "web", "sandbox")]
+    plan = plan_for(survey(eu, cluster("us"), groups=groups))
+    bodies = [json.loads(text) for name, text in plan.files.items() if name.startswith("github/group-")]
+    lists = {body["name"]: body["selected_repository_ids"] for body in bodies}
+    assert (len(lists), lists[first], lists[second]) == (4, [100], [100, 101])
+    assert len(set(re.findall(r'^resource "\w+" "(\w+)"', plan.files["github/arc-monitor.tf"], re.MULTILINE))) == 4
+
+
+def test_pool_does_not_join_a_group_that_serves_other_repositories():
+    eu = cluster("eu", scale_set("linux"), scale_set("secret", "arc-eu"))
+    found = survey(eu, cluster("us"), groups=[group(7, "arc-eu", "vault")])
+    groups = [[member.group for member in pool.members] for pool in choose_target(found, Choices()).pools]
+    assert groups == [["arc-1-eu", "arc-us"], ["arc-eu", "arc-7-us"]]
+
+
+def test_pools_of_one_group_stay_together_while_only_one_has_moved():
+    eu = cluster("eu", scale_set("arm", "arc-eu"), scale_set("linux"))
+    us = cluster("us", scale_set("arm", "arc-us"), scale_set("linux", "arc-us"))
+    groups = [replace(DEFAULT, id=7, name="arc-eu", default=False), group(8, "arc-us")]
+    assert [gate.name for gate in choose_target(survey(eu, us, groups=groups), Choices()).gates] == ["arc-eu", "arc-us"]
+
+
+def test_scale_sets_with_similar_names_get_their_own_pool_variable_and_file():
+    names = ["ci linux", "ci-linux", "ci_linux"]
+    plan = plan_for(survey(cluster("eu", *map(scale_set, names)), cluster("us")), Layout.VARIABLE)
+    pools = parse(plan.config, "config.yaml").fleet.pools
+    assert len({pool.members[0].gate.variable for pool in pools.values()}) == 3
+    assert len([name for name in plan.files if name.startswith("arc/us/")]) == 3
+
+
+def test_contexts_that_would_share_a_scale_set_name_are_refused():
+    with pytest.raises(Permanent, match="two scale sets would be named linux-us-1"):
+        plan_for(survey(cluster("eu", scale_set()), cluster("us-1"), cluster("us_1")), Layout.VARIABLE)
+
+
+def with_controller(**changes):
+    eu = cluster("eu", scale_set())
+    controller = replace(eu.seen.controllers[0], **changes)
+    return survey(replace(eu, seen=replace(eu.seen, controllers=(controller,))), Cluster("us", "us"))
+
+
+def test_new_controller_gets_the_release_name_values_and_namespace_of_the_existing_one():
+    script = plan_for(with_controller(release="runners", watch_namespace="builds")).files["arc/us.sh"]
+    order = [
+        "kubectl --context us create namespace builds",
+        "helm --kube-context eu -n arc-systems get values runners",
+        'upgrade --install runners "$charts/gha-runner-scale-set-controller" --version 0.14.2',
+    ]
+    assert sorted(order, key=script.index) == order
+
+
+def test_controller_without_helm_gets_instructions_instead_of_a_script():
+    files = plan_for(with_controller(release="")).files
+    assert ("arc/us.sh" in files, "with your own tool" in files["PLAN.md"]) == (False, True)

@@ -14,9 +14,8 @@ from monitor.setup.survey import Choices, Layout
 
 
 @pytest.mark.real("actionlint")
-@pytest.mark.parametrize("layout", [Layout.STANDBY, Layout.VARIABLE])
-def test_canary_workflow_passes_actionlint(layout):
-    workflow = plan_for(survey(), layout).files["github/arc-monitor-canary.yaml"]
+def test_canary_workflow_passes_actionlint():
+    workflow = plan_for(survey()).files["github/arc-monitor-canary.yaml"]
     done = subprocess.run([program(), "-"], input=workflow, capture_output=True, text=True, check=False)
     assert (done.returncode, done.stdout + done.stderr) == (0, "")
 

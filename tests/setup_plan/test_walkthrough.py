@@ -1,6 +1,7 @@
 """The plan, carried out word for word while jobs run, ends in automatic failover."""
 
 import re
+from dataclasses import replace
 
 import pytest
 from commands.kubectl import Failed
@@ -12,6 +13,7 @@ from monitor.sim.jobs import JobState
 
 pytestmark = [pytest.mark.anyio, pytest.mark.real("jq")]
 
+CANARY = "arc-monitor-canary"
 CHART_STEP = "Move the daemon to a management cluster"
 ONE_CLUSTER = CONFLICT.replace("us: {region: us, arc: 0.12.1, scale_sets: {arc-runner-set: {}}}", "us: {arc: none}")
 TWO_GROUPS = """
@@ -84,6 +86,10 @@ async def test_plan_ends_in_automatic_failover_without_a_lost_job(open_site, mon
             printed = await site.setup()
     assert next_steps(printed) == [list(site.steps()).index(CHART_STEP) + 1]
     assert conflicts == []
+    assert not re.findall(r"^(?:warn|fail|unknown) .*", await site.arc_monitor(["check"]), re.MULTILINE | re.IGNORECASE)
+    if layout == "standby":
+        github = site.world.github
+        assert [github.repositories[each].name for each in github.groups.named("arc-us").repositories] == [CANARY]
     assert site.world.github.groups.named("Default") == default
     metrics = {name for name, access in site.settings.clusters.items() if access.listener_metrics}
     binding = ("ClusterRoleBinding", "arc-monitor-listener-metrics")
@@ -146,3 +152,26 @@ async def test_open_standby_group_is_closed_and_the_active_one_keeps_its_reposit
     ]
     assert sorted(lists, key=len) == [{"arc-monitor-canary"}, {"api", "shop", "arc-monitor-canary"}]
     assert next_steps(await site.setup()) == [5]
+
+
+async def test_group_that_is_restricted_to_workflows_gets_the_canary_and_keeps_its_list(open_site):
+    site = await open_site(TWO_GROUPS)
+    github, own = site.world.github, "northwind/ml/.github/workflows/train.yaml@refs/heads/main"
+    github.change_group(
+        replace(github.groups.named("ML team"), restricted_to_workflows=True, selected_workflows=(own,))
+    )
+    await site.setup()
+    await site.do("Add the canary workflow")
+    await site.do("Create a runner group for each cluster")
+    group = github.groups.named("ML team")
+    assert [workflow.split("/")[1] for workflow in group.selected_workflows] == ["ml", CANARY]
+    assert {github.repositories[each].name for each in group.repositories} == {"ml", CANARY}
+    assert next_steps(await site.setup()) == [3]
+
+
+async def test_other_configuration_in_the_working_directory_is_named(open_site, monkeypatch):
+    site = await open_site()
+    assert "commands in this directory" not in await site.setup()
+    (site.folder / "config.yaml").touch()
+    monkeypatch.chdir(site.folder)
+    assert "commands in this directory use config.yaml, but the plan uses plan/" in await site.setup("--output", "plan")

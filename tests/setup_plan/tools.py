@@ -22,6 +22,7 @@ from monitor.sim.world import World
 
 FLAGS = {"--silent", "--paginate", "--reuse-values", "--install", "--create-namespace", "--wait"}
 FLAGS |= {"--raw", "--minify", "--flatten"}
+CONTROLLER_VALUES = {"metrics": {"listenerAddr": ":8080"}}
 API = "https://github.example/api/v3"
 
 
@@ -116,11 +117,14 @@ class Tools:
         words, options = split(arguments)
         [context], [namespace] = options["--kube-context"], options["-n"]
         if words[:2] == ["get", "values"]:
+            if namespace == self.world.arcs[context].namespace:
+                return yaml.safe_dump(CONTROLLER_VALUES)
             found = self.world.arcs[context].scale_set(words[2], namespace)
             return yaml.safe_dump({"runnerGroup": found.group, "maxRunners": found.max_runners})
         verb, release, chart = words
         assert verb == "upgrade"
         if chart.endswith("/gha-runner-scale-set-controller"):
+            assert (release, yaml.safe_load(given)) == ("arc", CONTROLLER_VALUES)
             self.world.clusters[context].has_arc = True
             cluster, [version] = self.world.clusters[context], options["--version"]
             self.world.arcs[context] = Arc(cluster, self.world.github, self.world.timeline, version=version)

@@ -51,7 +51,16 @@ async def _facts(
         tried(_inputs(client, workflow), limit),
         tried(right(client, scopes), limit),
     )
-    return CanaryFacts(active, inputs, may)
+    return CanaryFacts(active, None if inputs.passed is None and await _no_contents(client) else inputs, may)
+
+
+async def _no_contents(client: GitHubClient) -> bool:
+    """Return whether this is an App without the optional permission to read files."""
+    try:
+        granted = await client.granted(Rights.READ)
+    except MonitorError:
+        return False
+    return granted is not None and "contents" not in granted
 
 
 async def _active(client: GitHubClient, workflow: CanaryWorkflow) -> str:

@@ -268,6 +268,7 @@ def _controller(source: api_types.Deployment, _: float) -> Controller:
         listener_endpoint=_flag(spec, _ENDPOINT_FLAG) or LISTENER_ENDPOINT,
         update_strategy=_flag(spec, _STRATEGY_FLAG),
         watch_namespace=_flag(spec, _NAMESPACE_FLAG),
+        release=same(metadata.annotation(_RELEASE)),
     )
 
 

@@ -318,8 +318,6 @@ def outline(description: str) -> str:
         for before, line in zip(["", *lines], lines, strict=False)
         if line.startswith("$ ")
     ]
-    # ``setup`` is an alternative to the repair, and must not displace it.
-    commands = [one for one in commands if not one[1].startswith("arc-monitor setup")]
     ours = [one for one in commands if one[1].startswith("arc-monitor ")]
     for introduction, command in ours or [one for one in commands if one[0]][:1]:
         kept += [introduction] if introduction else []

@@ -237,7 +237,8 @@ def canary_rows(area: Area, pool: Pool, connection: ConnectionFacts | None) -> I
         "The workflow needs the workflow_dispatch inputs runner_group and runs_on. This check needs 'Contents: read'."
         f" To view it: {tool} workflow view {file} --repo {repository} --ref {workflow.ref} --yaml"
     )
-    yield area.of("canary inputs", found.inputs, inputs)
+    if found.inputs is not None:
+        yield area.of("canary inputs", found.inputs, inputs)
     right = f"grant 'Actions: write' on {repository} (the repo scope for a classic token)"
     yield area.of("canary permission", found.right, right)
 

@@ -261,12 +261,13 @@ class CanaryFacts:
 
     Attributes:
         active: whether it exists at GitHub and is enabled.
-        inputs: whether it can be started by hand with the inputs that arc-monitor sends.
+        inputs: whether it can be started by hand with the inputs that arc-monitor sends; None for an App that
+            may not read files, in which case only a drill shows it.
         right: whether the credentials may start it.
     """
 
     active: Tried = NOT_TRIED
-    inputs: Tried = NOT_TRIED
+    inputs: Tried | None = NOT_TRIED
     right: Tried = NOT_TRIED
 
 
