@@ -38,7 +38,7 @@ def trial(
 ) -> None:
     """Verify that GitHub routes jobs the way failover expects.
 
-    Uses a temporary runner group. Your existing groups are not changed.
+    Uses two temporary runner groups. Your existing groups are not changed.
 
     Exits with code 7 if an assumption is wrong, 8 if one couldn't be tested, or 1 if cleanup failed.
     """
@@ -53,9 +53,9 @@ def trial(
     access, workflow = _subject(settings, connection)
     name = f"arc-monitor-trial-{secrets.token_hex(4)}"
     typer.echo(
-        f"The trial will create a runner group and a scale set named {name} at {access.url.url}.\n"
-        f"It will queue up to 15 runs of {workflow.file} in {workflow.repository}. They won't get a runner.\n"
-        "This takes a few minutes. When it finishes, or on Ctrl-C, it cancels the runs and deletes what it created.",
+        f"The trial will create two runner groups, each with a scale set named {name}, at {access.url.url}.\n"
+        f"It will queue up to 16 runs of {workflow.file} in {workflow.repository}. They won't get a runner.\n"
+        "This takes about 10 minutes. At the end, or on Ctrl-C, it cancels the runs and deletes what it created.",
         err=not dry_run,
     )
     if dry_run:
@@ -107,6 +107,7 @@ async def _run(name: str, settings: "Settings", access: "GitHubAccess", workflow
     from dataclasses import replace
 
     from monitor.act.trial import Trial
+    from monitor.act.trial_scratch import Scratch
     from monitor.components import REAL
     from monitor.model.settings import TlsFiles
     from monitor.observe.clock import ServerTime, SystemClock
@@ -119,7 +120,7 @@ async def _run(name: str, settings: "Settings", access: "GitHubAccess", workflow
     http = REAL.http(access.url.api, settings.fleet.timing.request_timeout, TlsFiles(access.ca_file))
     client = GitHubClient(access, http, clock)
     registration = Registration(access, client.mint, http, clock, ServerTime(clock))
-    trial = Trial(name, access, workflow, client, registration, clock, lambda text: typer.echo(text, err=True))
+    trial = Trial(Scratch(name, access, workflow, client, registration, clock), lambda text: typer.echo(text, err=True))
     for number in (signal.SIGINT, signal.SIGTERM):
         with suppress(NotImplementedError, RuntimeError):  # on Windows, or outside the main thread
             asyncio.get_running_loop().add_signal_handler(number, trial.interrupt)

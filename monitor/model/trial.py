@@ -12,7 +12,10 @@ class Assumption(StrEnum):
     PATCH = "patch"
     JOBS_FOLLOW = "jobs-follow"
     QUEUED_JOBS_MOVE = "queued-jobs-move"
+    CAPACITY = "capacity"
+    ASSIGNED_JOBS_STAY = "assigned-jobs-stay"
     RERUN = "rerun"
+    PERMISSIONS = "permissions"
 
 
 class Result(StrEnum):

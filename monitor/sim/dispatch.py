@@ -8,6 +8,7 @@ Then the job is stuck until it is cancelled or that set has an idle runner.
 import json
 import re
 from collections.abc import Callable, Iterable
+from enum import Enum, auto
 from functools import partial
 
 from monitor.model.urls import GitHubUrl
@@ -65,6 +66,19 @@ _RESULTS = {"cancelled": "canceled", "failure": "failed"}
 """REST conclusions as the Actions service's messages spell them."""
 
 
+class Deviation(Enum):
+    """Routing that contradicts an assumption which ``arc-monitor trial`` tests."""
+
+    ASSIGNS_ONCE = auto()
+    """A job that no scale set can take when it is queued is never assigned."""
+    IGNORES_CAPACITY = auto()
+    """A scale set gets jobs beyond the capacity that it advertised."""
+    REASSIGNS = auto()
+    """A job that no runner took is queued again for all scale sets."""
+    LOSES_RERUNS = auto()
+    """A re-run is queued and never assigned, as pytorch/ci-infra#900 reports for idle scale sets."""
+
+
 class Dispatch(Estate):
     """Accounts with scale sets, runners and jobs; assigns the jobs.
 
@@ -76,6 +90,7 @@ class Dispatch(Estate):
         cancel_delay: simulated seconds between the request to cancel a run and its end.
         broken: seconds after which every job of a repository fails, by repository id.
         watchers: called with each job whose state has changed, as REST shows it.
+        deviations: ways in which this GitHub differs from what arc-monitor assumes.
         hosts_runners: whether there are GitHub-hosted runners, which a GitHub Enterprise Server lacks. A simulated
             GitHub on this machine has them.
     """
@@ -92,6 +107,7 @@ class Dispatch(Estate):
         self.cancel_delay = 0.0
         self.broken: dict[int, float] = {}
         self.watchers: list[Callable[[Job], None]] = []
+        self.deviations: set[Deviation] = set()
         address = GitHubUrl.parse(url)
         self.hosts_runners = address.hosted or address.host == "127.0.0.1"
         self._queue: dict[int, Job] = {}
@@ -200,9 +216,12 @@ class Dispatch(Estate):
             self._enqueue(job)
 
     def _enqueue(self, job: Job) -> None:
-        self._queue[job.id] = job
+        if job.attempt == 1 or Deviation.LOSES_RERUNS not in self.deviations:
+            self._queue[job.id] = job
         self.timeline.after(QUEUE_LIMIT_SECONDS, lambda: self._expire(job))
         self.dispatch()
+        if Deviation.ASSIGNS_ONCE in self.deviations:
+            self._queue.pop(job.id, None)
 
     def _changed(self, job: Job) -> None:
         for watcher in self.watchers:
@@ -253,7 +272,7 @@ class Dispatch(Estate):
             and one.session is not None
             and self.session_lives(one.session)
             and one.session.cluster not in self.unserved
-            and len(one.jobs) < one.session.capacity
+            and (len(one.jobs) < one.session.capacity or Deviation.IGNORES_CAPACITY in self.deviations)
             and job.pinned in {"", self.group_of(one).name}
             and self._serves(one, job.repository)
         ]
@@ -303,7 +322,12 @@ class Dispatch(Estate):
     def _not_taken(self, job: Job, offer: int) -> None:
         if job.state is not JobState.ASSIGNED or job.offers != offer:
             return
-        if offer < OFFERS:
+        if Deviation.REASSIGNS in self.deviations and job.scale_set_id in self.scale_sets:
+            self._tell(job, "JobCompleted", result="canceled")
+            del self.scale_sets[job.scale_set_id].jobs[job.id]
+            job.state, job.scale_set_id = JobState.QUEUED, None
+            self._enqueue(job)
+        elif offer < OFFERS:
             self._tell(job, "JobCompleted", result="canceled")
             self._offer(job)
         elif self.ends_stranded:

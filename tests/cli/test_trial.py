@@ -13,6 +13,8 @@ from observe.github.app_key import pem
 from monitor.cli.options import Exit
 from monitor.components import Seams
 from monitor.sim.build import build_world
+from monitor.sim.dispatch import Deviation
+from monitor.sim.jobs import JobState
 from monitor.sim.server import github_app
 from monitor.sim.timeline import SimClock
 
@@ -39,7 +41,7 @@ class GitHub:
 
     def __init__(self, folder, monkeypatch, url="https://github.com/acme"):
         clock = SimClock()
-        self.world = build_world(clock.now, pools=("linux",), interval=60.0, url=url)
+        self.world = build_world(clock.now, pools=("linux",), interval=300.0, url=url)
         self.github, self.refuses, self.before = self.world.github, "^$", lambda _: None
         self.github.app_permissions = {
             "organization_self_hosted_runners": "write",
@@ -94,22 +96,40 @@ def test_every_assumption_is_confirmed_and_nothing_is_left(here, tmp_path, monke
     github = GitHub(tmp_path, monkeypatch, url)
     own = [f"/runner-groups/{group.id}" for group in github.github.groups.all()]
     result = here("trial", "--yes")
-    assert (result.code, result.out.count("- **confirmed**")) == (Exit.OK, 6), result.out
+    assert (result.code, result.out.count("- **confirmed**")) == (Exit.OK, 9), result.out
     assert "acme" not in result.out
+    assert {job.pinned for job in github.world.jobs.all()} == {""}
     assert github.state() == github.at_start
     assert not [write for write in github.github.landed if any(path in write.path for path in own)]
     assert {job.conclusion for job in github.world.jobs.all() if job.repository.name != "canary"} <= {"", "success"}
 
 
-def assign_once(github):
-    """Let GitHub look for a scale set only when a job is queued."""
-    dispatch = github.github.dispatch
+def deviate(deviation):
+    return lambda github: github.github.deviations.add(deviation)
 
-    def once():
-        dispatch()
-        github.github._queue.clear()
 
-    github.github.dispatch = once
+def fail_jobs(github, condition):
+    """Let every canary job fail that meets the condition 10 s after it was queued."""
+
+    def watch(job):
+        if job.repository.name == "canary" and job.state is JobState.QUEUED:
+            github.world.timeline.after(10.0, lambda: condition(job) and github.github.end_job(job, "failure"))
+
+    github.github.watchers.append(watch)
+
+
+def fail_unroutable_jobs(github):
+    fail_jobs(github, lambda job: job.state is JobState.QUEUED)
+
+
+def cancel_untaken_jobs(github):
+    github.github._not_taken = lambda job, _: (
+        job.repository.name == "canary" and github.github.end_job(job, "cancelled")
+    )
+
+
+def permit(**permissions):
+    return lambda github: github.github.app_permissions.update(permissions)
 
 
 def forget_flags(github):
@@ -117,36 +137,69 @@ def forget_flags(github):
     github.github.change_group = lambda group, *more: change(replace(group, allows_public_repositories=False), *more)
 
 
+def lag(seconds):
+    return lambda github: setattr(github.github.groups, "routing_lag", seconds)
+
+
 CONTRADICTIONS = {
     "narrow App": ("whole-lists", lambda it: it.github.select_repositories("canary"), "on all repositories"),
     "no empty list": ("empty-list", lambda it: setattr(it, "refuses", r"PUT .*\[\]"), "has a canary repository"),
     "PATCH loses a flag": ("patch", forget_flags, "Use selected repositories for linux"),
-    "late routing": ("jobs-follow", lambda it: setattr(it.github.groups, "routing_lag", 100.0), "Use propose mode"),
-    "very late routing": ("jobs-follow", lambda it: setattr(it.github.groups, "routing_lag", 900.0), "propose mode"),
-    "queued jobs stay": ("queued-jobs-move", assign_once, "Only new linux jobs"),
-    "no re-run": ("rerun", lambda it: setattr(it, "refuses", "/rerun"), "Set rescue: manual"),
+    "late routing": ("jobs-follow queued-jobs-move", lag(100.0), "Set mode: propose"),
+    "very late routing": ("jobs-follow", lag(900.0), "--layout variable"),
+    "queued jobs stay": ("queued-jobs-move", deviate(Deviation.ASSIGNS_ONCE), "--layout active-active"),
+    "queued jobs fail": ("queued-jobs-move", fail_unroutable_jobs, "--layout active-active"),
+    "no capacity": ("capacity", deviate(Deviation.IGNORES_CAPACITY), "Set overflow: on-failure"),
+    "assigned jobs move": ("assigned-jobs-stay", deviate(Deviation.REASSIGNS), "set rescue: manual"),
+    "assigned jobs end": ("assigned-jobs-stay", cancel_untaken_jobs, "set mode: propose"),
+    "re-run is refused": ("rerun", lambda it: setattr(it, "refuses", "/rerun"), "Set rescue: manual"),
+    "re-run reaches no scale set": ("rerun", deviate(Deviation.LOSES_RERUNS), "Set rescue: manual"),
+    "runs are read-only": ("permissions", permit(actions="read"), "'Actions: write'"),
+    "groups are read-only": ("permissions", permit(organization_self_hosted_runners="read"), "mode: observe"),
 }
 
 
-@pytest.mark.parametrize(("name", "behave", "advice"), CONTRADICTIONS.values(), ids=CONTRADICTIONS)
-def test_contradiction_is_found_and_explained(here, github, name, behave, advice):
+@pytest.mark.parametrize(("names", "behave", "advice"), CONTRADICTIONS.values(), ids=CONTRADICTIONS)
+def test_contradiction_is_found_and_explained(here, github, names, behave, advice):
     behave(github)
     result = here("trial", "--yes", "-o", "json")
-    [found] = [each for each in json.loads(result.out)["assumptions"] if each["result"] == "contradicted"]
-    assert (result.code, found["name"]) == (Exit.CHECK_FAILED, name)
-    assert advice in found["consequence"]
+    found = [each for each in json.loads(result.out)["assumptions"] if each["result"] == "contradicted"]
+    assert (result.code, [each["name"] for each in found]) == (Exit.CHECK_FAILED, names.split()), result.out
+    assert advice in found[0]["consequence"]
     assert github.state() == github.at_start
 
 
 def test_job_that_cannot_be_placed_contradicts_nothing(here, github):
     github.refuses = "/dispatches"
     result = here("trial", "--yes", "-o", "json")
-    untested = {name for name, outcome in results(result).items() if outcome != "confirmed"}
-    assert (result.code, untested) == (Exit.CHECK_UNKNOWN, {"jobs-follow", "queued-jobs-move", "rerun"})
+    confirmed = {name for name, outcome in results(result).items() if outcome == "confirmed"}
+    assert (result.code, confirmed) == (Exit.CHECK_UNKNOWN, {"whole-lists", "empty-list", "patch"})
     assert github.state() == github.at_start
 
 
-@pytest.mark.parametrize("at", ["POST .*/runner-groups ", "POST .*/sessions", "POST .*/dispatches", "PATCH "])
+def test_workflow_that_needs_a_runner_group_is_named_as_the_cause(here, github):
+    github.github.watchers.append(lambda job: job.repository.name == "canary" and github.github.end_job(job, "failure"))
+    github.github._enqueue = lambda _: None
+    result = here("trial", "--yes")
+    assert (result.code, "With an empty runner_group" in result.out) == (Exit.CHECK_UNKNOWN, True)
+
+
+def test_run_that_cannot_be_cancelled_does_not_keep_the_others_queued(here, github):
+    def interrupt_with_two_runs(_request):
+        if len(queued := github.state()[2]) == 2 and github.refuses == "^$":
+            github.refuses = f"/runs/{queued[0].run_id}/force-cancel"
+            signal.raise_signal(signal.SIGINT)
+
+    github.before = interrupt_with_two_runs
+    result = here("trial", "--yes", "-o", "json")
+    [left], [stuck] = json.loads(result.out)["leftovers"], github.state()[2]
+    assert (result.code, left.split(":")[0]) == (Exit.ERROR, f"Run {stuck.run_id} in acme/canary")
+    assert github.state()[:2] == github.at_start[:2]
+
+
+@pytest.mark.parametrize(
+    "at", ["POST .*/runner-groups ", "POST .*/sessions", "POST .*/dispatches", "POST .*/rerun", "PATCH "]
+)
 def test_ctrl_c_cleans_up(here, github, at):
     github.before = lambda request: re.match(at, request) and signal.raise_signal(signal.SIGINT)
     result = here("trial", "--yes")

@@ -1,4 +1,4 @@
-"""A scale set without runners, for a trial: it listens as ARC does, and notes which runs GitHub offers to it.
+"""A scale set without runners, for a trial: it listens as ARC does, and accepts the jobs that GitHub offers to it.
 
 The requests are those of GitHub's own client (``actions/scaleset``).
 """
@@ -16,8 +16,8 @@ from monitor.observe.http import HttpClient, HttpResponse
 
 _SCALE_SETS = "_apis/runtime/runnerscalesets"
 _VERSION = {"api-version": "6.0-preview"}
-_CAPACITY = "20"
-"""Jobs that it claims to have room for; more than a trial starts."""
+_CAPACITY = "1"
+"""Jobs that it claims to have room for, as ``maxRunners: 1`` would."""
 
 _POLL_TIMEOUT = 10.0
 """Seconds after which a long poll is given up. A message that was missed comes again, until it is acknowledged."""
@@ -51,13 +51,14 @@ class _Message(msgspec.Struct, rename="camel"):
 class _JobMessage(msgspec.Struct, rename="camel"):
     message_type: str
     workflow_run_id: int = 0
+    runner_request_id: int = 0
 
 
 class ScratchScaleSet:
     """Creates, polls and deletes one scale set. Its methods raise MonitorError.
 
     Attributes:
-        offered: ids of the workflow runs with a job that GitHub has offered to it.
+        assigned: when GitHub first assigned a job of a workflow run to it, by the run's id.
     """
 
     def __init__(self, name: str, group_id: int, registration: Registration, clock: Clock) -> None:
@@ -68,13 +69,15 @@ class ScratchScaleSet:
         self._session: _Session | None = None
         self._queue: HttpClient | None = None
         self._last_message = 0
-        self.offered: set[int] = set()
+        self._id = 0
+        self.assigned: dict[int, float] = {}
 
     async def create(self) -> None:
         """Create the scale set, and open its session."""
         labels = [{"type": "System", "name": self._name}]
         body = {"name": self._name, "runnerGroupId": self._group_id, "labels": labels, "RunnerSetting": {}}
         created = _decode(await self._send("POST", _SCALE_SETS, body), _ScaleSet)
+        self._id = created.id
         opened = await self._send("POST", f"{_SCALE_SETS}/{created.id}/sessions", {"ownerName": self._name})
         self._session = _decode(opened, _Session)
         service = (await self._registration.admin(fresh=True)).http
@@ -84,7 +87,7 @@ class ScratchScaleSet:
         self._queue = service.elsewhere(f"{queue.scheme}://{queue.netloc}")
 
     async def poll(self) -> None:
-        """Read the next message, if one comes soon, and add its runs to ``offered``."""
+        """Read the next message, if one comes soon, accept its jobs, and add the runs to ``assigned``."""
         if self._session is None or self._queue is None:
             return
         url = urlsplit(self._session.message_queue_url)
@@ -104,7 +107,12 @@ class ScratchScaleSet:
             return
         message = _decode(response, _Message)
         jobs = _parsed(message.body.encode() or b"[]", list[_JobMessage])
-        self.offered |= {job.workflow_run_id for job in jobs if job.message_type in {"JobAvailable", "JobAssigned"}}
+        for job in jobs:
+            if job.message_type == "JobAssigned":
+                self.assigned.setdefault(job.workflow_run_id, self._clock.now())
+        if available := [job.runner_request_id for job in jobs if job.message_type == "JobAvailable"]:
+            token = self._session.message_queue_access_token
+            await self._send("POST", f"{_SCALE_SETS}/{self._id}/acquirejobs", available, token=token)
         self._last_message = message.message_id
         acknowledge = url._replace(path=f"{url.path}/{message.message_id}").geturl()
         self._checked("acknowledging a message", await self._queue.request("DELETE", acknowledge, headers=headers))
@@ -123,9 +131,11 @@ class ScratchScaleSet:
             finally:
                 await self._send("DELETE", f"{_SCALE_SETS}/{found.id}", None)
 
-    async def _send(self, method: str, path: str, body: object, params: dict[str, Any] | None = None) -> HttpResponse:
+    async def _send(
+        self, method: str, path: str, body: object, params: dict[str, Any] | None = None, *, token: str = ""
+    ) -> HttpResponse:
         admin = await self._registration.admin(fresh=True)
-        headers = {"authorization": f"Bearer {admin.token}", "accept": "application/json"}
+        headers = {"authorization": f"Bearer {token or admin.token}", "accept": "application/json"}
         response = await admin.http.request(method, path, headers=headers, params=(params or {}) | _VERSION, json=body)
         return self._checked(f"{method} scratch scale set", response)
 
