@@ -183,8 +183,7 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
                 if known is None or (serves and not known.open):  # never close a group that a pool depends on
                     gates[member.group.casefold()] = Gate(member.group, model, serves)
         pools.append(Pool(names[label], label, variables[names[label]], members))
-    if layout is Layout.VARIABLE:
-        _refuse_equal_names(pools)
+    _refuse_equal_names(pools)
     if not pools:
         raise Permanent(
             "no scale set is installed in two clusters; add a second cluster with --context (it doesn't need ARC yet)"
@@ -372,8 +371,8 @@ def _named_members(label: str, installed: Sequence[Installation], new: Sequence[
 
 
 def _refuse_equal_names(pools: Sequence[Pool]) -> None:
-    counts = Counter(member.name.casefold() for pool in pools for member in pool.members)
-    if twice := [plain(name) for name, number in counts.items() if number > 1]:
+    counts = Counter((member.name.casefold(), member.group.casefold()) for pool in pools for member in pool.members)
+    if twice := [plain(name) for (name, _), number in counts.items() if number > 1]:
         raise Permanent(f"two scale sets would be named {listed(twice)}; rename one of the contexts or scale sets")
 
 

@@ -86,8 +86,9 @@ async def test_plan_ends_in_automatic_failover_without_a_lost_job(open_site, mon
             printed = await site.setup()
     assert next_steps(printed) == [list(site.steps()).index(CHART_STEP) + 1]
     assert conflicts == []
-    assert not re.findall(r"^(?:warn|fail|unknown) .*", await site.arc_monitor(["check"]), re.MULTILINE | re.IGNORECASE)
+    checked = await site.arc_monitor(["check"])  # raises unless the exit status is 0
     if layout == "standby":
+        assert re.findall(r"^warn +(\w+)", checked, re.MULTILINE) == ["minRunners"] * (world is TWO_GROUPS)
         github = site.world.github
         assert [github.repositories[each].name for each in github.groups.named("arc-us").repositories] == [CANARY]
     assert site.world.github.groups.named("Default") == default

@@ -292,8 +292,8 @@ def _exists(area: Area, member: Member, group: RunnerGroup | None, url: GitHubUr
     if group.visibility is not Visibility.SELECTED:
         what = f"open to {group.visibility} repositories, so a failover also has to change its visibility"
         text = f"{member.name}: {what}{_fixed(group)}"
-        hint = f"if Terraform or another tool manages group {group.name}, make it ignore visibility (docs/gitops.md)"
-        return area.warned(check, text, hint)
+        hint = f"if Terraform manages group {group.name}, set ignore_changes = all (docs/gitops.md)"
+        return area.recommended(check, text, hint)
     if group.repositories is None:
         return area.unknown(check, f"{member.name}: can't read the access list")
     return area.passed(check, f"{member.name}: ID {group.id}, {_repositories(len(group.repositories))}{_fixed(group)}")
