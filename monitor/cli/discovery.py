@@ -44,7 +44,7 @@ LISTEN_FOR = 6.0
 REPOLL_INTERVAL = 0.5
 
 AT_ONCE = 12
-"""Clusters that are read at the same time: each may start a login program, which must answer within seconds."""
+"""Clusters that are read at the same time: each may start a login plugin."""
 
 OnProgress = Callable[[str], None]
 """Shows progress: what is being done, in a few words."""

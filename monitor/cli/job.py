@@ -177,6 +177,7 @@ class _Read:
 async def _read(probe: KubernetesProbe, job: Job, slots: asyncio.Semaphore) -> _Read:
     """Read the job's runner, and the scale sets unless the job has ended. A cluster without ARC has neither."""
     async with slots:
+        await probe.log_in()
         try:
             trace = await probe.trace(job.runner) if job.runner else None
         except MonitorError as error:

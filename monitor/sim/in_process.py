@@ -70,6 +70,9 @@ class InProcessKube:
         if self._app.cluster.doors.slow >= self._timeout:
             raise Unreachable(f"no response within {self._timeout:g}s")
 
+    async def log_in(self) -> None:
+        """Do nothing: there is no login."""
+
     def validity(self) -> None:
         """Return None: the simulated tokens do not expire."""
 

@@ -70,6 +70,7 @@ async def facts_of(
     limit = TIMEOUTS * timing.request_timeout
     facts = ClusterFacts(access)
     skews: list[float] = []
+    await transport.log_in()
     reached = await tried(_version(transport, clock, skews), limit)
     facts = replace(facts, reached=reached, skew=skews[0] if skews else None)
     if not reached.passed:

@@ -4,7 +4,7 @@ import asyncio
 import math
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from typing import Final
 
 import structlog
@@ -25,6 +25,9 @@ _CHECK_FILES: Final = 60.0
 
 _PAUSE: Final = 5.0
 """Seconds before a failed renewal of credentials is retried."""
+
+_FIRST_LOGIN: Final = 90.0
+"""Seconds for ``log_in``: a plugin has its own limit of 30 s, and may have to wait for those of other clusters."""
 
 
 def connect(access: ClusterAccess, timing: Timing) -> KubeTransport:
@@ -84,6 +87,12 @@ class KubeClient:
         async with channel.stream(path, params, within=self._timeout, limit_bytes=limit_bytes) as stream:
             yield stream
 
+    async def log_in(self) -> None:
+        """Wait for the first credentials; see ``transport.KubeTransport.log_in``."""
+        if self._channel is None and not self._closed:
+            with suppress(MonitorError):
+                await self._renewed(within=_FIRST_LOGIN)
+
     def validity(self) -> Validity | None:
         """Return when the credential expires; see ``transport.KubeTransport.validity``."""
         return self._channel.endpoint.validity if self._channel else None
@@ -123,7 +132,7 @@ class KubeClient:
             self._channel.check_at = _now() + _PAUSE
             return self._channel
 
-    async def _renewed(self, *, check: bool = False) -> Channel:
+    async def _renewed(self, *, check: bool = False, within: float | None = None) -> Channel:
         """Renew the credentials once for all callers; with ``check`` only if the old ones are outdated."""
         if self._failed is not None and _now() < self._failed[0]:
             raise Unauthorised(self._failed[1])
@@ -131,10 +140,11 @@ class KubeClient:
             self._renewal = asyncio.create_task(self._renew(check=check))
             self._renewal.add_done_callback(self._forget)
         # A slow plugin keeps running when a poll ends: the next poll uses its result.
-        done, _ = await asyncio.wait({self._renewal}, timeout=self._timeout / 2)
+        within = within or self._timeout / 2
+        done, _ = await asyncio.wait({self._renewal}, timeout=within)
         for task in done:
             return task.result()
-        raise Unauthorised(f"loading credentials timed out after {self._timeout / 2:g}s (slow exec plugin or disk?)")
+        raise Unauthorised(f"loading credentials timed out after {within:g}s (slow exec plugin or disk?)")
 
     def _forget(self, task: "asyncio.Task[Channel]") -> None:
         self._renewal = None

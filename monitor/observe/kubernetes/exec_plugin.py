@@ -30,6 +30,7 @@ _CLOSES_WITHIN = 5.0
 
 _MAX_BYTES = 1024 * 1024
 _QUOTED = 160
+_EXPLANATION = 600
 _EXTENSION = "client.authentication.k8s.io/exec"
 
 
@@ -112,27 +113,32 @@ async def _printed(plugin: Mapping[str, Any], cluster: Mapping[str, Any], name: 
     except OSError as error:
         hint = clean(str(plugin.get("installHint") or ""), _QUOTED)
         raise Unauthorised(f"{name} failed to start: {error.strerror}{f' ({hint})' if hint else ''}") from None
+    printed, stderr = bytearray(), bytearray()
     try:
         async with asyncio.timeout(within):
-            printed, stderr = await gather_all(_read(stream, name) for stream in (process.stdout, process.stderr))
+            await gather_all([_read(process.stdout, printed, name), _read(process.stderr, stderr, name)])
             await process.wait()
     except TimeoutError:
-        raise Unauthorised(f"{name} timed out after {within:g}s") from None
+        advice = "if it waits for a sign-in, sign in with kubectl first"
+        raise Unauthorised(f"{name} timed out after {within:g}s ({advice}){_explanation(stderr)}") from None
     finally:
         await _end(process)
     if process.returncode:
-        last_line = clean(stderr.decode(errors="replace").strip().rpartition("\n")[2], _QUOTED)
-        raise Unauthorised(f"{name} failed with exit code {process.returncode}{f': {last_line}' if last_line else ''}")
-    return printed
+        raise Unauthorised(f"{name} failed with exit code {process.returncode}{_explanation(stderr)}")
+    return bytes(printed)
 
 
-async def _read(stream: asyncio.StreamReader | None, name: str) -> bytes:
-    content = bytearray()
+def _explanation(stderr: bytearray) -> str:
+    """Return what the plugin printed on standard error, as the end of a message."""
+    text = clean(" ".join(stderr.decode(errors="replace").split()), _EXPLANATION)
+    return f": {text}" if text else ""
+
+
+async def _read(stream: asyncio.StreamReader | None, content: bytearray, name: str) -> None:
     while stream and (chunk := await stream.read(_MAX_BYTES)):
         content += chunk
         if len(content) > _MAX_BYTES:
             raise Unauthorised(f"{name} printed more than {_MAX_BYTES >> 20} MiB")
-    return bytes(content)
 
 
 def _credential(printed: bytes, name: str) -> Credential:

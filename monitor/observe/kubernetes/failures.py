@@ -1,9 +1,11 @@
 """Failed requests to an API server, and what each says about the cluster's health."""
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from http.client import responses
 
+import msgspec
 import structlog
 
 from monitor.model.errors import MonitorError, Transient, Unauthorised, Unreachable
@@ -15,6 +17,10 @@ from monitor.observe.log import clean
 _log = structlog.get_logger(__name__)
 
 _MESSAGE_LENGTH = 160
+_EXPLAINED_LENGTH = 600
+_LONGEST_BODY = 8192
+_NOT_LOGGED_IN = re.compile(r'User "system:(anonymous|unauthenticated)"')
+_RBAC_DENIAL = re.compile(r'User "[^"]*" cannot \w+ (resource|path) ')
 """Most characters quoted of the API server's message."""
 
 # If the parts of a poll failed for different reasons, the first of these that occurs is reported.
@@ -104,9 +110,11 @@ def of_status(answer: KubeAnswer, right: str) -> Failure:
     tail = f": {message}" if message and message != responses.get(status) else ""
     match status:
         case 401:
-            return unknown(UnknownCause.UNAUTHORISED, f"{label}{tail}")
+            explanation = refusal(answer.body).message or _gateway_message(answer.body)
+            reason = label if explanation in {"", responses[status]} else f"{label}: {explanation}"
+            return Failure(Answer.UNKNOWN, UnknownCause.UNAUTHORISED, clean(reason, _EXPLAINED_LENGTH))
         case 403:
-            return unknown(UnknownCause.UNAUTHORISED, f"{label}: no RBAC permission to {right}")
+            return _forbidden(answer.body, right)
         case 404:
             return unknown(UnknownCause.UNREADABLE, f"{label} when trying to {right}")
         case 410:
@@ -120,6 +128,34 @@ def of_status(answer: KubeAnswer, right: str) -> Failure:
         case _ if 300 <= status < 400:
             return unknown(UnknownCause.UNREADABLE, f"unexpected redirect ({status}); the URL may be a login page")
     return unknown(UnknownCause.UNREADABLE, f"unexpected {label} when trying to {right}{tail}")
+
+
+def _forbidden(body: bytes, right: str) -> Failure:
+    """Return the failure for a 403. Only the API server's own denial of a known user means that a rule is missing.
+
+    A gateway such as Rancher also answers 403 to an expired token, so any other explanation is passed on.
+    """
+    own = refusal(body).message
+    explanation = own or _gateway_message(body)
+    if _NOT_LOGGED_IN.search(explanation):
+        text = f"not logged in; the token may have expired: {explanation}"
+    elif explanation in {"", "Forbidden"} or _RBAC_DENIAL.search(own):
+        text = f"no RBAC permission to {right}"
+    else:
+        text = f"can't {right}: {explanation}"
+    return Failure(Answer.UNKNOWN, UnknownCause.UNAUTHORISED, clean(f"403 Forbidden: {text}", _EXPLAINED_LENGTH))
+
+
+def _gateway_message(body: bytes) -> str:
+    """Return the explanation in a body that is no Kubernetes Status: JSON with a usual key, or plain text."""
+    text = body[:_LONGEST_BODY].decode(errors="replace").strip()
+    if not text.startswith("{"):
+        return "" if text.startswith("<") else text
+    try:
+        fields = {key.lower(): value for key, value in msgspec.json.decode(text, type=dict[str, object]).items()}
+    except (msgspec.DecodeError, RecursionError):
+        return ""
+    return next((value for key in ("message", "error") if isinstance(value := fields.get(key), str)), "")
 
 
 def _retry_after(answer: KubeAnswer) -> float | None:

@@ -70,4 +70,5 @@ class ManagementClient(KubeClient):
         limit_bytes: int = DEFAULT_LIMIT,
     ) -> KubeAnswer:
         """Send one request; see ``ManagementTransport.send``. A 401 is handled as in ``get``."""
+        await self.log_in()
         return await self._asked(Question(method, path, params, limit_bytes, body, accept))

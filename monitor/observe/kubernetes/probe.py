@@ -331,6 +331,10 @@ class KubernetesProbe:
         reader = Reader(self._transport, self._clock, limit)
         return await trace(reader, self._access.name, self._access.runner_namespaces, runner)
 
+    async def log_in(self) -> None:
+        """Wait for a slow login plugin, which a single poll would give up on."""
+        await self._transport.log_in()
+
     async def close(self) -> None:
         """Close the connections."""
         await self._watch.close()

@@ -97,6 +97,12 @@ class KubeTransport(Protocol):
             Unauthorised: as ``get``.
         """
 
+    async def log_in(self) -> None:
+        """Wait for the first credentials for as long as a login plugin may take; ``get`` raises any error.
+
+        A request waits only a few seconds for them, which suits repeated polls, but not a command that asks once.
+        """
+
     def validity(self) -> Validity | None:
         """Return the validity of the current credential; None if it renews itself or has no expiry time."""
 

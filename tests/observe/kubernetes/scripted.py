@@ -134,6 +134,9 @@ class Cluster:
             await asyncio.Event().wait()
         return reply if isinstance(reply, KubeAnswer) else KubeAnswer(200, reply or b"")
 
+    async def log_in(self) -> None:
+        pass
+
     def validity(self) -> Validity | None:
         return self.valid
 

@@ -9,7 +9,12 @@ import pytest
 from observe.kubernetes.apiserver import Pair, Server, make_pair
 from observe.kubernetes.desk import HURRY, TOKEN, Desk, credential, list_pods, plugin
 
+from monitor.cli.check_facts.cluster import cluster_facts
+from monitor.components import Seams
 from monitor.model.errors import Transient, Unauthorised
+from monitor.model.fleet import Timing
+from monitor.model.settings import ClusterAccess
+from monitor.observe.clock import SystemClock
 from monitor.observe.kubernetes import credentials, exec_plugin
 
 pytestmark = pytest.mark.anyio
@@ -161,3 +166,35 @@ def _alive(pid: int) -> bool:
         return Path(f"/proc/{pid}/stat").read_text("utf-8").rpartition(")")[2].split()[0] != "Z"
     except FileNotFoundError:
         return False
+
+
+async def test_command_waits_for_a_plugin_that_is_slower_than_a_request(desk: Desk, plain: Server) -> None:
+    go = desk.folder / "go"
+    os.mkfifo(go)
+    script = desk.script("plugin", f"open({str(go)!r}).read()\nprint({credential(token=TOKEN)!r})")
+    transport = desk.open({"server": plain.url}, plugin(script), HURRY)
+    seams = Seams(kube=lambda *_: transport, http=None)
+    checking = asyncio.create_task(cluster_facts(ClusterAccess("west", "", "west"), Timing(), SystemClock(), seams))
+    with pytest.raises(Unauthorised, match="loading credentials timed out after"):
+        await list_pods(transport)  # a request that started later has given up by now
+    transport._timeout = 10.0
+    await asyncio.to_thread(go.write_text, "go", "utf-8")
+    assert "credentials" not in (await checking).reached.text
+
+
+async def test_failed_plugin_is_quoted_in_full(desk: Desk) -> None:
+    script = desk.script("plugin", "import sys; sys.exit('Your session has expired.\\nRun: cloud login\\nexit 1')")
+    with pytest.raises(Unauthorised, match=r"Your session has expired\. Run: cloud login exit 1"):
+        await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(script)))
+
+
+async def test_plugin_that_waits_for_a_sign_in_is_quoted(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def until_prompt(stream, content, _name):
+        """Let the time run out as soon as the plugin has printed a line."""
+        content += await stream.readline()
+        raise TimeoutError
+
+    monkeypatch.setattr(exec_plugin, "_read", until_prompt)
+    script = desk.script("plugin", "import signal, sys; print('Open login.example', file=sys.stderr); signal.pause()")
+    with pytest.raises(Unauthorised, match=r"sign in with kubectl first\): Open login\.example"):
+        await list_pods(desk.open({"server": "http://127.0.0.1:1"}, plugin(script)))
