@@ -1,6 +1,5 @@
 """The cycle: assess, decide, act and report, based on one snapshot of the board."""
 
-import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
@@ -32,12 +31,12 @@ from monitor.report.history import (
     Seen,
     changes,
     first_sentences,
-    read_back,
     seen,
     with_ended,
     with_present,
 )
 from monitor.report.records.keeper import Keeper
+from monitor.report.records.learned import Learned
 from monitor.store.situation import read_situation
 
 log = structlog.get_logger(__name__)
@@ -50,7 +49,7 @@ STORE_RETRY = 60.0
 """Seconds to wait after the store had no room for a switch; smaller writes may succeed in the meantime."""
 
 EARLIER_WITHIN = 900.0
-"""Seconds after which a stored status that can't be read is given up, and may be replaced."""
+"""Seconds after which a failing store is no longer asked for what was learned, and that may be replaced."""
 
 SLOW_WRITES = 3
 """Number of recent slow writes, of the last dozen, after which the store is called slow."""
@@ -107,6 +106,7 @@ class Cycle:
         self._last_day: LastDay = {}
         self._takeovers = Takeovers()
         self._keeper = Keeper(store)
+        self._learned = Learned(store)
         self.config = ConfigReading(self._started_at)
         """Result of the last reading of the configuration, which is part of each status."""
 
@@ -142,7 +142,7 @@ class Cycle:
 
     @property
     def resumed(self) -> bool:
-        """Return whether the stored status of an earlier process has been read, so that it may be replaced."""
+        """Return whether what an earlier process has learned has been read, so that it may be replaced."""
         return self._earlier is not None
 
     @property
@@ -177,6 +177,8 @@ class Cycle:
         await self._note_changes(status)
         status = replace(status, records=await self._keeper.update(status))
         await self._report(status)
+        if self._leads and self.resumed:
+            await self._learned.update(status)
         self._waited_since(reporting_since)
         return status
 
@@ -188,6 +190,7 @@ class Cycle:
         """Write what the records have not stored yet, before the process stops."""
         if self._leads:
             await self._keeper.flush()
+            await self._learned.flush()
 
     @property
     def _leads(self) -> bool:
@@ -349,20 +352,19 @@ class Cycle:
         )  # fmt: skip
 
     async def _read_earlier(self, now: float) -> None:
-        """Read what was known before this process started, from the newest document in the store.
+        """Read what an earlier process has learned.
 
-        Until that succeeds no switch starts, as it would be judged without the learned start times.
+        While the store fails no switch starts, as it would be judged without the learned start times.
         """
         try:
-            found = await self._store.published()
+            self._earlier = await self._learned.read(now)
         except MonitorError as error:
             if now - self._started_at < EARLIER_WITHIN:
                 self._store_failed(error)
                 return
-            found = None
-        self._earlier = await asyncio.to_thread(read_back, found[1], now) if found else EarlierStatus()
+            self._earlier = EarlierStatus()
         self._last_day = self._earlier.last_day
-        if found:
+        if self._earlier != EarlierStatus():
             self._memory = replace(self._memory, members={}, groups={})  # so that they begin with what was read
 
     async def _ended_before(self) -> SwitchTotals:

@@ -247,14 +247,19 @@ def config_parts(document: bytes) -> Mapping[str, str]:
     return found.observer.config_parts if found else {}
 
 
+def with_gap(last_day: Mapping[str, Sequence[Stretch]], stored_at: float, now: float) -> LastDay:
+    """Return the pools' last day as it was stored, followed by an unknown stretch if that was long ago."""
+    gap = (Stretch(stored_at, Service.UNKNOWN),) if now - stored_at > GAP else ()
+    return {pool: (*stretches, *gap) for pool, stretches in last_day.items() if stretches}
+
+
 def read_back(document: bytes, now: float) -> EarlierStatus:
     """Return what a compressed status document says, which may be another process's; nothing if it can't be read."""
     found = _unpacked(document, _decoder)
     if found is None:
         return EarlierStatus()
-    gap = (Stretch(found.at, Service.UNKNOWN),) if now - found.at > GAP else ()
     return EarlierStatus(
-        last_day={pool.name: (*pool.last_day, *gap) for pool in found.pools if pool.last_day},
+        last_day=with_gap({pool.name: pool.last_day for pool in found.pools}, found.at, now),
         starts={
             member.name: StartTimes(member.starts.quarter, tuple(member.starts.slowest), member.starts.quickest)
             for pool in found.pools

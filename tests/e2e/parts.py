@@ -4,30 +4,32 @@ They answer and fail as the real parts do, for a third of the processor time; ``
 """
 
 import asyncio
-import gzip
 import json as jsonlib
 import sqlite3
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
+from types import SimpleNamespace
 from typing import Any, cast
 from urllib.parse import urlencode, urlsplit
 
 from monitor.daemon import Daemon
 from monitor.model.flow import StartTimes
+from monitor.model.ports import Store
 from monitor.model.request import Request
 from monitor.model.status import Status, Takeover
 from monitor.model.switch import HistoryEntry, Intent, Pause, PoolState, Proposal
 from monitor.observe.http import USER_AGENT, AsgiApp, HttpClient, HttpResponse
 from monitor.replay.takeover import Present, Takeovers
+from monitor.report.records import learned
 from monitor.store.sqlite import SqliteStore
 
 
 class UnrenderedDaemon(Daemon):
-    """A daemon without metrics, whose status document has only the start times that the next process reads back."""
+    """A daemon without metrics, whose status document is a placeholder."""
 
     async def _publish(self, status: Status) -> None:
-        await self._store_document(status, start_times(status.at, status.assessment.starts))
+        await self._store_document(status, b"")
 
 
 class NoForecasts(Takeovers):
@@ -43,14 +45,10 @@ class NoForecasts(Takeovers):
         return daemon
 
 
-def start_times(at: float, starts: Mapping[str, StartTimes]) -> bytes:
-    """The part of a status document with how long the runners of each member took to start."""
-    members = [
-        {"name": name, "starts": {"slowest": one.slowest, "quarter": one.quarter, "quickest": one.quickest}}
-        for name, one in starts.items()
-    ]
-    document = {"at": at, "pools": [{"name": "all", "members": members}]}
-    return gzip.compress(jsonlib.dumps(document).encode(), compresslevel=1)
+async def teach_start_times(store: Store, at: float, starts: Mapping[str, StartTimes]) -> None:
+    """Store start times by member, as if an earlier daemon had learned them."""
+    status = SimpleNamespace(at=at, assessment=SimpleNamespace(starts=starts, flows={}), last_day={})
+    await store.archive(learned.LEARNED, learned.packed(status))
 
 
 class CachingStore(SqliteStore):

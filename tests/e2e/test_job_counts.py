@@ -7,7 +7,7 @@ from e2e.rig import AWAY, HOME, REGIONS, START, Rig
 
 from monitor.model.status import Status
 from monitor.replay import replay_frames
-from monitor.report.document.build import document, packed
+from monitor.report.document.build import document
 from monitor.report.document.schema import PoolFlowDoc
 from monitor.store.recording import frames
 
@@ -36,7 +36,6 @@ async def test_job_counts_survive_a_restart(tmp_path: Path) -> None:
     before = jobs(status)
     assert before.sentence.startswith("Queue time: "), before
     assert before.succeeded in range(25, 35)
-    await rig.store.publish(packed(status), status.at)
     rig.world.arcs[HOME].listeners()[0].refresh()  # a new pod, which counts from 0
     rig.crash()
     after = jobs(await rig.run(60.0))

@@ -1,9 +1,12 @@
 """The daemon learns how long runners take to start: a quick fleet is left soon, and a slow one not for being slow."""
 
+import hashlib
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from e2e.parts import teach_start_times
+from e2e.replicas import Replicas
 from e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.errors import Transient
@@ -11,6 +14,7 @@ from monitor.model.flow import StartTimes
 from monitor.model.service import Service
 from monitor.model.verdict import BlockCode, DecisionKind, Health
 from monitor.report.document.build import packed
+from monitor.report.records.learned import LEARNED
 
 pytestmark = pytest.mark.anyio
 
@@ -19,8 +23,7 @@ async def experienced(rig: Rig, *slowest: int) -> None:
     """Let an earlier daemon have learned these starts of the active member."""
     status = await rig.run(SETTLED)
     starts = {f"linux@{HOME}": StartTimes(1, slowest)}
-    known = replace(status, assessment=replace(status.assessment, starts=starts))
-    await rig.store.publish(packed(known), status.at)
+    await teach_start_times(rig.store, status.at, starts)
     rig.daemon = rig.start()
     await rig.run(SETTLED)
 
@@ -100,11 +103,45 @@ async def test_learned_start_times_survive_a_failed_read_of_the_store(tmp_path: 
     rig = Rig(tmp_path)
     await experienced(rig, *(480,) * 20)
 
-    async def fail_once():
+    async def fail_once(_key):
         monkeypatch.undo()
         raise Transient("the API server answered 503")
 
-    monkeypatch.setattr(rig.store, "published", fail_once)
+    monkeypatch.setattr(rig.store, "archived", fail_once)
     rig.crash()
     status = await rig.run(60.0)
     assert status.assessment.starts[f"linux@{HOME}"].usual == 480
+
+
+async def test_start_times_survive_a_restart_without_the_status_document(tmp_path: Path) -> None:
+    rig = Rig(tmp_path)
+    await experienced(rig, *(480,) * 20)
+    await rig.store.publish(b"", rig.clock.now())
+    rig.crash()
+    assert (await rig.run(10.0)).assessment.starts[f"linux@{HOME}"].usual == 480
+
+
+async def test_start_times_of_an_older_version_are_taken_from_its_status_document(tmp_path: Path) -> None:
+    (tmp_path / "old").mkdir()
+    status = await Rig(tmp_path / "old").run(10.0)
+    known = replace(status.assessment, starts={f"linux@{HOME}": StartTimes(1, (480,) * 20)})
+    rig = Rig(tmp_path)
+    await rig.store.publish(packed(replace(status, assessment=known)), status.at)
+    await rig.run(10.0)
+    rig.crash()
+    assert (await rig.run(10.0)).assessment.starts[f"linux@{HOME}"].usual == 480
+
+
+async def test_damaged_start_times_are_learned_again(tmp_path: Path) -> None:
+    rig = Rig(tmp_path)
+    await rig.store.archive(LEARNED, b"damaged")
+    assert (await rig.run(1.0)).snapshot.observer.store_writable
+
+
+async def test_status_document_that_was_too_large_does_not_delay_a_switch(tmp_path: Path) -> None:
+    fleet = Replicas(tmp_path, names="a")
+    await fleet.all[0].store.publish(hashlib.shake_128(b"noise").digest(1_100_000), fleet.clock.now())
+    await fleet.run(120.0)
+    fleet.rig.world.faults.start("region_dark", cluster=HOME)
+    await fleet.run(180.0, until=lambda: fleet.writes)
+    assert fleet.writes

@@ -14,7 +14,6 @@ from starlette.responses import JSONResponse
 from monitor.model.errors import Transient
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.switch import Intent, Outcome, Phase, PoolState
-from monitor.report.document.build import packed
 from monitor.sim.accounts import Account
 from monitor.sim.organization import Group
 
@@ -189,7 +188,7 @@ async def test_a_proposal_outlives_a_restart(tmp_path: Path) -> None:
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(600.0, lambda status: bool(status.proposals))
     (proposal,) = await rig.store.proposals()
-    await rig.store.publish(packed(status), status.at)
+    await rig.daemon._cycle.flush()
     rig.daemon = rig.start()
     after = await rig.run(30.0)
     assert await rig.store.proposals() == (proposal,)

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, cast
 
-from e2e.parts import NoForecasts, start_times
+from e2e.parts import NoForecasts, teach_start_times
 from e2e.rig import Rig
 
 from monitor.daemon import Daemon
@@ -85,8 +85,7 @@ class SoakRig(Rig):
     async def know_quick_starts(self) -> None:
         """Start the daemon again with the experience of days in which each runner started within 30 seconds."""
         known = {member.name: StartTimes(1, (30,) * 12) for member in self.settings.fleet.members}
-        document = start_times(self.clock.now(), known)
-        await self.store.publish(document, self.clock.now())
+        await teach_start_times(self.store, self.clock.now(), known)
         self.daemon = self.start()
 
 
