@@ -65,15 +65,20 @@ def plots(course: RecordedTimeline, marks: Sequence[tuple[float, str]]) -> str:
     """
     if len(course.samples) < 2:
         return ""
-    gates = _strips("Gates", course, marks, lambda sample, name: gate_name(sample.gates[name].value))
-    health = _strips("Health", course, marks, lambda sample, name: health_name(sample.health[name].word))
+    gates = _strips("Gates", course, marks, lambda sample, name: sample.gates[name].value, gate_name)
+    health = _strips("Health", course, marks, lambda sample, name: sample.health[name].word, health_name)
     pools = list(dict.fromkeys(name.partition("@")[0] for name in course.members))
     return "\n".join([gates, health, *(_line(pool, course, marks) for pool in pools)])
 
 
 def _strips(
-    title: str, course: RecordedTimeline, marks: Sequence[tuple[float, str]], word: Callable[[Sample, str], str]
+    title: str,
+    course: RecordedTimeline,
+    marks: Sequence[tuple[float, str]],
+    word: Callable[[Sample, str], str],
+    label: Callable[[str], str],
 ) -> str:
+    """Return a strip for each member. ``word`` gives its state, which is a CSS class; ``label`` is for display."""
     begin, end = course.samples[0].at, course.samples[-1].at
     height = len(course.members) * (_ROW + _GAP)
     parts, summary = [], []
@@ -83,14 +88,16 @@ def _strips(
         runs = _runs([(sample.at, word(sample, name)) for sample in course.samples])
         for start, stop, state in runs:
             x, right = _x(start, begin, end), _x(stop, begin, end)
+            tooltip = escape(f"{name}: {label(state)} from {clock(start)} to {clock(stop)}")
             parts.append(
                 f'<rect class="state {escape(state)}" x="{x:.1f}" y="{y}" width="{max(right - x, 1):.1f}"'
-                f' height="{_ROW}"><title>{escape(f"{name}: {state} from {clock(start)} to {clock(stop)}")}</title>'
-                "</rect>"
+                f' height="{_ROW}"><title>{tooltip}</title></rect>'
             )
-        summary.append(f"{name}: " + ", ".join(f"{state} from {clock(start)}" for start, _, state in runs))
+        summary.append(f"{name}: " + ", ".join(f"{label(state)} from {clock(start)}" for start, _, state in runs))
     states = dict.fromkeys(word(sample, name) for sample in course.samples for name in course.members)
-    return _svg(title, height, begin, end, marks, parts, "; ".join(summary), tuple(states))
+    return _svg(
+        title, height, begin, end, marks, parts, "; ".join(summary), [(state, label(state)) for state in states]
+    )
 
 
 def _line(pool: str, course: RecordedTimeline, marks: Sequence[tuple[float, str]]) -> str:
@@ -124,7 +131,7 @@ def _svg(
     marks: Sequence[tuple[float, str]],
     parts: Sequence[str],
     summary: str,
-    states: Sequence[str] = (),
+    states: Sequence[tuple[str, str]] = (),
 ) -> str:
     axis = [
         f'<text class="name" x="{_x(at, begin, end):.1f}" y="{height + 16}" text-anchor="middle">{clock(at)}</text>'
@@ -141,8 +148,8 @@ def _svg(
     ]
     legend = "".join(
         f' <svg class="key" viewBox="0 0 10 10" aria-hidden="true"><rect class="state {escape(state)}" width="10"'
-        f' height="10"/></svg> {escape(state)}'
-        for state in states
+        f' height="10"/></svg> {escape(name)}'
+        for state, name in states
     )
     label = escape(f"{title}: {summary}")
     return "\n".join(
@@ -226,9 +233,9 @@ figure { margin: 1.2rem 0; } figcaption { font-weight: 600; margin-bottom: .4rem
 svg { width: 100%; height: auto; } small { font-weight: 400; color: var(--soft); padding-left: .6rem; }
 svg.key { width: .7em; height: .7em; margin-left: .6rem; }
 svg .name { font: 11px system-ui, sans-serif; fill: var(--soft); }
-.state { fill: var(--dim); } .state.unknown { fill: var(--unseen); }
+.state { fill: var(--dim); } .state.unknown, .state.blind { fill: var(--unseen); }
 .state.open, .state.healthy { fill: var(--good); }
-.state.partly, .state.degraded { fill: var(--warn); } .state.failed { fill: var(--bad); }
+.state.partial, .state.degraded { fill: var(--warn); } .state.failed { fill: var(--bad); }
 .grid { stroke: var(--rule); } .line { fill: none; stroke: var(--blue); stroke-width: 2; }
 .lane { fill: none; stroke: var(--rule); } .start { stroke: var(--good); stroke-width: 2; }
 details { border-top: 1px solid var(--rule); } summary { cursor: pointer; padding: .45rem 0; }
