@@ -256,7 +256,8 @@ alertmanager:
   # Labels added to every alert. Include your Prometheus external_labels, so that Alertmanager can
   # deduplicate pushed alerts and those from alerting rules.
   #labels: {team: ci}
-  # External URL of arc-monitor's status page, used for links in alerts.
+  # External URL of arc-monitor's status page, used for links to incidents and runbooks in alerts,
+  # and in the Helm chart's rules and dashboards.
   #page_url: https://arc-monitor.example
   # External URL of the Grafana instance that hosts the dashboards, used for links in alerts and in
   # the Helm chart's rules.

@@ -3,7 +3,7 @@
 route:
   receiver: channel
   # Send one notification per cluster or incident, however many pools are affected.
-  group_by: [alertname, cluster, incident]
+  group_by: [installation, alertname, cluster, incident]
   group_wait: 30s
   group_interval: 5m
   repeat_interval: 12h
@@ -24,41 +24,46 @@ route:
       routes:
         # Group a cluster's outage and the resulting failover into one page.
         - matchers: [cluster!=""]
-          group_by: [cluster]
+          group_by: [installation, cluster]
     - matchers: [severity="ticket"]
       receiver: tickets
       repeat_interval: 3d
     - matchers: [severity="info"]
       receiver: channel
 
+# An installation only inhibits its own alerts. With a single one, the label is missing and always equal.
 inhibit_rules:
   # Other alerts are stale while the daemon is down or has lost visibility.
   - source_matchers: [alertname=~"ArcMonitorDown|ArcMonitorObserverBlind"]
     target_matchers:
       - alertname=~"ArcMonitor.*"
       - alertname!~"ArcMonitorDown|ArcMonitorObserverBlind|ArcMonitorWatchdog|ArcMonitorStoreUnwritable|ArcMonitorNeedsHuman"
+    equal: [installation]
   # A GitHub outage should be one alert, not fifty. A status page notice (info) inhibits nothing. Cluster outages are never inhibited.
   - source_matchers: [alertname="ArcMonitorGitHubUnwell", severity="ticket"]
     target_matchers:
       - alertname=~"ArcMonitor(SameFaultEverywhere|MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady|SwitchBlocked|SwitchWanted|PollStale|BudgetShrinking|Finding)"
+    equal: [installation]
   # A problem in every cluster of a pool explains the per-cluster alerts and the blocked failover.
   - source_matchers: [alertname="ArcMonitorSameFaultEverywhere"]
     target_matchers: [alertname=~"ArcMonitor(MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady|SwitchBlocked)"]
-    equal: [pool]
+    equal: [installation, pool]
   # A cluster outage explains the alerts for its scale sets.
   - source_matchers: [alertname="ArcMonitorRegionFailed"]
     target_matchers: [alertname=~"ArcMonitor(MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady|ClusterUnreachable)"]
-    equal: [cluster]
+    equal: [installation, cluster]
   # Gates are expected to differ from their desired state during a switch.
   - source_matchers: [alertname="ArcMonitorSwitchRunning"]
     target_matchers: [alertname=~"ArcMonitor(GateNotAsWanted|GateDiffers|SwitchBlocked)"]
-    equal: [pool]
+    equal: [installation, pool]
   # With alertmanager.incidents in arc-monitor's configuration, arc-monitor pushes one alert per outage. It
   # replaces the alerts from the rules. Only a page inhibits other pages.
   - source_matchers: [alertname="ArcMonitorIncident", severity="page"]
     target_matchers: [alertname=~"ArcMonitor(StoreUnwritable|GitHubUnwell|SameFaultEverywhere|AccessDenied|RegionFailed|ClusterUnreachable|SessionConflict|ListenerCrashLoop|MemberFailed|GateNotAsWanted|StandbyNotReady|BudgetLow|Finding|SwitchBlocked|SwitchProposed|SwitchIncomplete|SwitchWanted|NeedsHuman)"]
+    equal: [installation]
   - source_matchers: [alertname="ArcMonitorIncident"]
     target_matchers: [alertname=~"ArcMonitor(StoreUnwritable|GitHubUnwell|SameFaultEverywhere|AccessDenied|RegionFailed|ClusterUnreachable|SessionConflict|ListenerCrashLoop|MemberFailed|GateNotAsWanted|StandbyNotReady|BudgetLow|Finding|SwitchBlocked|SwitchProposed|SwitchIncomplete|SwitchWanted|NeedsHuman)", severity!="page"]
+    equal: [installation]
 
 receivers:
   - name: on-call

@@ -10,6 +10,8 @@
 # recover, and would otherwise page one by one.
 #
 # Names and labels match the alerts that arc-monitor pushes directly, so Alertmanager deduplicates them.
+#
+# Every rule keeps the optional label `installation`, which separates several installations in one Prometheus.
 groups:
   # Series shared by several alerts and panels. They use the leader's values. Without a leader they use all replicas
   # that have reliable data, or all replicas if none has.
@@ -17,32 +19,32 @@ groups:
     rules:
       - record: instance:arc_monitor_leader:rank
         expr: >-
-          2 * max by (job, instance) (arc_monitor_leader)
-          + on (job, instance) (max by (job, instance) (arc_monitor_observer_health) < bool 3)
+          2 * max by (installation, job, instance) (arc_monitor_leader)
+          + on (installation, job, instance) (max by (installation, job, instance) (arc_monitor_observer_health) < bool 3)
       - record: instance:arc_monitor_leader:outranked
         expr: >-
           instance:arc_monitor_leader:rank
-          < on (job) group_left max by (job) (instance:arc_monitor_leader:rank)
+          < on (installation, job) group_left max by (installation, job) (instance:arc_monitor_leader:rank)
       - record: subject:arc_monitor_finding:max
         expr: >-
-          max by (code, kind, subject, pool, cluster, severity, reaction)
+          max by (installation, code, kind, subject, pool, cluster, severity, reaction)
           (arc_monitor_finding{rank="chosen", reaction!="none"}
-          unless on (job, instance) instance:arc_monitor_leader:outranked)
+          unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
       - record: pool_code:arc_monitor_block:max
-        expr: max by (pool, code) (arc_monitor_block unless on (job, instance) instance:arc_monitor_leader:outranked)
+        expr: max by (installation, pool, code) (arc_monitor_block unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
       - record: pool_cluster:arc_monitor_switch_wanted:max
         expr: >-
-          max by (pool, cluster) (arc_monitor_switch_wanted
-          unless on (job, instance) instance:arc_monitor_leader:outranked)
+          max by (installation, pool, cluster) (arc_monitor_switch_wanted
+          unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
       # Take the worst value: failed (2) on one replica outranks no data (3) on another.
       - record: pool_cluster:arc_monitor_member_health:max
         expr: >-
-          max by (pool, cluster) (arc_monitor_member_health == 2
-          unless on (job, instance) instance:arc_monitor_leader:outranked)
-          or max by (pool, cluster) (arc_monitor_member_health
-          unless on (job, instance) instance:arc_monitor_leader:outranked)
+          max by (installation, pool, cluster) (arc_monitor_member_health == 2
+          unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
+          or max by (installation, pool, cluster) (arc_monitor_member_health
+          unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
       - record: pool:arc_monitor_decision:max
-        expr: max by (pool) (arc_monitor_decision unless on (job, instance) instance:arc_monitor_leader:outranked)
+        expr: max by (installation, pool) (arc_monitor_decision unless on (installation, job, instance) instance:arc_monitor_leader:outranked)
 
   # The daemon's own health: liveness, data sources and state store.
   - name: arc-monitor-self
@@ -55,21 +57,28 @@ groups:
           summary: 'The arc-monitor alerting pipeline is working'
           description: >-
             This alert is always firing. Route it to a dead man's switch. If it stops, Prometheus or Alertmanager is down and no other alerts will be delivered.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/watchdog.md
+          runbook_url: http://localhost:9630/docs/runbooks/watchdog.md
           dashboard: /d/arc-monitor-daemon
+      # One of several installations counts as down for a day after its metrics disappear. They must have run side by
+      # side for some minutes, so that renaming the only job doesn't page.
       - alert: ArcMonitorDown
-        expr: absent(arc_monitor_build_info) or (time() - max(arc_monitor_cycle_timestamp_seconds) > 120)
+        expr: >-
+          time() - max by (installation, job) (arc_monitor_cycle_timestamp_seconds) > 120
+          or (max by (installation, job) (max_over_time(arc_monitor_build_info[1d]))
+          unless on (installation, job) arc_monitor_build_info
+          and on () count_over_time((count(count by (installation, job) (arc_monitor_build_info)) > 1)[1d:1m]) > 6)
+          or on () absent(arc_monitor_build_info)
         for: 2m
         labels:
           severity: page
         annotations:
           summary: 'arc-monitor is down'
           description: >-
-            Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/down.md
+            Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
+          runbook_url: http://localhost:9630/docs/runbooks/down.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorNoLeader
-        expr: max(arc_monitor_leader) == 0
+        expr: max by (installation, job) (arc_monitor_leader) == 0
         for: 3m
         labels:
           severity: page
@@ -77,13 +86,13 @@ groups:
           summary: 'arc-monitor has no leader'
           description: >-
             Failover is unavailable because no arc-monitor replica holds the leader lease. Monitoring and alerting still work.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/no-leader.md
+          runbook_url: http://localhost:9630/docs/runbooks/no-leader.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorLeaseStale
         expr: >-
-          time() - (max by (instance) (arc_monitor_lease_last_success_timestamp_seconds)
-          or max by (instance) (arc_monitor_start_timestamp_seconds)) > 300
-          and on () max(arc_monitor_leader) == 1
+          time() - (max by (installation, instance) (arc_monitor_lease_last_success_timestamp_seconds)
+          or max by (installation, instance) (arc_monitor_start_timestamp_seconds)) > 300
+          and on (installation) max by (installation) (arc_monitor_leader) == 1
         for: 5m
         labels:
           severity: ticket
@@ -91,10 +100,10 @@ groups:
           summary: '{{ $labels.instance }} has been unable to read the leader lease for {{ $value | humanizeDuration }}'
           description: >-
             {{ $labels.instance }} can't take over if the leader fails, and it may send duplicate alerts. Another replica is currently the leader.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/lease-stale.md
+          runbook_url: http://localhost:9630/docs/runbooks/lease-stale.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorCycleLate
-        expr: max by (instance) (max_over_time(arc_monitor_cycle_late_seconds[5m])) > 7.5
+        expr: max by (installation, instance) (max_over_time(arc_monitor_cycle_late_seconds[5m])) > 7.5
         for: 10m
         labels:
           severity: ticket
@@ -102,10 +111,10 @@ groups:
           summary: 'arc-monitor is falling behind'
           description: >-
             A cycle on {{ $labels.instance }} ran {{ $value | humanizeDuration }} late. Automatic failover is briefly put on hold after a late cycle. Check for CPU throttling.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/cycle-late.md
+          runbook_url: http://localhost:9630/docs/runbooks/cycle-late.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorConfigReloadFailed
-        expr: max by (instance) (arc_monitor_config_last_reload_successful) == 0
+        expr: max by (installation, instance) (arc_monitor_config_last_reload_successful) == 0
         for: 5m
         labels:
           severity: ticket
@@ -113,10 +122,10 @@ groups:
           summary: 'arc-monitor failed to reload its configuration'
           description: >-
             The new configuration on {{ $labels.instance }} is invalid. The previous one is still in use, but a restart would fail. See the log or `arc-monitor status` for the error.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/config-reload-failed.md
+          runbook_url: http://localhost:9630/docs/runbooks/config-reload-failed.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorConfigDiffers
-        expr: max by (instance) (arc_monitor_config_differences) > 0
+        expr: max by (installation, instance) (arc_monitor_config_differences) > 0
         for: 1m
         labels:
           severity: ticket
@@ -124,12 +133,12 @@ groups:
           summary: 'arc-monitor replicas have different configurations'
           description: >-
             The configuration on {{ $labels.instance }} differs from the leader's, or is missing a pool that has a switch in progress. If the leader changes, pools may be managed differently or not at all. The replica's log and status page list the differences.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/config-differs.md
+          runbook_url: http://localhost:9630/docs/runbooks/config-differs.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorCredentialExpiring
         expr: >-
-          min by (cluster) (arc_monitor_credential_expiry_timestamp_seconds) - time()
-          < 0.2 * (min by (cluster) (arc_monitor_credential_expiry_timestamp_seconds) - max by (cluster) (arc_monitor_credential_start_timestamp_seconds))
+          min by (installation, cluster) (arc_monitor_credential_expiry_timestamp_seconds) - time()
+          < 0.2 * (min by (installation, cluster) (arc_monitor_credential_expiry_timestamp_seconds) - max by (installation, cluster) (arc_monitor_credential_start_timestamp_seconds))
         for: 15m
         labels:
           severity: ticket
@@ -137,10 +146,10 @@ groups:
           summary: 'The credential for {{ $labels.cluster }} is about to expire'
           description: >-
             arc-monitor's token or certificate for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. After that, arc-monitor can't monitor the cluster or fail over to or from it. Renew the credential in the cluster's kubeconfig.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/credential-expiring.md
+          runbook_url: http://localhost:9630/docs/runbooks/credential-expiring.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorNotifyFailing
-        expr: max by (instance, receiver) (arc_monitor_notify_pending) > 0
+        expr: max by (installation, instance, receiver) (arc_monitor_notify_pending) > 0
         for: 5m
         labels:
           severity: ticket
@@ -148,13 +157,13 @@ groups:
           summary: 'Alert delivery to {{ $labels.receiver }} is failing'
           description: >-
             {{ $labels.instance }} can't deliver alerts to {{ $labels.receiver }} ({{ $value }} pending). It retries every cycle.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/notify-failing.md
+          runbook_url: http://localhost:9630/docs/runbooks/notify-failing.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorRecordingStale
         expr: >-
-          time() - (max by (instance) (arc_monitor_recording_last_success_timestamp_seconds)
-          or max by (instance) (arc_monitor_start_timestamp_seconds)
-          and max by (instance) (arc_monitor_recording_failures_total)) > 300
+          time() - (max by (installation, instance) (arc_monitor_recording_last_success_timestamp_seconds)
+          or max by (installation, instance) (arc_monitor_start_timestamp_seconds)
+          and max by (installation, instance) (arc_monitor_recording_failures_total)) > 300
         for: 5m
         labels:
           severity: ticket
@@ -162,10 +171,10 @@ groups:
           summary: 'The flight recording on {{ $labels.instance }} has stopped'
           description: >-
             Nothing has been recorded for {{ $value | humanizeDuration }}. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/recording-stale.md
+          runbook_url: http://localhost:9630/docs/runbooks/recording-stale.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorClockSkew
-        expr: max by (connection) (abs(arc_monitor_clock_skew_seconds)) > 30
+        expr: max by (installation, connection) (abs(arc_monitor_clock_skew_seconds)) > 30
         for: 5m
         labels:
           severity: ticket
@@ -173,12 +182,13 @@ groups:
           summary: 'arc-monitor''s clock is off by {{ $value | humanizeDuration }}'
           description: >-
             arc-monitor's clock differs from GitHub's ({{ $labels.connection }}) by {{ $value | humanizeDuration }}. Reported ages may be wrong and GitHub may reject App tokens. Check NTP on the host.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/clock-skew.md
+          runbook_url: http://localhost:9630/docs/runbooks/clock-skew.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorPollStale
         expr: >-
-          time() - (max by (target) (arc_monitor_poll_last_success_timestamp_seconds)
-          or max by (target) (arc_monitor_polls_total) * 0 + scalar(max(arc_monitor_start_timestamp_seconds))) > 600
+          time() - (max by (installation, target) (arc_monitor_poll_last_success_timestamp_seconds)
+          or max by (installation, target) (arc_monitor_polls_total) * 0
+          + on (installation) group_left max by (installation) (arc_monitor_start_timestamp_seconds)) > 600
         for: 5m
         labels:
           severity: ticket
@@ -186,17 +196,17 @@ groups:
           summary: 'No successful poll of {{ $labels.target }} for {{ $value | humanizeDuration }}'
           description: >-
             Polls of {{ $labels.target }} have been failing for {{ $value | humanizeDuration }}. Its state is unknown, so any failover that depends on it is blocked.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/poll-stale.md
+          runbook_url: http://localhost:9630/docs/runbooks/poll-stale.md
           dashboard: /d/arc-monitor-daemon
       # Only fires for data that was readable an hour ago, since a permission may be withheld on purpose. Targets with
       # no successful polls have their own alerts.
       - alert: ArcMonitorSourceUnreadable
         expr: >-
-          (max by (source, part) (arc_monitor_gap)
-          and on (source) label_replace(arc_monitor_poll_last_success_timestamp_seconds offset 1h, "source", "$1", "target", "(.*)")
-          unless on (source, part) arc_monitor_gap offset 1h
-          or max by (source, part) (arc_monitor_gap) and on (source, part) ALERTS{alertname="ArcMonitorSourceUnreadable"})
-          unless on (source) label_replace(time() - max by (target) (arc_monitor_poll_last_success_timestamp_seconds) > 300, "source", "$1", "target", "(.*)")
+          (max by (installation, source, part) (arc_monitor_gap)
+          and on (installation, source) label_replace(arc_monitor_poll_last_success_timestamp_seconds offset 1h, "source", "$1", "target", "(.*)")
+          unless on (installation, source, part) arc_monitor_gap offset 1h
+          or max by (installation, source, part) (arc_monitor_gap) and on (installation, source, part) ALERTS{alertname="ArcMonitorSourceUnreadable"})
+          unless on (installation, source) label_replace(time() - max by (installation, target) (arc_monitor_poll_last_success_timestamp_seconds) > 300, "source", "$1", "target", "(.*)")
         for: 15m
         labels:
           severity: ticket
@@ -204,22 +214,22 @@ groups:
           summary: 'arc-monitor can no longer read {{ $labels.part }} from {{ $labels.source }}'
           description: >-
             Reading {{ $labels.part }} from {{ $labels.source }} worked an hour ago but is now failing. The runners themselves may be fine. Any failover that depends on this data is blocked.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/source-unreadable.md
+          runbook_url: http://localhost:9630/docs/runbooks/source-unreadable.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorObserverBlind
         expr: 'subject:arc_monitor_finding:max{code="ObserverBlind"} > 0'
         for: 1m
         keep_firing_for: 5m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor has lost visibility{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor has lost visibility{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Automatic failover is on hold until arc-monitor has reliable data again.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Automatic failover is on hold until arc-monitor has reliable data again.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorFollowerBlind
         expr: >-
-          max by (code, kind, subject, reaction)
-          (arc_monitor_finding{rank="chosen", code="ObserverBlind"} and on (job, instance) instance:arc_monitor_leader:outranked) > 0
+          max by (installation, code, kind, subject, reaction)
+          (arc_monitor_finding{rank="chosen", code="ObserverBlind"} and on (installation, job, instance) instance:arc_monitor_leader:outranked) > 0
         for: 5m
         labels:
           severity: ticket
@@ -227,16 +237,16 @@ groups:
           summary: 'An arc-monitor follower has lost visibility'
           description: >-
             The leader is working normally. If this replica became the leader, automatic failover would be on hold.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/follower-blind.md
+          runbook_url: http://localhost:9630/docs/runbooks/follower-blind.md
           dashboard: /d/arc-monitor-daemon
       - alert: ArcMonitorStoreUnwritable
         expr: 'subject:arc_monitor_finding:max{code="StoreUnwritable"} > 0'
         for: 1m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor can''t write to its store{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor can''t write to its store{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Failover is unavailable because every switch must be saved before it starts. Check the store's disk.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Failover is unavailable because every switch must be saved before it starts. Check the store's disk.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-daemon
 
   # GitHub.
@@ -247,22 +257,22 @@ groups:
         for: 1m
         keep_firing_for: 5m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}GitHub is degraded ({{ $labels.subject }}){{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}GitHub is degraded ({{ $labels.subject }}){{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem is on GitHub's side, not in your clusters. Failover won't help and is on hold.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem is on GitHub's side, not in your clusters. Failover won't help and is on hold.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-github
       - alert: ArcMonitorBudgetLow
         expr: 'subject:arc_monitor_finding:max{code="GitHubBudget"} > 0'
         for: 5m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}The GitHub rate limit for {{ $labels.subject }} is almost exhausted{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}The GitHub rate limit for {{ $labels.subject }} is almost exhausted{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor is polling less often to save requests for a failover. Check whether another application is using the same token.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor is polling less often to save requests for a failover. Check whether another application is using the same token.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-github
       - alert: ArcMonitorBudgetShrinking
-        expr: min by (connection) (arc_monitor_github_rate_limit_remaining) / min by (connection) (arc_monitor_github_rate_limit) < 0.2
+        expr: min by (installation, connection) (arc_monitor_github_rate_limit_remaining) / min by (installation, connection) (arc_monitor_github_rate_limit) < 0.2
         for: 10m
         labels:
           severity: ticket
@@ -270,7 +280,7 @@ groups:
           summary: 'Only {{ $value | humanizePercentage }} of the GitHub rate limit is left'
           description: >-
             Only {{ $value | humanizePercentage }} of the hourly GitHub rate limit for {{ $labels.connection }} is left. When it runs out, GitHub returns 403 and arc-monitor can no longer poll it.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/budget-shrinking.md
+          runbook_url: http://localhost:9630/docs/runbooks/budget-shrinking.md
           dashboard: /d/arc-monitor-github
 
   # Clusters and pools. The `code` label identifies the finding and its runbook.
@@ -278,8 +288,8 @@ groups:
     rules:
       - alert: ArcMonitorJobsWait
         expr: >-
-          max by (connection, label) (arc_monitor_oldest_queued_job_age_seconds)
-          > on (connection, label) max by (connection, label) (arc_monitor_queue_age_limit_seconds)
+          max by (installation, connection, label) (arc_monitor_oldest_queued_job_age_seconds)
+          > on (installation, connection, label) max by (installation, connection, label) (arc_monitor_queue_age_limit_seconds)
         for: 5m
         labels:
           severity: ticket
@@ -287,88 +297,88 @@ groups:
           summary: '{{ $labels.label }} jobs have been queued for up to {{ $value | humanizeDuration }}'
           description: >-
             The oldest {{ $labels.label }} job has been queued for {{ $value | humanizeDuration }}. Run `arc-monitor explain` with a job's URL to find out why. If no other alert is firing, either all runners are busy or no monitored scale set matches these jobs.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/jobs-wait.md
+          runbook_url: http://localhost:9630/docs/runbooks/jobs-wait.md
           dashboard: /d/arc-monitor-github
       - alert: ArcMonitorSameFaultEverywhere
         expr: 'subject:arc_monitor_finding:max{code=~"ConflictEverywhere|CredentialsRejectedEverywhere|NoHealthyMember|SameFaultEverywhere"} > 0'
         for: 1m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem affects {{ $labels.subject }} in most or all of its clusters, so failover won't help.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The problem affects {{ $labels.subject }} in most or all of its clusters, so failover won't help.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorAccessDenied
         expr: 'subject:arc_monitor_finding:max{code=~"ClusterAccessDenied|GitHubAccessDenied"} > 0'
         for: 2m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor is denied access to {{ $labels.subject }}{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}arc-monitor is denied access to {{ $labels.subject }}{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can't monitor {{ $labels.subject }} ({{ $labels.kind }}). Check its credentials and permissions.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can't monitor {{ $labels.subject }} ({{ $labels.kind }}). Check its credentials and permissions.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorRegionFailed
         expr: 'subject:arc_monitor_finding:max{code=~"ControlPlaneOverloaded|ControllerDown|RegionDark"} > 0'
         for: 1m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs aren't starting in {{ $labels.subject }} ({{ $labels.code }}). Its pools will fail over if their policy allows it. Run `arc-monitor explain {{ $labels.subject }}` for details.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs aren't starting in {{ $labels.subject }} ({{ $labels.code }}). Its pools will fail over if their policy allows it. Run `arc-monitor explain {{ $labels.subject }}` for details.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorClusterUnreachable
         expr: 'subject:arc_monitor_finding:max{code="ClusterUnreachable"} > 0'
         for: 5m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is unreachable{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Cluster {{ $labels.subject }} is unreachable{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can't reach the Kubernetes API in {{ $labels.subject }}. GitHub shows no sign that the cluster is down, so this alone won't trigger a failover.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}arc-monitor can't reach the Kubernetes API in {{ $labels.subject }}. GitHub shows no sign that the cluster is down, so this alone won't trigger a failover.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorMemberFailed
         expr: 'subject:arc_monitor_finding:max{code=~"CredentialsRejected|ListenerNotStarting|ListenerPodMissing|ListenerSilent|MaxRunnersZero|RunnersOffline|RunnersPending|ScaleSetGone|ScaleSetMissing|ScaleSetOutdated"} > 0'
         for: 2m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }} is down ({{ $labels.code }}){{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}{{ $labels.subject }} can't run jobs ({{ $labels.code }}). Run `arc-monitor explain {{ $labels.subject }}` for details.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}{{ $labels.subject }} can't run jobs ({{ $labels.code }}). Run `arc-monitor explain {{ $labels.subject }}` for details.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorSessionConflict
         expr: 'subject:arc_monitor_finding:max{code=~"DuplicateScaleSet|OrphanListener|SessionStuck|SharedScaleSetId|StaleSession"} > 0'
         for: 2m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: session conflict ({{ $labels.code }}){{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: session conflict ({{ $labels.code }}){{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}GitHub allows only one session per scale set, and the session for {{ $labels.subject }} is held by another listener ({{ $labels.code }}). That listener may already have stopped. Failover won't resolve the conflict.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}GitHub allows only one session per scale set, and the session for {{ $labels.subject }} is held by another listener ({{ $labels.code }}). That listener may already have stopped. Failover won't resolve the conflict.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorListenerCrashLoop
         expr: 'subject:arc_monitor_finding:max{code="ListenerCrashLoop"} > 0'
         for: 2m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}The listener for {{ $labels.subject }} is crash-looping{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}The listener for {{ $labels.subject }} is crash-looping{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The listener pod for {{ $labels.subject }} keeps being recreated. Its restartCount stays at 0 because ARC replaces the pod instead of restarting it.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}The listener pod for {{ $labels.subject }} keeps being recreated. Its restartCount stays at 0 because ARC replaces the pod instead of restarting it.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorStandbyNotReady
         expr: 'subject:arc_monitor_finding:max{code="StandbyNotReady"} > 0'
         for: 30m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Standby not ready: {{ $labels.subject }}{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}Standby not ready: {{ $labels.subject }}{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs are not affected, but failover to this standby isn't possible until it is fixed.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Jobs are not affected, but failover to this standby isn't possible until it is fixed.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
       - alert: ArcMonitorFinding
         expr: 'subject:arc_monitor_finding:max{code!~"BothOpen|ClusterAccessDenied|ClusterUnreachable|ConflictEverywhere|ControlPlaneOverloaded|ControllerDown|CredentialsRejected|CredentialsRejectedEverywhere|DuplicateScaleSet|FencedMemberServing|GateNotAsDesired|GitHubAccessDenied|GitHubBudget|GitHubUnwell|ListenerCrashLoop|ListenerNotStarting|ListenerPodMissing|ListenerSilent|MaxRunnersZero|NoHealthyMember|ObserverBlind|OrphanListener|RegionDark|RunnersOffline|RunnersPending|SameFaultEverywhere|ScaleSetGone|ScaleSetMissing|ScaleSetOutdated|SessionStuck|SharedScaleSetId|StaleSession|StandbyNotReady|StoreUnwritable"} > 0'
         for: 5m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Run `arc-monitor explain {{ $labels.subject }}` for details on {{ $labels.code }}.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}Run `arc-monitor explain {{ $labels.subject }}` for details on {{ $labels.code }}.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-fleet?{{ with $labels.pool }}var-pool={{ . | urlquery }}{{ end }}{{ with $labels.cluster }}&var-cluster={{ . | urlquery }}{{ end }}
 
   # Decisions and switches.
@@ -377,22 +387,22 @@ groups:
       - alert: ArcMonitorSwitchBlocked
         expr: >-
           pool_cluster:arc_monitor_switch_wanted:max == 1
-          and on (pool) pool_code:arc_monitor_block:max{code!~"ask-first|mode-observe|not-confirmed|quiet-start|switch-running|target-untested"} == 1
-          unless on (pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
+          and on (installation, pool) pool_code:arc_monitor_block:max{code!~"ask-first|mode-observe|not-confirmed|quiet-start|switch-running|target-untested"} == 1
+          unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
         for: 2m
         labels:
           severity: page
         annotations:
           summary: 'Failover blocked for {{ $labels.pool }}'
           description: >-
-            Jobs are queuing and {{ $labels.pool }} needs to fail over. Blocked by:{{ range printf "arc_monitor_block{pool=%q}" $labels.pool | query }} {{ .Labels.code }}{{ end }}.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-blocked.md
+            Jobs are queuing and {{ $labels.pool }} needs to fail over. Blocked by:{{ range printf "arc_monitor_block{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} {{ .Labels.code }}{{ end }}.
+          runbook_url: http://localhost:9630/docs/runbooks/switch-blocked.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorSwitchWanted
         expr: >-
           pool_cluster:arc_monitor_switch_wanted:max == 1
-          and on (pool) pool_code:arc_monitor_block:max{code="mode-observe"} == 1
-          unless on (pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
+          and on (installation, pool) pool_code:arc_monitor_block:max{code="mode-observe"} == 1
+          unless on (installation, pool) pool_code:arc_monitor_block:max{code=~"no-user-impact|not-confirmed"} == 1
         for: 1m
         labels:
           severity: page
@@ -400,21 +410,21 @@ groups:
           summary: '{{ $labels.pool }} needs a manual failover'
           description: >-
             {{ $labels.pool }} needs to fail over, but it is in observe mode, so arc-monitor won't do it automatically. Run `arc-monitor explain {{ $labels.pool }}` for the next step.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-wanted.md
+          runbook_url: http://localhost:9630/docs/runbooks/switch-wanted.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorSwitchProposed
-        expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (pool) pool:arc_monitor_decision:max == 3
+        expr: pool_cluster:arc_monitor_switch_wanted:max == 1 and on (installation, pool) pool:arc_monitor_decision:max == 3
         for: 0m
         labels:
           severity: page
         annotations:
           summary: 'A switch for {{ $labels.pool }} is awaiting approval'
           description: >-
-            arc-monitor has proposed a switch for {{ $labels.pool }}. Review it with `arc-monitor explain {{ $labels.pool }}`, then run `arc-monitor approve` or `arc-monitor deny` before it expires.{{ with printf "arc_monitor_proposal_info{pool=%q}" $labels.pool | query }} The proposal ID is {{ . | first | label "proposal" }}.{{ end }}
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-proposed.md
+            arc-monitor has proposed a switch for {{ $labels.pool }}. Review it with `arc-monitor explain {{ $labels.pool }}`, then run `arc-monitor approve` or `arc-monitor deny` before it expires.{{ with printf "arc_monitor_proposal_info{installation=%q,pool=%q}" $labels.installation $labels.pool | query }} The proposal ID is {{ . | first | label "proposal" }}.{{ end }}
+          runbook_url: http://localhost:9630/docs/runbooks/switch-proposed.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorSwitchRunning
-        expr: max by (pool, kind) (arc_monitor_switch_running{kind!~"(overflow|shed)(-end)?"}) == 1
+        expr: max by (installation, pool, kind) (arc_monitor_switch_running{kind!~"(overflow|shed)(-end)?"}) == 1
         for: 0m
         labels:
           severity: info
@@ -422,10 +432,10 @@ groups:
           summary: '{{ $labels.pool }}: {{ $labels.kind }} in progress'
           description: >-
             The {{ $labels.kind }} of {{ $labels.pool }} has started. You can follow its progress on the status page.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-running.md
+          runbook_url: http://localhost:9630/docs/runbooks/switch-running.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorSwitchTooLong
-        expr: time() - max by (pool, kind) (arc_monitor_switch_start_timestamp_seconds) > 1800
+        expr: time() - max by (installation, pool, kind) (arc_monitor_switch_start_timestamp_seconds) > 1800
         for: 1m
         labels:
           severity: '{{ if match "^(drill|overflow|overflow-end|shed|shed-end)$" $labels.kind }}ticket{{ else }}page{{ end }}'
@@ -433,10 +443,10 @@ groups:
           summary: '{{ $labels.pool }}: {{ $labels.kind }} still in progress after {{ $value | humanizeDuration }}'
           description: >-
             The {{ $labels.kind }} of {{ $labels.pool }} started {{ $value | humanizeDuration }} ago and hasn't finished. Check its current step on the status page.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-too-long.md
+          runbook_url: http://localhost:9630/docs/runbooks/switch-too-long.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorSwitchIncomplete
-        expr: time() - max by (pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
+        expr: time() - max by (installation, pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds{outcome!="done"}) < 3600
         for: 0m
         labels:
           # Only a ticket for drills, routine switches, and planned switches after which no job ran.
@@ -445,10 +455,10 @@ groups:
           summary: '{{ $labels.pool }}: {{ $labels.kind }} unsuccessful ({{ $labels.outcome }})'
           description: >-
             The {{ $labels.kind }} of {{ $labels.pool }} ended {{ $value | humanizeDuration }} ago with the outcome "{{ $labels.outcome }}". See its report for the remaining steps.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+          runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorNeedsHuman
-        expr: max by (pool) (arc_monitor_pool_phase{phase="needs-human"}) == 1
+        expr: max by (installation, pool) (arc_monitor_pool_phase{phase="needs-human"}) == 1
         for: 0m
         labels:
           severity: page
@@ -456,19 +466,19 @@ groups:
           summary: '{{ $labels.pool }} needs manual intervention'
           description: >-
             Automatic failover has stopped for {{ $labels.pool }}. Either a switch couldn't be completed, or another user or tool keeps reverting it.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/needs-human.md
+          runbook_url: http://localhost:9630/docs/runbooks/needs-human.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorGateNotAsWanted
         expr: 'subject:arc_monitor_finding:max{code=~"BothOpen|FencedMemberServing|GateNotAsDesired"} > 0'
         for: 2m
         annotations:
-          summary: '{{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
+          summary: '{{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.summary }}{{ else }}{{ $labels.subject }}: {{ $labels.code }}{{ end }}'
           description: >-
-            {{ with query (printf "arc_monitor_finding_text{code=%q,kind=%q,subject=%q}" $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}A gate for {{ $labels.subject }} doesn't match its desired state ({{ $labels.code }}). Check whether another user or tool is changing runner group access.
-          runbook_url: 'https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
+            {{ with query (printf "arc_monitor_finding_text{installation=%q,code=%q,kind=%q,subject=%q}" $labels.installation $labels.code $labels.kind $labels.subject) }}{{ (first .).Labels.sentence }} {{ end }}A gate for {{ $labels.subject }} doesn't match its desired state ({{ $labels.code }}). Check whether another user or tool is changing runner group access.
+          runbook_url: 'http://localhost:9630/docs/runbooks/{{ $labels.code | reReplaceAll "GitHub" "Github" | reReplaceAll "([a-z])([A-Z])" "$1-$2" | toLower }}.md'
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorGateDiffers
-        expr: max by (pool, cluster) (arc_monitor_gate_differs) == 1 unless on (pool) max by (pool) (arc_monitor_switch_running) == 1
+        expr: max by (installation, pool, cluster) (arc_monitor_gate_differs) == 1 unless on (installation, pool) max by (installation, pool) (arc_monitor_switch_running) == 1
         for: 10m
         labels:
           severity: ticket
@@ -476,10 +486,10 @@ groups:
           summary: 'The gate for {{ $labels.pool }} in {{ $labels.cluster }} has drifted'
           description: >-
             The gate for {{ $labels.pool }} in {{ $labels.cluster }} has differed from its desired state for 10 minutes, and no switch is in progress.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/gate-differs.md
+          runbook_url: http://localhost:9630/docs/runbooks/gate-differs.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorPausedLong
-        expr: time() - max by (pool) (arc_monitor_pause_start_timestamp_seconds) > 4 * 3600
+        expr: time() - max by (installation, pool) (arc_monitor_pause_start_timestamp_seconds) > 4 * 3600
         for: 1m
         labels:
           severity: ticket
@@ -487,10 +497,10 @@ groups:
           summary: 'Automation for {{ if eq $labels.pool "*" }}all pools{{ else }}{{ $labels.pool }}{{ end }} has been paused for {{ $value | humanizeDuration }}'
           description: >-
             Automatic failover for {{ if eq $labels.pool "*" }}all pools{{ else }}{{ $labels.pool }}{{ end }} has been paused for {{ $value | humanizeDuration }}. Run `arc-monitor unpause` if the pause is no longer needed.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/paused-long.md
+          runbook_url: http://localhost:9630/docs/runbooks/paused-long.md
           dashboard: /d/arc-monitor-switches{{ if ne $labels.pool "*" }}?var-pool={{ $labels.pool | urlquery }}{{ end }}
       - alert: ArcMonitorKillSwitch
-        expr: max(arc_monitor_kill_switch) == 1
+        expr: max by (installation) (arc_monitor_kill_switch) == 1
         for: 5m
         labels:
           severity: ticket
@@ -498,15 +508,15 @@ groups:
           summary: 'The arc-monitor kill switch is on'
           description: >-
             Failover, drain and resume are disabled, both automatic and manual. Remove the kill switch file to re-enable them.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/kill-switch.md
+          runbook_url: http://localhost:9630/docs/runbooks/kill-switch.md
           dashboard: /d/arc-monitor-switches
       - alert: ArcMonitorDrillOverdue
         expr: >-
-          (time() - max by (pool) (arc_monitor_drill_last_success_timestamp_seconds))
-          > on (pool) 1.5 * max by (pool) (arc_monitor_drill_interval_seconds)
-          or max by (pool) (arc_monitor_drill_interval_seconds)
-          and on (pool) max by (pool) (arc_monitor_drill_interval_seconds offset 8d)
-          unless on (pool) max by (pool) (arc_monitor_drill_last_success_timestamp_seconds)
+          (time() - max by (installation, pool) (arc_monitor_drill_last_success_timestamp_seconds))
+          > on (installation, pool) 1.5 * max by (installation, pool) (arc_monitor_drill_interval_seconds)
+          or max by (installation, pool) (arc_monitor_drill_interval_seconds)
+          and on (installation, pool) max by (installation, pool) (arc_monitor_drill_interval_seconds offset 8d)
+          unless on (installation, pool) max by (installation, pool) (arc_monitor_drill_last_success_timestamp_seconds)
         for: 1h
         labels:
           severity: ticket
@@ -514,10 +524,10 @@ groups:
           summary: 'The failover drill for {{ $labels.pool }} is overdue'
           description: >-
             The standby for {{ $labels.pool }} hasn't passed a drill recently, so it may not be able to run jobs.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/drill-overdue.md
+          runbook_url: http://localhost:9630/docs/runbooks/drill-overdue.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorFenceOverdue
-        expr: time() - max by (pool, cluster, kind) (arc_monitor_fence_end_timestamp_seconds) > 900
+        expr: time() - max by (installation, pool, cluster, kind) (arc_monitor_fence_end_timestamp_seconds) > 900
         for: 5m
         labels:
           severity: ticket
@@ -525,5 +535,5 @@ groups:
           summary: '{{ $labels.pool }} in {{ $labels.cluster }} is overdue to reopen'
           description: >-
             The {{ $labels.kind }} of {{ $labels.pool }} in {{ $labels.cluster }} should have ended {{ $value | humanizeDuration }} ago, but the gate is still closed. Run `arc-monitor explain` to see what is blocking it.
-          runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/fence-overdue.md
+          runbook_url: http://localhost:9630/docs/runbooks/fence-overdue.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}

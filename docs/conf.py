@@ -5,7 +5,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from monitor import __version__
-from monitor.report.alerts import BASE_URL
 
 if TYPE_CHECKING:
     from sphinx.application import Sphinx
@@ -25,6 +24,7 @@ html_title = f"arc-monitor {version}"
 html_copy_source = False
 html_extra_path = ["openapi.json"]
 
+SOURCE_URL = "https://github.com/arc-monitor/arc-monitor/blob/main/"
 HERE = Path(__file__).parent
 CONTENTS = ("index", "runbooks/README")
 """Pages whose lists of links are the table of contents, a chapter for each heading."""
@@ -47,7 +47,7 @@ def _lead_outside(_app: "Sphinx", name: str, source: list[str]) -> None:
         target = (folder / link["path"]).resolve()
         if target.suffix == ".md" and target.is_relative_to(HERE):
             return link[0]
-        return f"{BASE_URL}{target.relative_to(HERE.parent)}{link['anchor'] or ''}"
+        return f"{SOURCE_URL}{target.relative_to(HERE.parent)}{link['anchor'] or ''}"
 
     source[0] = LINK.sub(lead, source[0])
 

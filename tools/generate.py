@@ -98,6 +98,8 @@ arc-monitor can also push findings and blocked or proposed switches directly to 
 same names and labels as the rules, so Alertmanager deduplicates them. For that to work, copy Prometheus's
 `external_labels` to `alertmanager.labels`. The Prometheus Operator sets one by default: `prometheus: NAMESPACE/NAME`.
 
+For more than one daemon, see [Several installations](installations.md).
+
 ## Severities
 
 | severity | meaning |
@@ -118,6 +120,16 @@ the chart renders. If you load the rule files yourself, add your Grafana URL to 
 ```sh
 sed -i 's|dashboard: /d/|dashboard: https://grafana.example/d/|' alerts/arc-monitor.*.yaml
 ```
+
+The daemon serves the runbooks at `/docs/runbooks/`. Links lead to `http://localhost:9630`, which works on its host and
+with `kubectl port-forward`. Set `alertmanager.page_url` to use its public URL in pushed alerts and in the chart's rules
+and dashboards. If you load the files yourself, replace the address:
+
+```sh
+sed -i 's|http://localhost:9630|https://arc-monitor.example|' alerts/arc-monitor.*.yaml
+```
+
+Do the same in `dashboards/*.json`. While the daemon is down, `arc-monitor explain ArcMonitorDown` prints a runbook.
 
 Set `alertmanager.page_url` to link every message to its incident page, `/incidents/ID`, which shows the timeline and
 the next steps. Alertmanager and webhook alerts carry this link in the `incident` annotation. The page stays available

@@ -22,7 +22,7 @@ tests:
       exp_annotations:
         summary: The failover drill for linux-x64 is overdue
         description: The standby for linux-x64 hasn't passed a drill recently, so it may not be able to run jobs.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/drill-overdue.md
+        runbook_url: http://localhost:9630/docs/runbooks/drill-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 52h
     alertname: ArcMonitorDrillOverdue
@@ -45,7 +45,7 @@ tests:
       exp_annotations:
         summary: The failover drill for linux-x64 is overdue
         description: The standby for linux-x64 hasn't passed a drill recently, so it may not be able to run jobs.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/drill-overdue.md
+        runbook_url: http://localhost:9630/docs/runbooks/drill-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 222h
     alertname: ArcMonitorDrillOverdue

@@ -30,7 +30,7 @@ tests:
       exp_annotations:
         summary: 'linux-x64: ConflictEverywhere'
         description: The problem affects linux-x64 in most or all of its clusters, so failover won't help.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/conflict-everywhere.md
+        runbook_url: http://localhost:9630/docs/runbooks/conflict-everywhere.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64
   - eval_time: 70m
     alertname: ArcMonitorSameFaultEverywhere
@@ -61,7 +61,7 @@ tests:
       exp_annotations:
         summary: arc-monitor is denied access to east-1
         description: arc-monitor can't monitor east-1 (cluster). Check its credentials and permissions.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/cluster-access-denied.md
+        runbook_url: http://localhost:9630/docs/runbooks/cluster-access-denied.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorAccessDenied
@@ -92,7 +92,7 @@ tests:
       exp_annotations:
         summary: Cluster east-1 is down (ControllerDown)
         description: Jobs aren't starting in east-1 (ControllerDown). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/controller-down.md
+        runbook_url: http://localhost:9630/docs/runbooks/controller-down.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorRegionFailed
@@ -123,7 +123,7 @@ tests:
       exp_annotations:
         summary: Cluster east-1 is unreachable
         description: arc-monitor can't reach the Kubernetes API in east-1. GitHub shows no sign that the cluster is down, so this alone won't trigger a failover.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/cluster-unreachable.md
+        runbook_url: http://localhost:9630/docs/runbooks/cluster-unreachable.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorClusterUnreachable
@@ -155,7 +155,7 @@ tests:
       exp_annotations:
         summary: linux-x64@east-1 is down (CredentialsRejected)
         description: linux-x64@east-1 can't run jobs (CredentialsRejected). Run `arc-monitor explain linux-x64@east-1` for details.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/credentials-rejected.md
+        runbook_url: http://localhost:9630/docs/runbooks/credentials-rejected.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorMemberFailed
@@ -187,7 +187,7 @@ tests:
       exp_annotations:
         summary: 'linux-x64@east-1: session conflict (DuplicateScaleSet)'
         description: GitHub allows only one session per scale set, and the session for linux-x64@east-1 is held by another listener (DuplicateScaleSet). That listener may already have stopped. Failover won't resolve the conflict.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/duplicate-scale-set.md
+        runbook_url: http://localhost:9630/docs/runbooks/duplicate-scale-set.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorSessionConflict
@@ -219,7 +219,7 @@ tests:
       exp_annotations:
         summary: The listener for linux-x64@east-1 is crash-looping
         description: The listener pod for linux-x64@east-1 keeps being recreated. Its restartCount stays at 0 because ARC replaces the pod instead of restarting it.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/listener-crash-loop.md
+        runbook_url: http://localhost:9630/docs/runbooks/listener-crash-loop.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorListenerCrashLoop
@@ -251,7 +251,7 @@ tests:
       exp_annotations:
         summary: 'Standby not ready: linux-x64@east-1'
         description: Jobs are not affected, but failover to this standby isn't possible until it is fixed.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/standby-not-ready.md
+        runbook_url: http://localhost:9630/docs/runbooks/standby-not-ready.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorStandbyNotReady
@@ -283,7 +283,7 @@ tests:
       exp_annotations:
         summary: 'linux-x64@east-1: RunnerGroupMissing'
         description: Run `arc-monitor explain linux-x64@east-1` for details on RunnerGroupMissing.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/runner-group-missing.md
+        runbook_url: http://localhost:9630/docs/runbooks/runner-group-missing.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux-x64&var-cluster=east-1
   - eval_time: 70m
     alertname: ArcMonitorFinding
@@ -309,5 +309,5 @@ tests:
       exp_annotations:
         summary: Runners are not starting
         description: 40 jobs are queued. linux@eu-west can't run jobs (RunnersPending). Run `arc-monitor explain linux@eu-west` for details.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/runners-pending.md
+        runbook_url: http://localhost:9630/docs/runbooks/runners-pending.md
         dashboard: /d/arc-monitor-fleet?var-pool=linux&var-cluster=eu-west

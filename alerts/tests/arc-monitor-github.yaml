@@ -29,7 +29,7 @@ tests:
       exp_annotations:
         summary: GitHub is degraded (acme)
         description: The problem is on GitHub's side, not in your clusters. Failover won't help and is on hold.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/github-unwell.md
+        runbook_url: http://localhost:9630/docs/runbooks/github-unwell.md
         dashboard: /d/arc-monitor-github
   - eval_time: 70m
     alertname: ArcMonitorGitHubUnwell
@@ -59,7 +59,7 @@ tests:
       exp_annotations:
         summary: The GitHub rate limit for acme is almost exhausted
         description: arc-monitor is polling less often to save requests for a failover. Check whether another application is using the same token.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/github-budget.md
+        runbook_url: http://localhost:9630/docs/runbooks/github-budget.md
         dashboard: /d/arc-monitor-github
   - eval_time: 70m
     alertname: ArcMonitorBudgetLow
@@ -84,7 +84,7 @@ tests:
       exp_annotations:
         summary: Only 10% of the GitHub rate limit is left
         description: Only 10% of the hourly GitHub rate limit for acme is left. When it runs out, GitHub returns 403 and arc-monitor can no longer poll it.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/budget-shrinking.md
+        runbook_url: http://localhost:9630/docs/runbooks/budget-shrinking.md
         dashboard: /d/arc-monitor-github
   - eval_time: 60m
     alertname: ArcMonitorBudgetShrinking
@@ -112,7 +112,7 @@ tests:
       exp_annotations:
         summary: linux jobs have been queued for up to 15m 0s
         description: The oldest linux job has been queued for 15m 0s. Run `arc-monitor explain` with a job's URL to find out why. If no other alert is firing, either all runners are busy or no monitored scale set matches these jobs.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/jobs-wait.md
+        runbook_url: http://localhost:9630/docs/runbooks/jobs-wait.md
         dashboard: /d/arc-monitor-github
   - eval_time: 50m
     alertname: ArcMonitorJobsWait

@@ -17,7 +17,7 @@ tests:
       exp_annotations:
         summary: The arc-monitor alerting pipeline is working
         description: This alert is always firing. Route it to a dead man's switch. If it stops, Prometheus or Alertmanager is down and no other alerts will be delivered.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/watchdog.md
+        runbook_url: http://localhost:9630/docs/runbooks/watchdog.md
         dashboard: /d/arc-monitor-daemon
 - name: 'ArcMonitorDown: cycles stop, then resume'
   interval: 1m
@@ -35,11 +35,12 @@ tests:
     alertname: ArcMonitorDown
     exp_alerts:
     - exp_labels:
+        job: arc-monitor
         severity: page
       exp_annotations:
         summary: arc-monitor is down
-        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/down.md
+        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
+        runbook_url: http://localhost:9630/docs/runbooks/down.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
     alertname: ArcMonitorDown
@@ -60,8 +61,8 @@ tests:
         severity: page
       exp_annotations:
         summary: arc-monitor is down
-        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/down.md
+        description: Clusters are not being monitored and failover is unavailable. No arc-monitor replica has completed a cycle in the last 2 minutes. If the runbook link doesn't load, run `arc-monitor explain ArcMonitorDown`.
+        runbook_url: http://localhost:9630/docs/runbooks/down.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
     alertname: ArcMonitorDown
@@ -81,11 +82,12 @@ tests:
     alertname: ArcMonitorNoLeader
     exp_alerts:
     - exp_labels:
+        job: arc-monitor
         severity: page
       exp_annotations:
         summary: arc-monitor has no leader
         description: Failover is unavailable because no arc-monitor replica holds the leader lease. Monitoring and alerting still work.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/no-leader.md
+        runbook_url: http://localhost:9630/docs/runbooks/no-leader.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 35m
     alertname: ArcMonitorNoLeader
@@ -118,7 +120,7 @@ tests:
       exp_annotations:
         summary: b:9630 has been unable to read the leader lease for 15m 0s
         description: b:9630 can't take over if the leader fails, and it may send duplicate alerts. Another replica is currently the leader.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/lease-stale.md
+        runbook_url: http://localhost:9630/docs/runbooks/lease-stale.md
         dashboard: /d/arc-monitor-daemon
     - exp_labels:
         instance: c:9630
@@ -126,7 +128,7 @@ tests:
       exp_annotations:
         summary: c:9630 has been unable to read the leader lease for 25m 0s
         description: c:9630 can't take over if the leader fails, and it may send duplicate alerts. Another replica is currently the leader.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/lease-stale.md
+        runbook_url: http://localhost:9630/docs/runbooks/lease-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
     alertname: ArcMonitorLeaseStale
@@ -163,7 +165,7 @@ tests:
       exp_annotations:
         summary: The flight recording on a:9630 has stopped
         description: Nothing has been recorded for 15m 0s. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/recording-stale.md
+        runbook_url: http://localhost:9630/docs/runbooks/recording-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
     alertname: ArcMonitorRecordingStale
@@ -184,7 +186,7 @@ tests:
       exp_annotations:
         summary: The flight recording on a:9630 has stopped
         description: Nothing has been recorded for 15m 0s. Monitoring and failover still work, but this period can't be replayed and reports will have no charts for it.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/recording-stale.md
+        runbook_url: http://localhost:9630/docs/runbooks/recording-stale.md
         dashboard: /d/arc-monitor-daemon
 - name: 'ArcMonitorConfigReloadFailed: a reload fails, and the next one succeeds'
   interval: 1m
@@ -203,7 +205,7 @@ tests:
       exp_annotations:
         summary: arc-monitor failed to reload its configuration
         description: The new configuration on a:9630 is invalid. The previous one is still in use, but a restart would fail. See the log or `arc-monitor status` for the error.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/config-reload-failed.md
+        runbook_url: http://localhost:9630/docs/runbooks/config-reload-failed.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 35m
     alertname: ArcMonitorConfigReloadFailed
@@ -226,7 +228,7 @@ tests:
       exp_annotations:
         summary: arc-monitor replicas have different configurations
         description: The configuration on b:9630 differs from the leader's, or is missing a pool that has a switch in progress. If the leader changes, pools may be managed differently or not at all. The replica's log and status page list the differences.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/config-differs.md
+        runbook_url: http://localhost:9630/docs/runbooks/config-differs.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 35m
     alertname: ArcMonitorConfigDiffers
@@ -249,7 +251,7 @@ tests:
       exp_annotations:
         summary: The credential for eu-west is about to expire
         description: arc-monitor's token or certificate for eu-west expires in 30m 0s. After that, arc-monitor can't monitor the cluster or fail over to or from it. Renew the credential in the cluster's kubeconfig.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/credential-expiring.md
+        runbook_url: http://localhost:9630/docs/runbooks/credential-expiring.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 5h30m
     alertname: ArcMonitorCredentialExpiring
@@ -272,7 +274,7 @@ tests:
       exp_annotations:
         summary: arc-monitor is falling behind
         description: A cycle on a:9630 ran 9s late. Automatic failover is briefly put on hold after a late cycle. Check for CPU throttling.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/cycle-late.md
+        runbook_url: http://localhost:9630/docs/runbooks/cycle-late.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
     alertname: ArcMonitorCycleLate
@@ -296,7 +298,7 @@ tests:
       exp_annotations:
         summary: Alert delivery to slack is failing
         description: a:9630 can't deliver alerts to slack (2 pending). It retries every cycle.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/notify-failing.md
+        runbook_url: http://localhost:9630/docs/runbooks/notify-failing.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 45m
     alertname: ArcMonitorNotifyFailing
@@ -319,7 +321,7 @@ tests:
       exp_annotations:
         summary: arc-monitor's clock is off by 45s
         description: arc-monitor's clock differs from GitHub's (acme) by 45s. Reported ages may be wrong and GitHub may reject App tokens. Check NTP on the host.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/clock-skew.md
+        runbook_url: http://localhost:9630/docs/runbooks/clock-skew.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 40m
     alertname: ArcMonitorClockSkew
@@ -346,7 +348,7 @@ tests:
       exp_annotations:
         summary: No successful poll of cluster/east-1 for 30m 0s
         description: Polls of cluster/east-1 have been failing for 30m 0s. Its state is unknown, so any failover that depends on it is blocked.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/poll-stale.md
+        runbook_url: http://localhost:9630/docs/runbooks/poll-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
     alertname: ArcMonitorPollStale
@@ -371,7 +373,7 @@ tests:
       exp_annotations:
         summary: No successful poll of github/acme for 20m 0s
         description: Polls of github/acme have been failing for 20m 0s. Its state is unknown, so any failover that depends on it is blocked.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/poll-stale.md
+        runbook_url: http://localhost:9630/docs/runbooks/poll-stale.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 60m
     alertname: ArcMonitorPollStale
@@ -401,7 +403,7 @@ tests:
       exp_annotations:
         summary: arc-monitor has lost visibility
         description: Automatic failover is on hold until arc-monitor has reliable data again.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/observer-blind.md
+        runbook_url: http://localhost:9630/docs/runbooks/observer-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 70m
     alertname: ArcMonitorObserverBlind
@@ -431,7 +433,7 @@ tests:
       exp_annotations:
         summary: arc-monitor can't write to its store
         description: Failover is unavailable because every switch must be saved before it starts. Check the store's disk.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/store-unwritable.md
+        runbook_url: http://localhost:9630/docs/runbooks/store-unwritable.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 70m
     alertname: ArcMonitorStoreUnwritable
@@ -465,7 +467,7 @@ tests:
       exp_annotations:
         summary: An arc-monitor follower has lost visibility
         description: The leader is working normally. If this replica became the leader, automatic failover would be on hold.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/follower-blind.md
+        runbook_url: http://localhost:9630/docs/runbooks/follower-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 30m
     alertname: ArcMonitorObserverBlind
@@ -482,7 +484,7 @@ tests:
       exp_annotations:
         summary: Cluster east-1 is down (RegionDark)
         description: Jobs aren't starting in east-1 (RegionDark). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/region-dark.md
+        runbook_url: http://localhost:9630/docs/runbooks/region-dark.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 60m
     alertname: ArcMonitorFollowerBlind
@@ -519,7 +521,7 @@ tests:
       exp_annotations:
         summary: Cluster east-1 is down (RegionDark)
         description: Jobs aren't starting in east-1 (RegionDark). Its pools will fail over if their policy allows it. Run `arc-monitor explain east-1` for details.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/region-dark.md
+        runbook_url: http://localhost:9630/docs/runbooks/region-dark.md
         dashboard: /d/arc-monitor-fleet?&var-cluster=east-1
   - eval_time: 80m
     alertname: ArcMonitorObserverBlind
@@ -533,7 +535,7 @@ tests:
       exp_annotations:
         summary: arc-monitor has lost visibility
         description: Automatic failover is on hold until arc-monitor has reliable data again.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/observer-blind.md
+        runbook_url: http://localhost:9630/docs/runbooks/observer-blind.md
         dashboard: /d/arc-monitor-daemon
   - eval_time: 80m
     alertname: ArcMonitorRegionFailed
@@ -566,7 +568,7 @@ tests:
       exp_annotations:
         summary: arc-monitor can no longer read events from cluster/eu-west
         description: Reading events from cluster/eu-west worked an hour ago but is now failing. The runners themselves may be fine. Any failover that depends on this data is blocked.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/source-unreadable.md
+        runbook_url: http://localhost:9630/docs/runbooks/source-unreadable.md
         dashboard: /d/arc-monitor-daemon
   - <<: *unreadable
     eval_time: 240m

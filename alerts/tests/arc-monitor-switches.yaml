@@ -27,7 +27,7 @@ tests:
       exp_annotations:
         summary: Failover blocked for linux-x64
         description: 'Jobs are queuing and linux-x64 needs to fail over. Blocked by: no-ready-target.'
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-blocked.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-blocked.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
     alertname: ArcMonitorSwitchBlocked
@@ -55,7 +55,7 @@ tests:
       exp_annotations:
         summary: Failover blocked for linux-x64
         description: 'Jobs are queuing and linux-x64 needs to fail over. Blocked by: cool-down.'
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-blocked.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-blocked.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
     alertname: ArcMonitorSwitchBlocked
@@ -83,7 +83,7 @@ tests:
       exp_annotations:
         summary: linux-x64 needs a manual failover
         description: linux-x64 needs to fail over, but it is in observe mode, so arc-monitor won't do it automatically. Run `arc-monitor explain linux-x64` for the next step.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-wanted.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-wanted.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 60m
     alertname: ArcMonitorSwitchWanted
@@ -109,7 +109,7 @@ tests:
       exp_annotations:
         summary: A switch for linux-x64 is awaiting approval
         description: arc-monitor has proposed a switch for linux-x64. Review it with `arc-monitor explain linux-x64`, then run `arc-monitor approve` or `arc-monitor deny` before it expires. The proposal ID is p-2ea862f8.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-proposed.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-proposed.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m
     alertname: ArcMonitorSwitchProposed
@@ -131,7 +131,7 @@ tests:
       exp_annotations:
         summary: 'linux-x64: failover in progress'
         description: The failover of linux-x64 has started. You can follow its progress on the status page.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-running.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-running.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 15m
     alertname: ArcMonitorSwitchRunning
@@ -155,7 +155,7 @@ tests:
       exp_annotations:
         summary: 'linux-x64: failover still in progress after 40m 0s'
         description: The failover of linux-x64 started 40m 0s ago and hasn't finished. Check its current step on the status page.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-too-long.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-too-long.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 50m
     alertname: ArcMonitorSwitchTooLong
@@ -180,7 +180,7 @@ tests:
       exp_annotations:
         summary: 'linux-x64: failover unsuccessful (incomplete)'
         description: The failover of linux-x64 ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 75m
     alertname: ArcMonitorSwitchIncomplete
@@ -207,7 +207,7 @@ tests:
       exp_annotations:
         summary: 'a: switchover unsuccessful (incomplete)'
         description: The switchover of a ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=a
     - exp_labels:
         severity: page
@@ -217,7 +217,7 @@ tests:
       exp_annotations:
         summary: 'b: switchover unsuccessful (abandoned)'
         description: The switchover of b ended 10m 0s ago with the outcome "abandoned". See its report for the remaining steps.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=b
     - exp_labels:
         severity: ticket
@@ -227,7 +227,7 @@ tests:
       exp_annotations:
         summary: 'c: drill unsuccessful (incomplete)'
         description: The drill of c ended 10m 0s ago with the outcome "incomplete". See its report for the remaining steps.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=c
     - exp_labels:
         severity: ticket
@@ -237,7 +237,7 @@ tests:
       exp_annotations:
         summary: 'd: overflow unsuccessful (rolled-back)'
         description: The overflow of d ended 10m 0s ago with the outcome "rolled-back". See its report for the remaining steps.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/switch-incomplete.md
+        runbook_url: http://localhost:9630/docs/runbooks/switch-incomplete.md
         dashboard: /d/arc-monitor-switches?var-pool=d
 - name: ArcMonitorNeedsHuman
   interval: 1m
@@ -258,7 +258,7 @@ tests:
       exp_annotations:
         summary: linux-x64 needs manual intervention
         description: Automatic failover has stopped for linux-x64. Either a switch couldn't be completed, or another user or tool keeps reverting it.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/needs-human.md
+        runbook_url: http://localhost:9630/docs/runbooks/needs-human.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m
     alertname: ArcMonitorNeedsHuman
@@ -290,7 +290,7 @@ tests:
       exp_annotations:
         summary: 'linux-x64@east-1: GateNotAsDesired'
         description: A gate for linux-x64@east-1 doesn't match its desired state (GateNotAsDesired). Check whether another user or tool is changing runner group access.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/gate-not-as-desired.md
+        runbook_url: http://localhost:9630/docs/runbooks/gate-not-as-desired.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 70m
     alertname: ArcMonitorGateNotAsWanted
@@ -318,7 +318,7 @@ tests:
       exp_annotations:
         summary: The gate for linux-x64 in east-1 has drifted
         description: The gate for linux-x64 in east-1 has differed from its desired state for 10 minutes, and no switch is in progress.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/gate-differs.md
+        runbook_url: http://localhost:9630/docs/runbooks/gate-differs.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 80m
     alertname: ArcMonitorGateDiffers
@@ -341,7 +341,7 @@ tests:
       exp_annotations:
         summary: Automation for all pools has been paused for 4h 20m 0s
         description: Automatic failover for all pools has been paused for 4h 20m 0s. Run `arc-monitor unpause` if the pause is no longer needed.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/paused-long.md
+        runbook_url: http://localhost:9630/docs/runbooks/paused-long.md
         dashboard: /d/arc-monitor-switches
   - eval_time: 310m
     alertname: ArcMonitorPausedLong
@@ -361,7 +361,7 @@ tests:
       exp_annotations:
         summary: The arc-monitor kill switch is on
         description: Failover, drain and resume are disabled, both automatic and manual. Remove the kill switch file to re-enable them.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/kill-switch.md
+        runbook_url: http://localhost:9630/docs/runbooks/kill-switch.md
         dashboard: /d/arc-monitor-switches
   - eval_time: 30m
     alertname: ArcMonitorKillSwitch
@@ -384,7 +384,7 @@ tests:
       exp_annotations:
         summary: linux-x64 in east-1 is overdue to reopen
         description: The drain of linux-x64 in east-1 should have ended 30m 0s ago, but the gate is still closed. Run `arc-monitor explain` to see what is blocking it.
-        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/fence-overdue.md
+        runbook_url: http://localhost:9630/docs/runbooks/fence-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 55m
     alertname: ArcMonitorFenceOverdue

@@ -121,8 +121,8 @@ def explain(
         str,
         typer.Argument(
             help="What to explain: a job or run (its URL, or OWNER/REPOSITORY#NUMBER), a pool, POOL@CLUSTER, a"
-            " cluster, a region, a GitHub connection or arc-monitor. A finding code, such as RunnersPending, prints"
-            " its runbook."
+            " cluster, a region, a GitHub connection or arc-monitor. A finding code or alert name, such as"
+            " RunnersPending or ArcMonitorDown, prints its runbook."
         ),
     ] = "",
     config: ConfigOption = None,

@@ -762,7 +762,8 @@ class AlertmanagerSection(Section):
     )
     page_url: WebUrl | None = Field(
         default=None,
-        description="External URL of arc-monitor's status page, used for links in alerts.",
+        description="External URL of arc-monitor's status page, used for links to incidents and runbooks in alerts,"
+        " and in the Helm chart's rules and dashboards.",
         examples=["https://arc-monitor.example"],
     )
     grafana_url: WebUrl | None = Field(

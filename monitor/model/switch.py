@@ -383,6 +383,13 @@ class Intent:
         """Whether it closed an overflow that failed, so that jobs may be stranded there."""
         return self.code == Routine.OVERFLOW_FAILED
 
+    @property
+    def may_miss_repositories(self) -> bool:
+        """Whether it closes a runner group whose list may have entries that the credentials can't see or move."""
+        closed = {step.gate for step in self.steps if step.action is StepAction.SHUT}
+        listed = (image for image in self.before if image.visibility is Visibility.SELECTED)
+        return any(image.partial_view and image.gate in closed for image in listed)
+
     def canary_run(self, step: Step) -> str:
         """Return the web address of the canary run for a step; empty if there is none."""
         if step.action is not StepAction.VERIFY:

@@ -13,8 +13,11 @@ from monitor.model.verdict import BlockCode, Decision, DecisionKind, Finding, He
 
 CODES = frozenset(rule.code for rule in RULES)
 
-BASE_URL = "https://github.com/arc-monitor/arc-monitor/blob/main/"
+LOCAL_PAGE = "http://localhost:9630"
+"""The status page in links, unless its public URL is configured. It works on its host and with a port forward."""
+
 FOLDER = "docs/runbooks"
+"""Path of the runbooks, in the repository and on the status page."""
 
 _NAMED = 5
 """Names that a summary lists."""
@@ -53,8 +56,8 @@ def slug_of(code: str) -> str:
 
 
 def runbook_url(slug: str) -> str:
-    """Return the URL of a runbook."""
-    return f"{BASE_URL}{FOLDER}/{slug}.md"
+    """Return the URL of a runbook at ``LOCAL_PAGE``."""
+    return f"{LOCAL_PAGE}/{FOLDER}/{slug}.md"
 
 
 def title_of(code: str, kind: SubjectKind | None = None) -> str:
@@ -245,9 +248,18 @@ def shipped(name: str) -> Path:
     return installed if installed.is_dir() else _PACKAGE.parent / FOLDERS[name]
 
 
-def runbook_of(code: str) -> str:
-    """Return the text of the runbook for a finding's code; empty for an unknown code."""
-    if code not in CODES:
+def runbook_page(name: str) -> str:
+    """Return the text of the runbook with this file name; empty if there is none."""
+    file = next((each for each in shipped("runbooks").glob("*.md") if each.name == name), None)
+    text = file.read_text(encoding="utf-8") if file else ""
+    return text[text.find("# ") :]  # without the comment for editors of the file
+
+
+def runbook_of(name: str) -> str:
+    """Return the text of the runbook for a finding's code, or for an alert with a page of its own; else empty."""
+    if name in CODES:
+        return runbook_page(f"{slug_of(name)}.md")
+    if not name.startswith(PREFIX) or name in OF_FINDINGS or name == OTHER:
         return ""
-    text = (shipped("runbooks") / Path(runbook_path(code)).name).read_text(encoding="utf-8")
-    return text[text.index("# ") :]  # without the comment for editors of the file
+    pages = (runbook_page(file.name) for file in sorted(shipped("runbooks").glob("*.md")))
+    return next((page for page in pages if f"\nAlert: `{name}`" in page), "")

@@ -52,6 +52,14 @@ def health_name(health: str) -> str:
     return _HEALTH.get(health, health)
 
 
+def hidden_repositories(source: str) -> str:
+    """Return the caveat for a switch away from ``source`` that may have missed repositories."""
+    return (
+        f"Repositories that the GitHub credentials can't see still send their jobs to {source}. "
+        "Check its runner group on GitHub, and give the credentials access to all repositories."
+    )
+
+
 def answer_name(answer: str) -> str:
     """Return the display name of a signal's ``Answer``."""
     return "failing" if answer == "bad" else answer

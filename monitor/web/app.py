@@ -28,7 +28,7 @@ from monitor.report.explain.job_answer import PATH as EXPLAIN
 from monitor.report.explain.job_answer import JobAnswer
 from monitor.report.incident import outage
 from monitor.report.records.schema import ApprovalDoc
-from monitor.web import jobs, records
+from monitor.web import jobs, records, runbooks
 from monitor.web.actions import Actions
 from monitor.web.auth import AccessControl, AccessRules
 from monitor.web.publisher import WAITING, Published, Publisher, Subscription, as_html
@@ -138,6 +138,7 @@ def app(
     routes: list[BaseRoute] = [
         *(Route(path, pages.page) for path in VIEWS),
         Route("/incidents/{incident}", pages.incident),
+        Route(runbooks.PATH, runbooks.runbook),
         Route("/api/v1/status", pages.status),
         Route("/api/v1/history", pages.history),
         Route(EXPLAIN, jobs.Jobs(lookup).explain),

@@ -2,7 +2,8 @@
 
 import asyncio
 import re
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
 from typing import Any
 
 import msgspec
@@ -28,6 +29,12 @@ SERIES, REPORT = "/api/v1/series", "/api/v1/report"
 TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc)
 """The response types of the four paths."""
 
+MOST_REPORTS, MOST_CHARTS = 4, 32
+"""Requests that may be running or waiting."""
+
+REPORT_CACHED_FOR = 60.0
+_CACHED_PERIODS = 8
+
 _ALL = f"{KEPT_DAYS}d"
 _SINCE = re.compile(r"^([1-9][0-9]{0,2}[mh]|[1-9][0-9]?d)$")
 
@@ -38,6 +45,27 @@ class _RefusedError(Exception):
         self.status = status
 
 
+class _Queue:
+    """Runs one request at a time, because a month of a large fleet takes seconds of CPU, which the cycle needs too."""
+
+    def __init__(self, limit: int) -> None:
+        self._limit = limit
+        self._requests = 0
+        self._lock = asyncio.Lock()
+
+    @asynccontextmanager
+    async def turn(self) -> AsyncIterator[None]:
+        """Wait for the turn; refuse with 429 if too many requests are running or waiting."""
+        if self._requests >= self._limit:
+            raise _RefusedError(429, "too many requests are waiting for history; try again in a few seconds")
+        self._requests += 1
+        try:
+            async with self._lock:
+                yield
+        finally:
+            self._requests -= 1
+
+
 class RecordsApi:
     """Handlers of the paths. Without a store there are incidents, but no series and no review."""
 
@@ -45,7 +73,8 @@ class RecordsApi:
         self._publisher = publisher
         self._clock = clock
         self._store = store
-        self._reading = asyncio.Lock()  # a month of a large fleet takes seconds of CPU, which the cycle needs too
+        self._charts, self._reports = _Queue(MOST_CHARTS), _Queue(MOST_REPORTS)
+        self._cached: dict[float, tuple[float, msgspec.Raw]] = {}
 
     def routes(self) -> list[Route]:
         """Return the routes."""
@@ -61,7 +90,9 @@ class RecordsApi:
             try:
                 body = msgspec.json.encode(await handler(request, published))
             except _RefusedError as refusal:
-                return PlainTextResponse(f"{refusal}\n", refusal.status)
+                return PlainTextResponse(
+                    f"{refusal}\n", refusal.status, {"Retry-After": "5"} if refusal.status == 429 else None
+                )
             except MonitorError:  # the reason contains paths
                 return PlainTextResponse("can't read the store; see the daemon's log\n", 503, {"Retry-After": "15"})
             return Response(body, headers={"Cache-Control": "no-store"}, media_type="application/json")
@@ -69,7 +100,7 @@ class RecordsApi:
         return answer
 
     async def _incidents(self, request: Request, published: Published) -> list[IncidentDoc]:
-        since, pool = self._since(request, _ALL), request.query_params.get("pool", "")
+        since, pool = self._clock.now() - self._period(request, _ALL), request.query_params.get("pool", "")
         found = incidents_since(published.records.incidents, since, pool)
         return [incident_doc(incident, published.approvals) for incident in found]
 
@@ -86,30 +117,45 @@ class RecordsApi:
         if (pool := published.fleet.pools.get(request.query_params.get("pool", ""))) is None:
             raise _RefusedError(404, "pool not found")
         store = self._with_store()
-        async with self._reading:
+        async with self._charts.turn():
             switches = await store.intents(since=now - DAY)
             return await series(Archive(store), published.records, published.fleet, pool, switches, name, now)
 
-    async def _report(self, request: Request, published: Published) -> ReviewDoc:
-        since, archive = self._since(request, "7d"), Archive(self._with_store())
-        async with self._reading:
-            return await review(archive, published.records.incidents, published.fleet, since, self._clock.now())
+    async def _report(self, request: Request, published: Published) -> msgspec.Raw:
+        period, archive = self._period(request, "7d"), Archive(self._with_store())
+        if cached := self._fresh_report(period):
+            return cached
+        async with self._reports.turn():
+            if cached := self._fresh_report(period):  # an earlier request in the queue has made it
+                return cached
+            now = self._clock.now()
+            report = await review(archive, published.records.incidents, published.fleet, now - period, now)
+            encoded = msgspec.Raw(msgspec.json.encode(report))
+            others = [item for item in self._cached.items() if item[0] != period]
+            self._cached = dict([*others[1 - _CACHED_PERIODS :], (period, (now, encoded))])
+            return encoded
+
+    def _fresh_report(self, period: float) -> msgspec.Raw | None:
+        made_at, report = self._cached.get(period, (0.0, None))
+        return report if 0 <= self._clock.now() - made_at < REPORT_CACHED_FOR else None
 
     def _with_store(self) -> Store:
         if self._store is None:
             raise _RefusedError(404, "history is not available on this server")
         return self._store
 
-    def _since(self, request: Request, default: str) -> float:
+    def _period(self, request: Request, default: str) -> float:
+        """Return the seconds in the parameter ``since``."""
         since = request.query_params.get("since", default)
         if not _SINCE.fullmatch(since):
             raise _RefusedError(400, "since must be a duration such as 12h or 7d (at most 999m, 999h or 99d)")
-        return self._clock.now() - parse_duration(since)
+        return parse_duration(since)
 
 
 def paths(incidents: Any, incident: Any, of_pool: Any, report: Any) -> dict[str, Any]:
     """Return the paths for the OpenAPI description, given the schemas of ``TYPES``."""
     bad_since = {"400": "since is not a valid duration"}
+    busy = {"429": "too many requests are waiting; retry after the seconds in Retry-After"}
     pool = _parameter("pool", "pool name")
     ranges = _parameter("range", "day (5-minute steps), week (1-hour steps) or month (30 days, 6-hour steps)")
     return {
@@ -128,14 +174,14 @@ def paths(incidents: Any, incident: Any, of_pool: Any, report: Any) -> dict[str,
             "Time series of a pool's queue time, queued and running jobs, failures and switches",
             of_pool,
             [pool | {"required": True}, ranges | {"schema": {"type": "string", "enum": [*RANGES], "default": "day"}}],
-            {"400": "invalid range", "404": "pool not found"},
+            {"400": "invalid range", "404": "pool not found"} | busy,
         ),
         REPORT: _get(
             "report",
-            "Objectives, incidents, runner hours and cost",
+            "Objectives, incidents, runner hours and cost; cached for a minute",
             report,
             [_since("7d")],
-            bad_since | {"404": "history is not available on this server"},
+            bad_since | {"404": "history is not available on this server"} | busy,
         ),
     }
 

@@ -129,7 +129,7 @@ def test_alerts_use_known_metrics_and_have_all_annotations(name: str) -> None:
 @pytest.mark.parametrize("name", ALERTS)
 def test_the_runbook_of_an_alert_exists(name: str) -> None:
     url: str = ALERTS[name]["annotations"]["runbook_url"]
-    assert url.startswith("https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/")
+    assert url.startswith("http://localhost:9630/docs/runbooks/")
     page = url.rsplit("/", 1)[-1]
     if "{{" not in page:
         text = (ROOT / "docs" / "runbooks" / page).read_text()

@@ -7,7 +7,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 FILES = sorted((ROOT / "dashboards").glob("*.json"))
-VARIABLES = {"$__rate_interval": "5m", "$__range": "6h", "$pool": ".*", "$cluster": ".*"}
+VARIABLES = {"$__rate_interval": "5m", "$__range": "6h", "$installation": ".*", "$pool": ".*", "$cluster": ".*"}
 
 
 def panels() -> Iterator[tuple[str, dict[str, Any]]]:

@@ -71,16 +71,18 @@ def test_the_rules_are_those_of_the_example() -> None:
         target = patterns(theirs["target_matchers"])
         assert (names(ours.source), names(ours.target)) == (names(source), names(target["=~"]))
         assert names(ours.but) == names(target.get("!~", ""))
-        assert ours.equal == "".join(theirs.get("equal", []))
+        assert theirs["equal"] == ["installation", *filter(None, [ours.equal])]
 
 
 def test_example_groups_by_the_same_labels() -> None:
     route = yaml.safe_load(EXAMPLE.read_text())["route"]
-    assert tuple(route["group_by"]) == (*GROUP_BY, "incident")
+    assert tuple(route["group_by"]) == ("installation", *GROUP_BY, "incident")
     own = [one["group_by"] for one in route["routes"] if "group_by" in one]
     assert own == [["alertname"]], "the dead man's switch alone"
     [pages] = [one for one in route["routes"] if one["matchers"] == ['severity="page"']]
-    assert pages["routes"] == [{"matchers": ['cluster!=""'], "group_by": ["cluster"]}], "a fault and its switch"
+    assert pages["routes"] == [{"matchers": ['cluster!=""'], "group_by": ["installation", "cluster"]}], (
+        "a fault and its switch"
+    )
 
 
 def alert(name: str, **labels: str) -> Alert:

@@ -9,9 +9,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from monitor.report import alerts
 from tools.dashboards.words import SEVERITY
 
-FOLDER = "https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/"
+FOLDER = f"{alerts.LOCAL_PAGE}/{alerts.FOLDER}/"
 RUNBOOKS = f"{FOLDER}README.md"
 SCHEMA_VERSION = 39
 COLUMNS = 24
@@ -38,6 +39,13 @@ _KINDS = {
 RECORDED = re.compile(r"\b(pool|pool_cluster|pool_code|subject):arc_monitor_")
 """Series of the recording rules without which a panel has no data."""
 NEEDS_RULES = "Needs the recording rules in alerts/arc-monitor.rules.yaml."
+_VARIABLES = "${installation:queryparam}&${pool:queryparam}&${cluster:queryparam}"
+_SELECTOR = re.compile(r"(?<![\w:\"])([a-z_]*:?arc_monitor_[\w:]+)(\{?)")
+
+
+def _of_installation(expr: str) -> str:
+    """Return the query with each of arc-monitor's series limited to the chosen installations."""
+    return _SELECTOR.sub(lambda found: f'{found[1]}{{installation=~"$installation"{"," if found[2] else "}"}', expr)
 
 
 @dataclass(frozen=True)
@@ -96,14 +104,14 @@ class Panel:
         runbooks = {"title": "Runbooks", "url": RUNBOOKS, "targetBlank": True}
         if not self.leads_to:
             return [runbooks]
-        more = f"/d/{self.leads_to}?${{__url_time_range}}&${{pool:queryparam}}&${{cluster:queryparam}}"
+        more = f"/d/{self.leads_to}?${{__url_time_range}}&{_VARIABLES}"
         return [{"title": "Details", "url": more, "targetBlank": False}, runbooks]
 
     def _target(self, number: int, legend: str, expr: str) -> dict[str, Any]:
         return {
             "refId": chr(ord("A") + number),
             "datasource": _SOURCE,
-            "expr": expr,
+            "expr": _of_installation(expr),
             "legendFormat": legend,
             "instant": self.instant,
             "range": not self.instant,
@@ -206,7 +214,9 @@ def dashboard(
 
     ``variables`` lists those that its panels use. The others are hidden, but passed on to linked dashboards.
     """
-    choices = [_variable(name, visible=name in variables) for name in ("pool", "cluster")]
+    choices = [_variable("installation", "arc_monitor_build_info", visible=True)]
+    members_of = _of_installation("arc_monitor_member_health")
+    choices += [_variable(name, members_of, visible=name in variables) for name in ("pool", "cluster")]
     panels: list[dict[str, Any]] = []
     y = 0
     for name, members in rows.items():
@@ -281,7 +291,7 @@ def _source_variable() -> dict[str, Any]:
     }
 
 
-def _variable(label: str, *, visible: bool) -> dict[str, Any]:
+def _variable(label: str, series: str, *, visible: bool) -> dict[str, Any]:
     return {
         "name": label,
         "label": label.capitalize(),
@@ -289,7 +299,7 @@ def _variable(label: str, *, visible: bool) -> dict[str, Any]:
         "hide": 0 if visible else 2,
         "datasource": _SOURCE,
         "query": {
-            "query": f"label_values(arc_monitor_member_health, {label})",
+            "query": f"label_values({series}, {label})",
             "refId": label,
             "qryType": _LABEL_VALUES,
         },
@@ -309,7 +319,7 @@ def _switch_annotation() -> dict[str, Any]:
         "datasource": _SOURCE,
         "enable": True,
         "iconColor": "purple",
-        "expr": "1000 * max by (pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds)",
+        "expr": _of_installation("1000 * max by (pool, kind, outcome) (arc_monitor_last_switch_end_timestamp_seconds)"),
         "useValueForTime": True,
         "titleFormat": "{{kind}} of {{pool}}: {{outcome}}",
         "step": "30s",

@@ -200,6 +200,14 @@ local
 {{- default "" $alertmanager.grafana_url | trimSuffix "/" -}}
 {{- end -}}
 
+{{/* A file of the chart, with its runbook links on the public status page if there is one. Arguments: root, path. */}}
+{{- define "arc-monitor.withRunbooks" -}}
+{{- $root := first . -}}
+{{- $alertmanager := include "arc-monitor.section" (list $root "alertmanager") | fromYaml -}}
+{{- $local := "http://localhost:9630" -}}
+{{- $root.Files.Get (last .) | replace $local (default $local $alertmanager.page_url | trimSuffix "/") -}}
+{{- end -}}
+
 {{- define "arc-monitor.scheme" -}}
 {{- $web := include "arc-monitor.section" (list . "web") | fromYaml -}}
 {{- ternary "HTTPS" "HTTP" (not (empty $web.tls)) -}}

@@ -15,6 +15,6 @@ metadata:
   {{- end }}
 data:
   {{ base $path }}: |
-    {{- $.Files.Get $path | nindent 4 }}
+    {{- include "arc-monitor.withRunbooks" (list $ $path) | nindent 4 }}
 {{- end }}
 {{- end }}

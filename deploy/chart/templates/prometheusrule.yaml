@@ -7,5 +7,5 @@ metadata:
   labels:
     {{- include "arc-monitor.labelsWith" (list . .Values.prometheusRule.labels) | nindent 4 }}
 spec:
-  {{- .Files.Get "files/rules.yaml" | replace "dashboard: /d/" (printf "dashboard: %s/d/" (include "arc-monitor.grafanaUrl" .)) | nindent 2 }}
+  {{- include "arc-monitor.withRunbooks" (list . "files/rules.yaml") | replace "dashboard: /d/" (printf "dashboard: %s/d/" (include "arc-monitor.grafanaUrl" .)) | nindent 2 }}
 {{- end }}

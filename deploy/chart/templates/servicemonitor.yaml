@@ -14,5 +14,11 @@ spec:
     {{- $port := ternary "metrics" "http" (not (empty (include "arc-monitor.metricsPort" .))) }}
     {{- $own := dict "port" $port "path" "/metrics" "scheme" (include "arc-monitor.scheme" . | lower) "honorLabels" true }}
     {{- $pace := dict "interval" .Values.serviceMonitor.interval "scrapeTimeout" .Values.serviceMonitor.scrapeTimeout }}
-    - {{- include "arc-monitor.merged" (list $own $pace .Values.serviceMonitor.endpoint) | nindent 6 }}
+    {{- $endpoint := include "arc-monitor.merged" (list $own $pace .Values.serviceMonitor.endpoint) | fromYaml }}
+    {{- $labels := default (dict) (include "arc-monitor.section" (list . "alertmanager") | fromYaml).labels }}
+    {{- with $labels.installation }}
+    {{- $relabeling := dict "targetLabel" "installation" "replacement" (toString .) }}
+    {{- $_ := set $endpoint "relabelings" (append (default (list) $endpoint.relabelings) $relabeling) }}
+    {{- end }}
+    - {{- toYaml $endpoint | nindent 6 }}
 {{- end }}

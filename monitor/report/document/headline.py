@@ -32,7 +32,7 @@ from monitor.report.document.outlook import progress, stopped_because
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.document.stranded import with_stranded_jobs
 from monitor.report.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
-from monitor.report.wording import kind_name, opening_step
+from monitor.report.wording import hidden_repositories, kind_name, opening_step
 
 T = TypeVar("T")
 
@@ -268,11 +268,21 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
     if moved:
         jobs = jobs_of(status, pools)
         moved_to = f"{name_list(pools)} failed over to {serving}"
+        if jobs in {_RUNNING, _CAN_RUN} and (source := _partly_left(status, pools)):
+            title = f"{moved_to}; some repositories may still use {source}"
+            return HeadlineDoc("warn", US, title, f"{hidden_repositories(source)} {why}".rstrip())
         if jobs in {_RUNNING, _CAN_RUN}:
             return HeadlineDoc("warn", US, moved_to if hosted or jobs == _CAN_RUN else f"{moved_to}; {jobs} there", why)
         return HeadlineDoc("bad", US, f"{moved_to}, but {jobs} there", why)
     trouble = _problem_title(finding, [one.verdict.subject for one in failed])
     return HeadlineDoc("warn", US, f"{trouble}; jobs are going to {serving}", why)
+
+
+def _partly_left(status: Status, pools: Sequence[str]) -> str:
+    """Return the clusters in which the pools' last failover may have left repositories; empty if there are none."""
+    failovers = [one for one in status.switches if one.kind is SwitchKind.FAILOVER and {*one.pools} & {*pools}]
+    last = max(failovers, key=lambda one: one.created_at, default=None)
+    return name_list(last.source) if last and last.may_miss_repositories else ""
 
 
 def _automation_stopped(status: Status) -> HeadlineDoc | None:

@@ -25,7 +25,7 @@ class EvidenceDoc(Struct, frozen=True):
 
 
 class FindingDoc(Struct, frozen=True):
-    """One diagnosed problem. ``runbook`` is the page's path in the repository, ``runbook_url`` its address."""
+    """One diagnosed problem. ``runbook`` is the page's path in the repository, ``runbook_url`` that on the daemon."""
 
     code: str
     kind: str

@@ -7,7 +7,7 @@ from monitor.model.request import Request
 from monitor.model.signal import Gap, Signal
 from monitor.model.switch import HistoryEntry, Intent, LeftBehind, Pause, Proposal, Step, StepRecord
 from monitor.model.verdict import Evidence, Finding, Health, Verdict
-from monitor.report.alerts import BASE_URL, runbook_path
+from monitor.report.alerts import runbook_path
 from monitor.report.document.schema import (
     EvidenceDoc,
     FindingDoc,
@@ -47,7 +47,7 @@ def finding_doc(finding: Finding) -> FindingDoc:
         since=finding.since,
         impact=finding.impact,
         runbook=runbook_path(finding.code),
-        runbook_url=BASE_URL + runbook_path(finding.code),
+        runbook_url=f"/{runbook_path(finding.code)}",
     )
 
 

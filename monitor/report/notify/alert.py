@@ -10,11 +10,11 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import lru_cache
 from typing import TypeAlias
-from urllib.parse import quote
+from urllib.parse import quote, urljoin
 
 from monitor.model.verdict import Severity
 from monitor.report.actions import Links, OfferedCommand
-from monitor.report.alerts import FOLLOWER_BLIND, LOUDNESS, OBSERVER_BLIND, headline, runbook_url
+from monitor.report.alerts import FOLLOWER_BLIND, LOUDNESS, OBSERVER_BLIND, headline
 from monitor.report.metrics.health import FINDING
 
 ACTION_URL = "action_url"
@@ -263,7 +263,10 @@ def _as_ticket(blind: Alert) -> Alert:
     return replace(
         blind,
         labels={**blind.labels, "alertname": FOLLOWER_BLIND, "severity": Severity.TICKET},
-        annotations={**blind.annotations, "runbook_url": runbook_url("follower-blind")},
+        annotations={
+            **blind.annotations,
+            "runbook_url": urljoin(blind.annotations["runbook_url"], "follower-blind.md"),
+        },
     )
 
 

@@ -11,9 +11,9 @@ from monitor.model.text import count, date, duration, full_stop, inline, is_comm
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
 from monitor.report.actions import command_in, offered
 from monitor.report.alerts import (
-    BASE_URL,
     EXPLAINS_OTHERS,
     LASTS,
+    LOCAL_PAGE,
     NEEDS_HUMAN,
     REPAIRABLE,
     STANDBY_NOT_READY,
@@ -27,13 +27,13 @@ from monitor.report.alerts import (
     finding_title,
     headline,
     moved_to,
-    runbook_path,
     runbook_url,
     severity_of,
+    slug_of,
 )
 from monitor.report.metrics.health import FINDING, finding_labels
 from monitor.report.notify.alert import Alert, Key, rfc3339
-from monitor.report.wording import kind_name
+from monitor.report.wording import hidden_repositories, kind_name
 
 SWITCH_DONE = "ArcMonitorSwitchDone"
 
@@ -74,14 +74,17 @@ _ENDED = {
 """Title and description for each outcome except ``done``."""
 
 
-def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url: str = "") -> tuple[Alert, ...]:
+def alerts_of(
+    status: Status, labels: Mapping[str, str], now: float, grafana_url: str = "", page_url: str = ""
+) -> tuple[Alert, ...]:
     """Return the current alerts, without unconfirmed faults and those that another fault explains.
 
     A fault that people can repair in place is a ticket before it is confirmed; the switch comes after that. What the
     next reading may end, such as a hint, a blocked switch or an error of GitHub, must last before it is sent, as in the
     Prometheus rules. An alert that explains others ends after them: it stays for ``clear_after``.
 
-    Without ``grafana_url`` the link to the dashboard is a path, as in the rules.
+    Without ``grafana_url`` the link to the dashboard is a path, and without ``page_url`` that to the runbook is
+    local, as in the rules.
     """
     found: dict[Key, Alert] = {}
     delays = _delays(status.fleet)
@@ -91,7 +94,8 @@ def alerts_of(status: Status, labels: Mapping[str, str], now: float, grafana_url
         confirm_after, clear_after = delays.get(alert.labels.get("pool", ""), (0.0, 0.0))
         settles = LASTS.get(name, 1.0) * confirm_after if passing else 0.0
         lingers = clear_after if name in EXPLAINS_OTHERS else 0.0
-        annotations = {**alert.annotations, "dashboard": grafana_url + dashboard_path(name, alert.labels)}
+        dashboard = grafana_url + dashboard_path(name, alert.labels)
+        annotations = {**_at_page(alert, page_url).annotations, "dashboard": dashboard}
         repeats = DAILY if name == STANDBY_NOT_READY else 0.0
         found[alert.key] = replace(alert, annotations=annotations, settles=settles, lingers=lingers, repeats=repeats)
 
@@ -164,6 +168,14 @@ def _unsuccessful_switches(status: Status, labels: Mapping[str, str], now: float
             yield _incomplete(end, pool, labels)
 
 
+def _at_page(alert: Alert, page_url: str) -> Alert:
+    """Return the alert with its runbook on the public status page, if there is one."""
+    if not page_url:
+        return alert
+    runbook = page_url + alert.annotations["runbook_url"].removeprefix(LOCAL_PAGE)
+    return replace(alert, annotations={**alert.annotations, "runbook_url": runbook})
+
+
 def runs_again(alert: Alert, status: Status) -> bool:
     """Return whether an alert is about a switch without proof, and a job has started since where its pool is open."""
     pool = alert.labels.get("pool", "")
@@ -173,11 +185,11 @@ def runs_again(alert: Alert, status: Status) -> bool:
     return any(at is not None and at > alert.since for at in starts)
 
 
-def successful_switches(status: Status, labels: Mapping[str, str]) -> tuple[Alert, ...]:
+def successful_switches(status: Status, labels: Mapping[str, str], page_url: str = "") -> tuple[Alert, ...]:
     """Return an alert for each failover and failback that has just succeeded."""
     intents = {intent.id: intent for intent in status.switches}
     return tuple(
-        _done(end, intents[end.id], status, labels)
+        _at_page(_done(end, intents[end.id], status, labels), page_url)
         for end in status.ends.counted
         if end.outcome is Outcome.DONE
         and end.kind in {SwitchKind.FAILOVER, SwitchKind.FAILBACK}
@@ -244,11 +256,18 @@ def _done(end: SwitchEnd, intent: Intent, status: Status, labels: Mapping[str, s
     )
     labels = {**labels, "alertname": SWITCH_DONE, "cluster": source, "switch": end.id, "severity": Severity.TICKET}
     moved = f"{pools} failed {'back' if end.kind is SwitchKind.FAILBACK else 'over'} from {source} to {target}"
+    summary = moved if hosted else f"{moved}; jobs are running there"
+    details = f"{waited}The {end.kind} took {duration(end.took)}."
+    if intent.may_miss_repositories:
+        summary, details = (
+            f"{moved}; some repositories may still use {source}",
+            f"{details} {hidden_repositories(source)}",
+        )
     return Alert(
         labels,
         {
-            "summary": moved if hosted else f"{moved}; jobs are running there",
-            "description": _description(f"{waited}The {end.kind} took {duration(end.took)}.", (), hints),
+            "summary": summary,
+            "description": _description(details, (), hints),
             "runbook_url": runbook_url("README"),
         },
         end.at,
@@ -302,7 +321,7 @@ def _of_finding(finding: Finding, status: Status, labels: Mapping[str, str], now
         finding_title(finding),
         description,
         since,
-        BASE_URL + runbook_path(finding.code),
+        runbook_url(slug_of(finding.code)),
     )
 
 

@@ -243,7 +243,7 @@ class Notifications:
     def __init__(self, settings: Settings, http: OpenHttp, store: Store, links: Links | None = None) -> None:
         self._links = links
         self._labels = settings.alertmanager.labels
-        self._grafana_url = settings.alertmanager.grafana_url
+        self._grafana_url, self._page_url = settings.alertmanager.grafana_url, settings.alertmanager.page_url
         self._ledger = Ledger(RESEND)
         self._merges = settings.alertmanager.incidents
         self._merged = Ledger(RESEND)
@@ -262,7 +262,7 @@ class Notifications:
         """Queue alerts that are new, due again or over; they are sent in the background."""
         # If the leader is unknown, there may be none, so every process sends.
         sends = not status.follows
-        alerts: Sequence[Alert] = alerts_of(status, self._labels, status.at, self._grafana_url)
+        alerts: Sequence[Alert] = alerts_of(status, self._labels, status.at, self._grafana_url, self._page_url)
         if not status.leader:
             alerts = without_lead(alerts)
         updates = self._ledger.update(alerts, status.at)
@@ -282,7 +282,7 @@ class Notifications:
         for receiver in self._direct:
             if isinstance(receiver.channel, Slack):
                 self._incidents.note_threads(receiver.channel.threads)
-        events = successful_switches(status, self._labels) if status.leader else ()
+        events = successful_switches(status, self._labels, self._page_url) if status.leader else ()
         loud, faults = (
             [alert for alert in found if not runs_again(alert, status)] for found in (self._unexplained(alerts), alerts)
         )

@@ -18,7 +18,7 @@ from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.text import count, listed, name_list, span
 from monitor.model.verdict import Severity
-from monitor.report.alerts import BASE_URL, CODES, runbook_path
+from monitor.report.alerts import CODES, runbook_path
 from monitor.report.records.approvals import approvals
 from monitor.report.records.checklist import UNTESTED
 from monitor.report.records.harm import JOBS_FAIL
@@ -130,7 +130,7 @@ def _some(names: Sequence[str]) -> str:
 
 
 def _runbook(code: str) -> str:
-    return BASE_URL + runbook_path(code) if code in CODES else ""
+    return f"/{runbook_path(code)}" if code in CODES else ""
 
 
 def chore_doc(chore: Chore) -> ChoreDoc:

@@ -122,7 +122,7 @@ export function clusterLink(name) {
 
 /** Return a link to another site; null unless the address is a web address. */
 export function external(url, text) {
-  return /^https?:/.test(url ?? "") ? h("a", { href: url }, text) : null;
+  return /^(https?:|\/docs\/runbooks\/)/.test(url ?? "") ? h("a", { href: url }, text) : null;
 }
 
 /** Return a link to the Grafana dashboard of a pool or cluster; null without Grafana. */
