@@ -31,7 +31,7 @@ from monitor.setup.config_files import CONFIG, TOKEN, kubeconfig_of, laptop_conf
 from monitor.setup.github_steps import APP_KEY
 from monitor.setup.plan import PLAN, checklist, make_plan
 from monitor.setup.survey import Choices, Cluster, Layout, Progress, Survey
-from monitor.setup.target import CANARY_WORKFLOW, Target, choose_target
+from monitor.setup.target import CANARY_REPOSITORY, CANARY_WORKFLOW, Target, choose_target
 from monitor.store.sqlite import SqliteStore
 
 _LISTS_WITHIN = 120.0
@@ -144,7 +144,8 @@ def _survey(found: Discovery, wanted: Wanted, access: GitHubAccess) -> Survey:
             region = region_of(context, server_of(wanted.kubeconfig, context))
             clusters.append(Cluster(name, context, region, scale_sets, seen, metrics))
     owner = f"{access.url.owner}/" if access.url.scope is not Scope.ENTERPRISE else ""
-    sentinels = tuple(sorted(name.removeprefix(owner) for name in access.sentinel_repositories))
+    # After a trial or a drill the canary repository looks busy, but it shows no user's jobs.
+    sentinels = tuple(sorted({name.removeprefix(owner) for name in access.sentinel_repositories} - {CANARY_REPOSITORY}))
     return Survey(access.name, access.url, tuple(clusters), {}, sentinels, wanted.kubeconfig, wanted.token_file)
 
 

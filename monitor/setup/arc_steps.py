@@ -35,8 +35,8 @@ def cluster_step(survey: Survey, target: Target, cluster: Cluster) -> Step:
     script = f"arc/{cluster.name}.sh"
     files = {_values_file(member): _values(target, member) for member in members}
     blocks = ("\n".join(f"- {_describe(target, member)}" for member in members), *_advice(members))
-    sources = (*(member.source.scale_set for member in members), *_controllers_to_copy(cluster, members))
-    if not all(source.release for source in sources):
+    releases = [member.source.scale_set.release for member in members]
+    if not all([*releases, *(controller.release for controller in _controllers_to_copy(cluster, members))]):
         return Step(title, False, (*blocks, *_without_helm(cluster, members)), files)
     body = _install(cluster, members) if members[0].missing else _change(cluster, members)
     files[script] = "\n".join([*_preamble(survey, target, cluster, members), *body]).rstrip() + "\n"

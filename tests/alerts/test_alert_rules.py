@@ -166,6 +166,14 @@ def test_documented_sed_command_adds_the_grafana_url(tmp_path: Path) -> None:
         assert found == ["https://grafana.example"] * len(ALERTS)
 
 
+def test_documented_sed_command_sets_the_address_of_the_runbooks(tmp_path: Path) -> None:
+    [command] = re.findall(r"^sed .*localhost.*$", (ROOT / "docs" / "alerts.md").read_text(), re.MULTILINE)
+    shutil.copytree(FILE.parent, tmp_path / "alerts")
+    subprocess.run(["sh", "-c", command], cwd=tmp_path, check=True)
+    found = re.findall(r" runbook_url: '?(.*)/docs/runbooks/", (tmp_path / "alerts" / FILE.name).read_text())
+    assert found == ["https://arc-monitor.example"] * len(ALERTS)
+
+
 def test_rules_and_notifier_agree_which_code_belongs_to_which_alert() -> None:
     for name, codes in OF_FINDINGS.items():
         (pattern,) = re.findall(r'code=~?"([^"]+)"', ALERTS[name]["expr"])

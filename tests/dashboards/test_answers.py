@@ -86,4 +86,10 @@ def test_a_switch_that_no_scrape_saw_running_is_marked_at_its_end(tmp_path: Path
     (annotation,) = json.loads(FILES[0].read_text())["annotations"]["list"]
     assert annotation["useValueForTime"] is True
     ended = 'arc_monitor_last_switch_end_timestamp_seconds{pool="linux",kind="failover",outcome="done"}'
-    answer(annotation["expr"], {ended: "_ _ 90x10"}, tmp_path, 90_000)
+    answer(substituted(annotation["expr"]), {ended: "_ _ 90x10"}, tmp_path, 90_000)
+
+
+def test_every_series_is_limited_to_the_chosen_installation() -> None:
+    for name, panel in panels():
+        for target in panel["targets"]:
+            assert target["expr"].count("arc_monitor_") == target["expr"].count('installation=~"$installation"'), name

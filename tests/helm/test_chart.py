@@ -220,6 +220,24 @@ def test_the_rules_link_to_the_grafana_of_the_configuration() -> None:
     assert links == {"https://grafana.example/d"}
 
 
+def test_runbook_links_lead_to_the_page_of_the_configuration() -> None:
+    found = str(
+        rendered(REPLICAS, config__alertmanager__page_url='"https://monitor.example/"', dashboards__enabled="true")
+    )
+    assert set(re.findall(r"(https?://[^/]+)/docs/runbooks/", found)) == {"https://monitor.example"}
+
+
+def test_service_monitor_adds_the_installation_to_its_own_relabelings() -> None:
+    own = {"targetLabel": "team", "replacement": "ci"}
+    found = rendered(
+        REPLICAS,
+        config__alertmanager__labels='{"installation": "a"}',
+        serviceMonitor__endpoint=json.dumps({"relabelings": [own]}),
+    )
+    [endpoint] = of_kind(found, "ServiceMonitor")[0]["spec"]["endpoints"]
+    assert endpoint["relabelings"] == [own, {"targetLabel": "installation", "replacement": "a"}]
+
+
 INGRESS = '{"enabled": true, "hosts": [{"host": "a.example", "port": "%s"}]}'
 FROM = '{"enabled": true, "from": [{"podSelector": {}}]}'
 

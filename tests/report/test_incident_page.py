@@ -49,7 +49,7 @@ class Tags(HTMLParser):
 def test_a_change_of_state_is_two_strips_that_touch() -> None:
     text = drawn(sample(0), sample(10), sample(20, gate=GateState.SHUT), sample(30, gate=GateState.SHUT))
     strips = re.findall(r'<rect class="state (\w+)" x="([\d.]+)" y="0" width="([\d.]+)"', text)
-    opened, shut = (strip for strip in strips if strip[0] in {"open", "closed"})
+    opened, shut = (strip for strip in strips if strip[0] in {"open", "shut"})
     assert float(opened[1]) + float(opened[2]) == pytest.approx(float(shut[1]), abs=0.2)
     assert "linux@eu-west: open from" in text
 

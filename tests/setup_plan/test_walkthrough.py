@@ -86,6 +86,7 @@ async def test_plan_ends_in_automatic_failover_without_a_lost_job(open_site, mon
             printed = await site.setup()
     assert next_steps(printed) == [list(site.steps()).index(CHART_STEP) + 1]
     assert conflicts == []
+    assert not [file for file in site.plan.glob("config.yaml*") if re.search(f"sentinel.*{CANARY}", file.read_text())]
     checked = await site.arc_monitor(["check"])  # raises unless the exit status is 0
     if layout == "standby":
         assert re.findall(r"^warn +(\w+)", checked, re.MULTILINE) == ["minRunners"] * (world is TWO_GROUPS)

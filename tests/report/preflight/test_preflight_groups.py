@@ -39,13 +39,11 @@ def test_a_canary_that_a_group_does_not_list() -> None:
     assert (row.check, row.result) == ("canary repositories", Result.WARN)
 
 
-def test_a_group_for_all_repositories() -> None:
+def test_group_for_all_repositories_passes_with_a_hint_for_terraform() -> None:
     wide = {one.name: replace(one, visibility=Visibility.ALL) for one in (group("east", APP), group("west"))}
-    rows = bad(Found(github={"groups": wide}).rows())
-    assert [(row.check, row.result) for row in rows] == [
-        (f"group {group_name('east')}", Result.WARN),
-        (f"group {group_name('west')}", Result.WARN),
-    ]
+    rows = Found(github={"groups": wide}).rows()
+    assert bad(rows) == []
+    assert sum("ignore_changes = all" in row.hint for row in rows) == 2
 
 
 class TestPinnedWorkflows:
