@@ -179,7 +179,7 @@ class TestDuplicates:
         assert forget == "kubectl --context west -n copy annotate autoscalingrunnerset linux runner-scale-set-id-"
         assert "-n copy wait --for=delete autoscalingrunnerset/linux" in finding.hints[4]
         assert finding.hints[6].startswith(f"kubectl --context east -n {NAMESPACE} annotate autoscalingrunnerset linux")
-        assert finding.hints[-1] == "arc-monitor setup --context east --context west"
+        assert not any("arc-monitor setup" in hint for hint in finding.hints), "west has two scale sets named linux"
         assert [item.code for item in seen.findings] == ["DuplicateScaleSet"]
         assert seen.member("linux@east").seen is Health.HEALTHY
 
@@ -188,7 +188,9 @@ class TestDuplicates:
                       for name in ("east", "west"))  # fmt: skip
         boards = [cluster_obs(name, START, scale_sets=(one,)) for name, one in (("east", east), ("west", west))]
         seen = misgrouped_fleet().walk(snapshot(START, *boards))
-        removing = {one.hints[2].partition(" && ")[0] for one in seen.findings if one.code == "DuplicateScaleSet"}
+        removing = {one.hints[4].partition(" && ")[0] for one in seen.findings if one.code == "DuplicateScaleSet"}
+        first = {one.hints[1] for one in seen.findings if one.code == "DuplicateScaleSet"}
+        assert first == {"arc-monitor setup --context east --context west"}
         assert removing == {f"helm --kube-context west -n {NAMESPACE} uninstall arc"}
 
     def test_duplicate_in_the_same_cluster_does_not_point_to_setup(self) -> None:

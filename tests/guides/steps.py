@@ -57,7 +57,7 @@ ELSEWHERE = [
         2,
         select("docs/deploy.md", starts="helm test ") + select("deploy/chart/README.md", starts="helm test "),
     ),
-    ("tests/alerts/test_alert_rules.py", "^sed .*dashboard", 1, select("docs/alerts.md")),
+    ("tests/alerts/test_alert_rules.py", "^sed .*", 2, select("docs/alerts.md")),
     ("tests/commands/test_guide.py", '"two-regions.md"', 5, select("docs/two-regions.md", "Test it")),
     (
         "tests/docs/test_by_hand.py",

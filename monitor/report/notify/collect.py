@@ -172,7 +172,7 @@ def _at_page(alert: Alert, page_url: str) -> Alert:
     """Return the alert with its runbook on the public status page, if there is one."""
     if not page_url:
         return alert
-    runbook = page_url + alert.annotations["runbook_url"].removeprefix(LOCAL_PAGE)
+    runbook = page_url.rstrip("/") + alert.annotations["runbook_url"].removeprefix(LOCAL_PAGE)
     return replace(alert, annotations={**alert.annotations, "runbook_url": runbook})
 
 

@@ -41,7 +41,8 @@ class Organisation:
             (folder / "token").write_text(credential)
             access = GitHubAccess("acme", url, token_file=str(folder / "token"))
         client = GitHubClient(access, HttpClient(url.api, timeout=10.0, app=self.bench.door), self.bench.clock)
-        self.gates = {self.bench.refs[EU].strategy: RunnerGroupAccess({"acme": client}, self.bench.clock)}
+        gate = RunnerGroupAccess({"acme": client}, self.bench.clock, self.bench.fleet.canaries)
+        self.gates = {self.bench.refs[EU].strategy: gate}
 
     @property
     def everybody(self):
