@@ -54,6 +54,9 @@ EARLIER_WITHIN = 900.0
 SLOW_WRITES = 3
 """Number of recent slow writes, of the last dozen, after which the store is called slow."""
 
+_NOTICEABLE = 0.5
+"""Seconds from which a write to the store delays a cycle noticeably."""
+
 ADOPTS_FOR = 2.0
 """Seconds that one cycle spends on adopting pools. Each needs a write, so a large fleet may take several cycles."""
 
@@ -178,7 +181,7 @@ class Cycle:
         status = replace(status, records=await self._keeper.update(status))
         await self._report(status)
         if self._leads and self.resumed:
-            await self._learned.update(status)
+            await self._learned.update(status, slow=max(self._store_writes, default=0.0) >= _NOTICEABLE)
         self._waited_since(reporting_since)
         return status
 
@@ -408,7 +411,7 @@ class Cycle:
         """Return how long several of the last writes took, in seconds; 0.0 if they were quick, for short recordings."""
         lasting = sorted(self._store_writes, reverse=True)[:SLOW_WRITES]
         found = round(lasting[-1], 1) if len(lasting) == SLOW_WRITES else 0.0
-        return found if found >= 0.5 else 0.0
+        return found if found >= _NOTICEABLE else 0.0
 
     def store_took(self, error: MonitorError | None, seconds: float = 0.0) -> None:
         """Process the result of publishing the status, which shows whether the store works, and how fast."""

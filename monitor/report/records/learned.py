@@ -22,6 +22,9 @@ LEARNED: Final = "learned"
 SAVE_EVERY: Final = 60.0
 """Seconds between two writes; a crash loses at most that much."""
 
+SAVE_EVERY_IF_SLOW: Final = 900.0
+"""The same while the store is slow: each write delays the next cycle, and with it a switch."""
+
 _MANY_MEMBERS = 200
 
 
@@ -58,10 +61,11 @@ class Learned:
             return EarlierStatus()
         return await asyncio.to_thread(read_back, found[1], now) if found else EarlierStatus()
 
-    async def update(self, status: Status) -> None:
-        """Write the leader's knowledge, if a write is due."""
+    async def update(self, status: Status, *, slow: bool) -> None:
+        """Write the leader's knowledge if that is due; ``slow`` is whether the store has recently been slow."""
         self._unsaved = status
-        if not 0 <= status.at - self._saved_at < SAVE_EVERY:
+        every = SAVE_EVERY_IF_SLOW if slow else SAVE_EVERY
+        if not 0 <= status.at - self._saved_at < every:
             await self.flush()
 
     async def flush(self) -> None:
