@@ -22,7 +22,6 @@ from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import COMMANDS
 from monitor.model.verdict import Subject, SubjectKind
-from monitor.report.alerts import runbook_url
 from monitor.report.document.outlook import IF_IT_CONTINUES
 from monitor.store.sqlite import SqliteStore
 from monitor.web.auth import AccessRules
@@ -260,7 +259,7 @@ def test_only_commands_can_be_copied_and_the_runbook_is_a_link(browser: Browser,
     page = visit(browser, site, "pools/linux-x64#member/linux-x64@west-1")
     page.context.grant_permissions(["clipboard-read", "clipboard-write"])
     expect(page.locator(".finding .hints code")).to_have_text([*commands, f"{commands[0]} now"])
-    expect(page.get_by_role("link", name="StaleSession")).to_have_attribute("href", runbook_url("stale-session"))
+    expect(page.get_by_role("link", name="StaleSession")).to_have_attribute("href", "/docs/runbooks/stale-session.md")
     page.get_by_role("button", name=f"Copy {commands[1]}").click()
     expect(page.get_by_role("status")).to_have_text("Copied")
     assert page.evaluate("navigator.clipboard.readText()") == commands[1]
