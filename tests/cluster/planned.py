@@ -26,7 +26,7 @@ def reinstall_as_planned(here: Installed) -> None:
     """
     cluster = Cluster(CLUSTER, "cluster")
     source = Installation(cluster, ScaleSet("linux", RUNNERS, 0.0, None, "linux", "arc-here", "", URL, "", ""))
-    pool = Pool("linux", "linux", (Member(cluster, "linux", "arc-here", source),))
+    pool = Pool("linux", "linux", "LINUX_RUNNER", (Member(cluster, "linux", "arc-here", source),))
     survey = Survey(ORGANIZATION, GitHubUrl.parse(URL), (cluster,), sentinels=("web",))
     target = Target(Layout.STANDBY, (cluster,), (pool,), (), "", ())
     config = laptop_config(survey, target, Choices(), "main").replace("mode: propose", "mode: observe")
