@@ -335,6 +335,7 @@ _OVERRULED = frozenset(
         BlockCode.MANY_AT_ONCE,
         BlockCode.NO_READY_TARGET,
         BlockCode.LAST_OPEN_GATE,
+        BlockCode.TARGET_UNTESTED,
     }
 )
 """Blocks that do not bind an operator. Whether a target is ready is checked again, as one may only be fenced."""

@@ -21,7 +21,10 @@ ABLE = frozenset({Health.HEALTHY, Health.DEGRADED})
 FAILING = frozenset({Service.STALLED, Service.DOWN})
 
 RUNNERS = "runners"
-"""The readiness check that does not keep a shed member closed: a slow member always has runners that are starting."""
+"""The readiness check that does not keep a shed member closed: a slow member always has runners that are starting.
+
+Nor do runners that an outage left over keep a fenced member closed while no job starts elsewhere (scenario W7).
+"""
 
 _RECOVERED = 2
 """Fewest readings in a row without a failure after which an open member may be left to serve alone."""
@@ -102,7 +105,8 @@ def lost_either_way(state: PoolState | None, assessment: Assessment) -> bool:
 def objections(member: str, assessment: Assessment, state: PoolState, *, reopens: bool) -> tuple[Check, ...]:
     """Return the readiness checks that keep a member closed. With ``reopens``, only those that are known to fail."""
     failing = assessment.readiness[member].failing
-    ignored = RUNNERS if member.rpartition("@")[2] in state.shed else ""
+    shed = member.rpartition("@")[2] in state.shed
+    ignored = RUNNERS if shed or (reopens and lost_either_way(state, assessment)) else ""
     return tuple(check for check in failing if check.name != ignored and not (reopens and check.passed is None))
 
 

@@ -16,6 +16,7 @@ from monitor.assess.stranding import (
 from monitor.decide.demand import DemandRecord
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member
+from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.github import Job, JobRouting
 from monitor.model.runs import RunJobs
 from monitor.model.service import Service
@@ -94,15 +95,17 @@ class StrandingEvidence:
 
     def failed(self, member: Member) -> bool:
         """Return whether a member starts no runners, by its verdict or because a failover found that it does not."""
-        flow = self.assessment.flows.get(member.name)
-        if self.assessment.member(member.name).seen is Health.FAILED:
+        service = self.assessment.flows.get(member.name, UNKNOWN_FLOW).service
+        verdict, state = self.assessment.member(member.name), self.situation.pools.get(member.pool)
+        if state is not None and member.cluster in state.shed:
+            # A slow member still starts its jobs. Re-running them would also hide a failure before it is confirmed.
+            return service is Service.DOWN or verdict.seen is verdict.health is Health.FAILED
+        if verdict.seen is Health.FAILED:
             return True
         if self.serves(member):
             return False
-        state = self.situation.pools.get(member.pool)
-        if flow is not None and flow.service in {Service.STALLED, Service.DOWN}:
-            # A shed member that is only short of runners starts its other jobs when these have ended.
-            return not (flow.service is Service.STALLED and flow.running and state and member.cluster in state.shed)
+        if service in {Service.STALLED, Service.DOWN}:
+            return True
         fence = state.fence(member.cluster) if state else None
         started_at = self.assessment.last_job_at.get(member.name) or 0.0
         return fence is not None and fence.kind is SwitchKind.FAILOVER and started_at < fence.since

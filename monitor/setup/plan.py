@@ -17,11 +17,11 @@ PLAN = "PLAN.md"
 LAYOUTS = {
     Layout.STANDBY: (
         "One cluster runs the jobs. A standby opens when it is full or fails, and stranded jobs are re-run.",
-        "Recommended. You pay for a second region only while you need it.",
+        "If one region is cheaper or closer to your data. Jobs wait longer at peaks, until the standby opens.",
     ),
     Layout.ACTIVE_ACTIVE: (
-        "All clusters run jobs. A failed one is closed, and its stranded jobs are re-run.",
-        "If you have no preferred region. GitHub chooses the cluster for each job.",
+        "All clusters run jobs. A failed one is closed until it recovers, and its stranded jobs are re-run.",
+        "For the shortest queue times, if you have no preferred region. GitHub chooses the cluster for each job.",
     ),
     Layout.VARIABLE: (
         "Each cluster has its own scale set names, and an Actions variable selects the active one.",

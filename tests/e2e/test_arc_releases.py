@@ -47,7 +47,7 @@ async def main_job(rig: Rig) -> None:
 
     await rig.run(300.0, until=settled)
     rig.world.faults.start("region_dark", cluster=HOME)
-    await rig.run(400.0, until=lambda _: rig.serving() == {AWAY})
+    await rig.run(500.0, until=lambda _: rig.serving() == {AWAY})  # the next job tests the standby
 
 
 STORIES = [

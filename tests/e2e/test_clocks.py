@@ -83,7 +83,7 @@ async def test_a_cool_down_outlives_a_change_of_clocks(tmp_path: Path, off: floa
     rig.world.faults.start("runners_pending", cluster=AWAY)
     status = await rig.run(900)
     blocks = {block.code: block for block in status.decisions["linux"].blocks}
-    assert rig.serving() == {AWAY}
+    assert status.pools["linux"].active == (AWAY,)
     assert blocks[BlockCode.COOL_DOWN].clears_at == pytest.approx(switch.created_at + HOUR + off, abs=1.0)
 
 

@@ -182,5 +182,6 @@ HOLDS: Mapping[BlockCode, Hold] = {
 ELSEWHERE = {
     BlockCode.ASK_FIRST: "tests/e2e/test_scenario_files.py",
     BlockCode.LESS_CAPACITY: "tests/decide/test_overflow.py",
+    BlockCode.TARGET_UNTESTED: "tests/decide/test_blocks.py",
 }
 """What needs other jobs than the house has, and where it is tested."""

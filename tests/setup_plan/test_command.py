@@ -4,12 +4,14 @@ import os
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
+import yaml
 from commands.kubectl import Failed
 from docs.pages import DOCS
 from setup_plan.site import CONFLICT
 
 from monitor.cli.options import UsageError
 from monitor.config import load
+from monitor.demo.scenario import named
 from monitor.model.errors import Permanent
 from monitor.setup.plan import LAYOUTS
 
@@ -43,6 +45,13 @@ async def test_guide_shows_what_setup_prints(open_site):
     printed = await (await open_site()).setup()
     assert printed.replace("PLAN.md", "arc-monitor-setup/PLAN.md") in guide
     assert all(f"| `{layout}` | {how} | {when} |" in guide for layout, (how, when) in LAYOUTS.items())
+
+
+async def test_active_active_plan_has_the_failback_that_scenario_w11_tests(open_site):
+    site = await open_site()
+    await site.setup("--layout", "active-active")
+    defaults = yaml.safe_load((site.plan / "config.yaml").read_text())["defaults"]
+    assert named("W11").fleet.policy.items() <= defaults.items()
 
 
 async def test_second_run_keeps_choices_and_edits(open_site):

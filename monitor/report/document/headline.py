@@ -215,7 +215,7 @@ def _recovering(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc | None
     needed = max(one.pool.policy.clear_after for one in failed)
     lasted = f"Jobs can run there again. {_stable_for(status.at - since, needed)}"
     clusters = name_list(_distinct(one.cluster for one in failed))
-    return HeadlineDoc("warn", US, f"Recovering: {clusters}", lasted, NO_ATTENTION)
+    return _shedding(status) or HeadlineDoc("warn", US, f"Recovering: {clusters}", lasted, NO_ATTENTION)
 
 
 def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]) -> HeadlineDoc:
@@ -354,7 +354,7 @@ def _fleet_problem(status: Status, verdicts: Iterable[Verdict], health: Health, 
     first = unhealthy[0]
     if first.finding is None:
         unreachable = health is Health.DEGRADED and _cluster_lost(status) and _no_data(status)
-        return unreachable or _awaiting_recovery(status, unhealthy)
+        return unreachable or _shedding(status) or _awaiting_recovery(status, unhealthy)
     if health is Health.DEGRADED and first.seen is Health.FAILED:
         # A subject that had no data counts as degraded until its failure is confirmed.
         return _suspects(unhealthy)
