@@ -8,14 +8,16 @@ Then the job is stuck until it is cancelled or that set has an idle runner.
 import json
 import re
 from collections.abc import Callable, Iterable
+from dataclasses import dataclass
 from enum import Enum, auto
 from functools import partial
 
 from monitor.model.urls import GitHubUrl
 from monitor.sim.accounts import Estate
 from monitor.sim.jobs import HELD, Job, Jobs, JobState, Repository, Run, RunsOn
-from monitor.sim.organization import WORKFLOW, Runner, ScaleSet, Session
+from monitor.sim.organization import Runner, ScaleSet, Session
 from monitor.sim.timeline import Timeline, rfc3339
+from monitor.sim.workflow_runs import WorkflowRuns
 
 
 def job_message(job: Job, kind: str) -> dict[str, object]:
@@ -26,10 +28,10 @@ def job_message(job: Job, kind: str) -> dict[str, object]:
         "repositoryName": job.repository.name,
         "ownerName": job.repository.owner,
         "jobId": str(job.id),
-        "jobWorkflowRef": f"{job.repository.full_name}/{WORKFLOW}@refs/heads/main",
+        "jobWorkflowRef": f"{job.repository.full_name}/.github/workflows/{job.trigger.file}@refs/heads/main",
         "jobDisplayName": job.name,
         "workflowRunId": job.run_id,
-        "eventName": "push",
+        "eventName": job.trigger.event,
         "requestLabels": list(job.labels),
         "queueTime": rfc3339(job.created_at),
         "scaleSetAssignTime": rfc3339(job.assigned_at or job.created_at),
@@ -76,7 +78,25 @@ class Deviation(Enum):
     REASSIGNS = auto()
     """A job that no runner took is queued again for all scale sets."""
     LOSES_RERUNS = auto()
-    """A re-run is queued and never assigned, as pytorch/ci-infra#900 reports for idle scale sets."""
+    """A re-run is queued and not assigned until a new run is queued, as pytorch/ci-infra#900 reports."""
+
+
+@dataclass(slots=True, eq=False)
+class WriteFault:
+    """An error response to requests that cancel or re-run a run.
+
+    Attributes:
+        action: ``cancel`` or ``rerun``, each with its variants.
+        run: id of the only run that it affects; 0 for all.
+        times: how many more requests it affects; None for all.
+        applied_after: simulated seconds after which GitHub carries out the request anyway; None if it does not.
+    """
+
+    action: str
+    status: int
+    run: int = 0
+    times: int | None = None
+    applied_after: float | None = None
 
 
 class Dispatch(Estate):
@@ -88,6 +108,7 @@ class Dispatch(Estate):
         unserved: clusters whose scale sets get no jobs.
         ends_stranded: a job that no runner took after the last offer is cancelled, which fails its run.
         cancel_delay: simulated seconds between the request to cancel a run and its end.
+        write_faults: the active faults of cancellations and re-runs.
         broken: seconds after which every job of a repository fails, by repository id.
         watchers: called with each job whose state has changed, as REST shows it.
         deviations: ways in which this GitHub differs from what arc-monitor assumes.
@@ -105,12 +126,15 @@ class Dispatch(Estate):
         self.unserved: set[str] = set()
         self.ends_stranded = False
         self.cancel_delay = 0.0
+        self.write_faults: list[WriteFault] = []
+        self.runs = WorkflowRuns(self)
         self.broken: dict[int, float] = {}
         self.watchers: list[Callable[[Job], None]] = []
         self.deviations: set[Deviation] = set()
         address = GitHubUrl.parse(url)
         self.hosts_runners = address.hosted or address.host == "127.0.0.1"
         self._queue: dict[int, Job] = {}
+        self._asleep: list[Job] = []
 
     def session_lives(self, session: Session | None) -> bool:
         """Return whether a session is active: its listener runs, polls, or made a request within ``stale_session``."""
@@ -153,7 +177,7 @@ class Dispatch(Estate):
             sha: commit of a new run; empty for one that all runs share.
         """
         asked = (runs_on,) if isinstance(runs_on, str) else runs_on
-        labels = tuple(self._label(repository, label) for label in asked)
+        labels = tuple(self.label(repository, label) for label in asked)
         attempt = attempt or (run.attempt if run else 1)
         job = self.jobs.new(
             repository, labels, duration, self.timeline.now,
@@ -161,6 +185,7 @@ class Dispatch(Estate):
         )  # fmt: skip
         job.runs_on, job.outcome = asked, outcome
         job.branch, job.sha = (run.branch, run.sha) if run else (branch, sha)
+        job.trigger = run.trigger if run else job.trigger
         self._changed(job)
         if state not in HELD:
             self._enqueue(job)
@@ -173,10 +198,16 @@ class Dispatch(Estate):
         self._changed(job)
         return job
 
-    def cancel(self, run: Run) -> None:
-        """End the unfinished jobs of a run after ``cancel_delay``; ghost jobs stay."""
+    def cancel(self, run: Run, *, force: bool = False) -> None:
+        """End the unfinished jobs of a run after ``cancel_delay``; ghost jobs stay.
+
+        Without ``force``, the jobs whose condition holds for a cancelled run continue or start.
+        """
 
         def end() -> None:
+            if played := self.runs.get(run.id):
+                self.runs.cancel(played, force=force)
+                return
             # A running job comes last: no other job of the run may get its runner.
             for job in sorted(run.jobs, key=lambda one: one.state is JobState.RUNNING):
                 if not job.ghost:
@@ -189,11 +220,15 @@ class Dispatch(Estate):
 
     def rerun(self, run: Run, jobs: Iterable[Job]) -> None:
         """Queue jobs of a completed run again, as its next attempt; their variables are read again."""
+        if played := self.runs.get(run.id):
+            self.runs.rerun(played, {job.name for job in jobs})
+            return
         attempt = run.attempt + 1
         for job in jobs:
             self.queue_job(
-                job.repository, job.runs_on, job.duration, run=job, attempt=attempt, name=job.name, outcome=job.outcome
-            )
+                job.repository, job.runs_on, job.duration,
+                run=job, attempt=attempt, name=job.name, pinned=job.pinned, outcome=job.outcome,
+            )  # fmt: skip
 
     def withdraw(self, run_id: int, name: str) -> None:
         """Cancel the newest attempt of a job for its author, who no longer needs it."""
@@ -208,6 +243,11 @@ class Dispatch(Estate):
         fails_after = self.broken.get(job.repository.id)
         return (job.duration, job.outcome) if fails_after is None else (min(job.duration, fails_after), "failure")
 
+    def hold(self, job: Job, state: JobState) -> None:
+        """Let a job wait for an approval or its concurrency group."""
+        job.state, job.updated_at = state, self.timeline.now
+        self._changed(job)
+
     def release(self, job: Job) -> None:
         """Queue a job that could not have a runner, because it was approved or its concurrency group is free."""
         if job.state in HELD:
@@ -216,9 +256,15 @@ class Dispatch(Estate):
             self._enqueue(job)
 
     def _enqueue(self, job: Job) -> None:
-        if job.attempt == 1 or Deviation.LOSES_RERUNS not in self.deviations:
-            self._queue[job.id] = job
         self.timeline.after(QUEUE_LIMIT_SECONDS, lambda: self._expire(job))
+        self._asleep.append(job)
+        if job.attempt == 1 or Deviation.LOSES_RERUNS not in self.deviations:
+            self.wake()
+
+    def wake(self) -> None:
+        """Assign the queued jobs, including those that ``LOSES_RERUNS`` has kept back."""
+        self._queue |= {job.id: job for job in self._asleep if job.state is JobState.QUEUED}
+        self._asleep.clear()
         self.dispatch()
         if Deviation.ASSIGNS_ONCE in self.deviations:
             self._queue.pop(job.id, None)
@@ -227,7 +273,8 @@ class Dispatch(Estate):
         for watcher in self.watchers:
             watcher(job)
 
-    def _label(self, repository: Repository, asked: str) -> str:
+    def label(self, repository: Repository, asked: str) -> str:
+        """Return the current value of ``vars.NAME`` in a repository; any other text as it is."""
         if not asked.startswith(VARIABLE):
             return asked
         owner = self.accounts[repository.owner.lower()]
@@ -259,6 +306,7 @@ class Dispatch(Estate):
         job.runner_id, job.runner_name = number, f"{HOSTED_GROUP} {number}"
         job.group_id, job.group_name, job.cluster = 0, HOSTED_GROUP, HOSTED_GROUP
         self._changed(job)
+        self.runs.job_started(job)
         seconds, conclusion = self.course(job)
         self.timeline.after(seconds, partial(self.end_job, job, conclusion))
 
@@ -360,6 +408,7 @@ class Dispatch(Estate):
         runner.note(self.timeline.now)
         self._tell(job, "JobStarted")
         self._changed(job)
+        self.runs.job_started(job)
         if runner.on_job is not None:
             runner.on_job(job)
 
@@ -380,6 +429,7 @@ class Dispatch(Estate):
             runner.note(self.timeline.now)
             if runner.on_end is not None:
                 runner.on_end()
+        self.runs.job_ended(job)
         self.dispatch()
 
     def _tell(self, job: Job, kind: str, **more: object) -> None:

@@ -1,7 +1,7 @@
 """Simulate workflow runs with their jobs, and a workload that queues them."""
 
 from collections import Counter, deque
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from operator import attrgetter
@@ -9,6 +9,7 @@ from operator import attrgetter
 from monitor.sim.timeline import Timeline
 
 _KEPT_COMPLETED = 500
+_COPY_IDS = 100_000_000
 
 
 RunsOn = str | tuple[str, ...]
@@ -54,6 +55,14 @@ class Repository:
     def full_name(self) -> str:
         """``owner/name``."""
         return f"{self.owner}/{self.name}"
+
+
+@dataclass(frozen=True, slots=True)
+class Trigger:
+    """The event that started a run, and the name of its workflow file."""
+
+    event: str = "push"
+    file: str = "ci.yml"
 
 
 @dataclass(slots=True)
@@ -108,6 +117,7 @@ class Job:
     withdrawn_at: float | None = None
     ghost: bool = False
     run_conclusion: str = ""
+    trigger: Trigger = Trigger()
 
     @property
     def label(self) -> str:
@@ -185,6 +195,20 @@ class Run:
         found = {job.run_conclusion or job.conclusion for job in self.jobs}
         return "" if "" in found else next((one for one in _WORST if one in found), "success")
 
+    @property
+    def listed_jobs(self) -> tuple[Job, ...]:
+        """The jobs of its newest attempt as GitHub lists them.
+
+        A partial re-run copies the other jobs, with a new id and creation time but the old start (actions/runner#432).
+        """
+        attempt, began = self.attempt, self.started_at
+        return tuple(
+            job
+            if job.attempt == attempt
+            else replace(job, id=job.id + attempt * _COPY_IDS, created_at=began, attempt=attempt, updated_at=began)
+            for job in self.jobs
+        )
+
     def as_of(self, at: float) -> "Run | None":
         """Return the run as it was at an earlier time, with the jobs that existed then; None if none did."""
         jobs = tuple(job.as_of(at) for job in self.jobs if job.created_at <= at)
@@ -238,6 +262,11 @@ class Jobs:
         self._runs.setdefault(run_id, {})[name] = job
         self._kept[run_id] += 1
         return job
+
+    def unlist(self, run_id: int, names: Iterable[str]) -> None:
+        """Remove jobs from a run, because its new attempt has not created them yet."""
+        for name in names:
+            del self._runs[run_id][name]
 
     def move(self, repository: Repository) -> None:
         """Update the jobs of a repository that was renamed or transferred."""

@@ -1,5 +1,6 @@
 """Build the JSON objects of GitHub's REST API according to its published OpenAPI description."""
 
+import zlib
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from typing import Any
@@ -7,7 +8,7 @@ from typing import Any
 from monitor.sim.accounts import Account, Variable
 from monitor.sim.github import GitHub
 from monitor.sim.jobs import Job, Repository, Run
-from monitor.sim.organization import BRANCH, WORKFLOW, Group, Runner
+from monitor.sim.organization import BRANCH, Group, Runner
 from monitor.sim.timeline import rfc3339
 
 Json = dict[str, Any]
@@ -34,7 +35,6 @@ _REPOSITORY_URLS = (
     "trees",
 )
 # fmt: on
-_WORKFLOW_ID = 77
 _APP, _APP_ID = "arc-monitor", 7
 _LONG_AGO = 1_700_000_000.0
 ENVIRONMENT = "production"
@@ -243,12 +243,29 @@ def runner(github: GitHub, one: Runner) -> Json:
     }
 
 
+def workflow_id(name: str) -> int:
+    """Return the id of the workflow with this file name."""
+    return zlib.crc32(name.encode())
+
+
+def tag(api: str, where: Repository, name: str) -> Json:
+    """Return a tag."""
+    base = f"{api}/repos/{where.full_name}"
+    return {
+        "name": name,
+        "commit": {"sha": _SHA, "url": f"{base}/commits/{_SHA}"},
+        "zipball_url": f"{base}/zipball/refs/tags/{name}",
+        "tarball_url": f"{base}/tarball/refs/tags/{name}",
+        "node_id": f"REF_{name}",
+    }
+
+
 def workflow(api: str, where: Repository, name: str, state: str) -> Json:
     """Return a workflow."""
     url = f"{api}/repos/{where.full_name}/actions/workflows/{name}"
     return {
-        "id": _WORKFLOW_ID,
-        "node_id": f"W_{_WORKFLOW_ID}",
+        "id": workflow_id(name),
+        "node_id": f"W_{workflow_id(name)}",
         "name": name,
         "path": f".github/workflows/{name}",
         "state": state,
@@ -273,20 +290,20 @@ def run(api: str, one: Run) -> Json:
     """Return a workflow run."""
     base = f"{api}/repos/{one.repository.full_name}"
     url = f"{base}/actions/runs/{one.id}"
-    actor = user(api, "octocat", 2)
+    actor, trigger = user(api, "octocat", 2), one.jobs[0].trigger
     return {
         "id": one.id,
         "name": "CI",
         "node_id": f"WFR_{one.id}",
         **_head(one.jobs[0]),
-        "path": WORKFLOW,
+        "path": f".github/workflows/{trigger.file}",
         "run_number": one.id,
         "run_attempt": one.attempt,
         "display_title": "CI",
-        "event": "push",
+        "event": trigger.event,
         "status": one.status,
         "conclusion": one.conclusion or None,
-        "workflow_id": _WORKFLOW_ID,
+        "workflow_id": workflow_id(trigger.file),
         "check_suite_id": one.id,
         "check_suite_node_id": f"CS_{one.id}",
         "url": url,
@@ -301,7 +318,7 @@ def run(api: str, one: Run) -> Json:
         "head_repository": repository(api, one.repository),
         "repository": repository(api, one.repository),
         "check_suite_url": f"{base}/check-suites/{one.id}",
-        "workflow_url": f"{base}/actions/workflows/{_WORKFLOW_ID}",
+        "workflow_url": f"{base}/actions/workflows/{workflow_id(trigger.file)}",
         **{f"{name}_url": f"{url}/{name}" for name in ("jobs", "logs", "cancel", "rerun", "artifacts")},
     }
 

@@ -17,6 +17,8 @@ import msgspec
 
 from monitor.sim.dispatch import Dispatch
 from monitor.sim.jobs import Job, Repository, RunsOn
+from monitor.sim.workflow_mix import draw_workflow
+from monitor.sim.workflows import WorkflowJob
 
 SHORTEST_JOB, LONGEST_JOB = 5.0, 21_600.0
 """Bounds of a job's duration in seconds; six hours is the default of ``timeout-minutes``."""
@@ -39,6 +41,8 @@ class TrafficPart(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
         spread: sigma of the log-normal durations; with 1, one job in a hundred takes ten times the median.
         cancelled: share of the runs that their author cancels within four minutes.
         failing: share of the jobs that fail because of their own code.
+        workflows: whether random runs are those of ``workflow_mix``, with events, dependencies and effects. ``jobs`` is
+            then the size of their test matrix. Otherwise a run is a set of independent jobs on a branch of its own.
         after: seconds from the start of the world until the traffic begins.
         trace: path of a CSV file to replay instead of random runs.
         trace_label: only the rows with this ``label`` are replayed.
@@ -52,6 +56,7 @@ class TrafficPart(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_on
     spread: Annotated[float, msgspec.Meta(ge=0, le=5)] = 1.0
     cancelled: _Share = 0.1
     failing: _Share = 0.07
+    workflows: bool = False
     after: Seconds = 0.0
     trace: str = ""
     trace_label: str = "linux"
@@ -155,6 +160,7 @@ class TrafficSource:
         self._part = part
         self._random = github.timeline.stream(f"traffic {name}")
         self._repositories = tuple(map(self._repository, part.repositories))
+        self._runs = 0
         self.runs_on = runs_on
         if not part.trace:
             github.timeline.after(part.after + self._pause(), self._arrive)
@@ -177,10 +183,23 @@ class TrafficSource:
         count = 1 + int(random.expovariate(1 / (part.jobs - 0.5))) if part.jobs > 1 else 1
         cancelled_after = random.uniform(*_CANCELLED_AFTER) if random.random() < part.cancelled else None
         outcomes = ["failure" if random.random() < part.failing else "success" for _ in range(count)]
-        self._queue(
-            [PlannedJob(draw_duration(random, part.lasts, part.spread), end, cancelled_after) for end in outcomes]
-        )
+        jobs = [PlannedJob(self._duration(), end, cancelled_after) for end in outcomes]
+        (self._start_workflow if part.workflows else self._queue)(jobs)
         self._github.timeline.after(self._pause(), self._arrive)
+
+    def _duration(self) -> float:
+        return draw_duration(self._random, self._part.lasts, self._part.spread)
+
+    def _start_workflow(self, jobs: Sequence[PlannedJob]) -> None:
+        """Start a run whose test matrix has these jobs."""
+        github, random = self._github, self._random
+        failing = tuple(place for place, job in enumerate(jobs) if job.outcome == "failure")
+        tests = WorkflowJob(lasts=tuple(job.duration for job in jobs), failing=failing, fail_fast=random.random() < 0.5)
+        self._runs += 1
+        workflow = draw_workflow(random, self._runs, tests, self._duration)
+        run = github.runs.start(random.choice(self._repositories), workflow, self.runs_on)
+        if jobs[0].cancelled_after is not None:
+            github.timeline.after(jobs[0].cancelled_after, partial(github.runs.withdraw, run))
 
     def _queue(self, jobs: Sequence[PlannedJob]) -> None:
         queue_run(self._github, self._random.choice(self._repositories), self.runs_on, jobs)

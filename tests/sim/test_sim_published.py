@@ -177,6 +177,7 @@ async def test_every_route_is_as_published(base: str, seen: Witness) -> None:
         [
             ("GET", "/orgs/acme/repos", None, 200),
             ("GET", "/repos/acme/web", None, 200),
+            ("GET", "/repos/acme/web/tags", None, 200),
             ("GET", RUNS, None, 200),
             ("GET", f"{RUNS}?status=queued&per_page=100", None, 200),
             ("GET", f"{RUNS}/{job.run_id}", None, 200),

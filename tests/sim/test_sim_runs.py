@@ -49,7 +49,9 @@ async def test_a_run_has_the_status_of_its_least_advanced_job() -> None:
     assert (await github.get(path))["conclusion"] == "cancelled"
     assert (await github.ask("POST", f"{path}/rerun-failed-jobs")).status == 201
     latest = (await github.get(f"{path}/jobs"))["jobs"]
-    assert [(one["name"], one["run_attempt"]) for one in latest] == [("build", 1), ("test", 2), ("deploy", 2)]
+    assert [(one["name"], one["run_attempt"]) for one in latest] == [("build", 2), ("test", 2), ("deploy", 2)]
+    copy = await github.get(f"/repos/acme/web/actions/jobs/{latest[0]['id']}")
+    assert (copy["id"] != build.id, copy["started_at"] < copy["created_at"]) == (True, True)
 
 
 async def test_a_cancelled_run_starts_none_of_its_jobs() -> None:

@@ -85,6 +85,8 @@ ARGS: dict[FaultName, dict[str, object]] = {
     },
     FaultName.REPOSITORIES_SELECTED: {"repositories": ["web"]},
     FaultName.BURST: {"label": "arc-linux", "jobs": 30},
+    FaultName.WORKFLOW_RUN: {"label": "arc-linux", "workflow": {"jobs": {"test": {}}}},
+    FaultName.RUN_WRITES_FAIL: {"action": "cancel"},
     FaultName.WORKFLOW_BROKEN: {"repository": "web"},
     FaultName.GHOST_JOBS: {"label": "arc-linux"},
 }

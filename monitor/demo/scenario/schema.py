@@ -24,6 +24,7 @@ from monitor.sim.faults.group import ALL
 from monitor.sim.faults.injector import FaultName, Faults
 from monitor.sim.nodes import NodesPart
 from monitor.sim.traffic import TrafficPart, read_trace
+from monitor.sim.workflows import Workflow
 
 DEFAULT_REGIONS = {"eu": ["eu-west"], "us": ["us-east"]}
 DOES = ("fault", "clear", "ask", "daemon")
@@ -484,6 +485,11 @@ def _event(event: Event, places: set[str]) -> Iterator[str]:
     unknown = [key for key in event.arguments if key not in takes]
     if missing or unknown:
         yield f"{event.what} takes {', '.join(takes) or 'no arguments'}; found {', '.join(event.arguments) or 'none'}"
+    if "workflow" in takes and "workflow" in event.arguments:
+        try:
+            msgspec.convert(event.arguments["workflow"], Workflow)
+        except msgspec.ValidationError as error:
+            yield f"workflow: {error}"
     for key in ("cluster", "victim"):
         if event.arguments.get(key, ALL) not in places:
             yield f"{key}: {event.arguments[key]} is not defined in the fleet"

@@ -1,8 +1,14 @@
 """What users' workflows do, and where GitHub's lists and routing differ from the truth."""
 
+from collections.abc import Mapping
+
+import msgspec
+
+from monitor.sim.dispatch import Deviation, WriteFault
 from monitor.sim.faults.group import FaultGroup, Lasting
 from monitor.sim.jobs import Repository
 from monitor.sim.traffic import PlannedJob, draw_duration, queue_run
+from monitor.sim.workflows import Workflow
 
 _MOST_JOBS = 10_000
 
@@ -20,6 +26,39 @@ class JobFaults(FaultGroup):
         planned = [PlannedJob(draw_duration(random, lasts, spread)) for _ in range(jobs)]
         queue_run(self._world.github, self._repository(repository), label, planned)
         yield  # it is a one-time event
+
+    def workflow_run(self, *, label: str, workflow: Mapping[str, object], repository: str = "web") -> Lasting:
+        """Start one run of a ``Workflow``; ``label`` is for its jobs that name none."""
+        try:
+            defined = msgspec.convert(workflow, Workflow)
+        except msgspec.ValidationError as error:
+            raise ValueError(f"workflow_run: {error}") from None
+        self._world.github.runs.start(self._repository(repository), defined, label)
+        yield  # it is a one-time event
+
+    def run_writes_fail(
+        self,
+        *,
+        action: str,
+        status: int = 500,
+        run: int = 0,
+        times: int | None = None,
+        applied_after: float | None = None,
+    ) -> Lasting:
+        """Answer cancellations or re-runs with an error; the arguments are those of ``WriteFault``."""
+        if action not in {"cancel", "rerun"} or not 400 <= status < 600:
+            raise ValueError("run_writes_fail: action must be cancel or rerun, and status between 400 and 599")
+        fault = WriteFault(action, status, run, times, applied_after)
+        self._world.github.write_faults.append(fault)
+        yield
+        self._world.github.write_faults.remove(fault)
+
+    def reruns_asleep(self) -> Lasting:
+        """Accept re-runs, but assign their jobs only when a job of a new run is queued."""
+        self._world.github.deviations.add(Deviation.LOSES_RERUNS)
+        yield
+        self._world.github.deviations.discard(Deviation.LOSES_RERUNS)
+        self._world.github.wake()
 
     def workflow_broken(self, *, repository: str, after: float = 20.0) -> Lasting:
         """Let every job of a repository fail after so many seconds, wherever it runs."""

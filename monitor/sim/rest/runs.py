@@ -1,12 +1,16 @@
 """Repositories with their workflow files, workflow runs and jobs."""
 
 import base64
+from collections.abc import Callable
+from contextlib import suppress
 from datetime import datetime
+from functools import partial
 from typing import Final
 
 from monitor.sim import shapes
 from monitor.sim.jobs import UNFINISHED, Job, JobState, Repository, Run
-from monitor.sim.middleware import Ask, Json, Reply, refused
+from monitor.sim.middleware import Ask, Json, Problem, Reply, refused
+from monitor.sim.organization import Landed
 from monitor.sim.rest.reading import ORG, REPO, Row, Shaped, account, fields, invalid, missing, page, repository, value
 
 ACTIONS: Final = "actions"
@@ -33,6 +37,12 @@ def list_repositories(ask: Ask) -> Reply:
 def get_repository(ask: Ask) -> Reply:
     """Return a repository."""
     return Reply(200, shapes.full_repository(ask.api, repository(ask)))
+
+
+def list_tags(ask: Ask) -> Reply:
+    """List a repository's tags."""
+    where = repository(ask)
+    return page(ask, "", [shapes.tag(ask.api, where, name) for name in ask.world.github.runs.tags[where.id][::-1]])
 
 
 def _listed_at(ask: Ask) -> float:
@@ -67,7 +77,7 @@ def list_jobs(ask: Ask) -> Reply:
     """List the newest execution of each job of a run, or with ``filter=all`` all of them."""
     run = _run(ask)
     every = ask.query.get("filter") == "all"
-    shown = [one for one in ask.world.jobs.all() if one.run_id == run.id] if every else run.jobs
+    shown = [one for one in ask.world.jobs.all() if one.run_id == run.id] if every else run.listed_jobs
     at = _listed_at(ask)
     return page(ask, "jobs", [shapes.job(ask.api, one.as_of(at)) for one in shown if one.created_at <= at])
 
@@ -77,6 +87,10 @@ def _job(ask: Ask) -> Job:
     for one in ask.world.jobs.all():
         if one.id == ask.names["job_id"] and one.repository == where:
             return one
+    for run in ask.world.jobs.runs(where):
+        for copy in run.listed_jobs:
+            if copy.id == ask.names["job_id"]:
+                return copy
     raise missing()
 
 
@@ -123,40 +137,70 @@ def concurrency_group(ask: Ask) -> Reply:
     return Reply(200, shapes.concurrency_group(ask.api, where, members, ahead=True))
 
 
-def cancel_run(ask: Ask) -> Reply:
+def cancel_run(ask: Ask, *, force: bool = False) -> Reply:
     """Cancel the unfinished jobs of a run; 409 if it is completed."""
-    run = _run(ask)
-    if run.conclusion:
-        raise refused(409, "Cannot cancel a workflow run that is completed.")
-    ask.world.github.cancel(run)
-    return Reply(202, {}, changed=True)
+
+    def apply() -> Reply:
+        run = _run(ask)
+        if run.conclusion:
+            raise refused(409, "Cannot cancel a workflow run that is completed.")
+        ask.world.github.cancel(run, force=force)
+        return Reply(202, {}, changed=True)
+
+    return _write(ask, "cancel", _run(ask).id, apply)
 
 
 def rerun(ask: Ask) -> Reply:
     """Run all jobs of a completed run again."""
-    run = _run(ask)
-    return _again(ask, run, run.jobs)
+    return _again(ask, _run(ask).id, lambda _: True)
 
 
 def rerun_failed(ask: Ask) -> Reply:
-    """Run the jobs of a completed run again that did not succeed, cancelled ones too; 403 if there is none."""
-    run = _run(ask)
-    return _again(ask, run, tuple(one for one in run.jobs if one.conclusion != "success"))
+    """Run the failed and cancelled jobs of a completed run again, and those that need them; 403 if there is none."""
+    return _again(ask, _run(ask).id, lambda job: job.conclusion not in {"success", "skipped"})
 
 
 def rerun_job(ask: Ask) -> Reply:
-    """Re-run a job as a new attempt of its completed run."""
-    job = _job(ask)
-    return _again(ask, ask.world.jobs.run(job.run_id) or Run((job,)), (job,))
+    """Re-run a job and those that need it, as a new attempt of its completed run."""
+    chosen = _job(ask)
+    return _again(ask, chosen.run_id, lambda job: job.name == chosen.name)
 
 
-def _again(ask: Ask, run: Run, jobs: tuple[Job, ...]) -> Reply:
-    if not run.conclusion:
-        raise refused(403, "This workflow is already running")
-    if not jobs:
-        raise refused(403, "This workflow run cannot be retried")
-    ask.world.github.rerun(run, jobs)
-    return Reply(201, {}, changed=True)
+def _again(ask: Ask, run_id: int, chosen: Callable[[Job], bool]) -> Reply:
+    def apply() -> Reply:
+        run = ask.world.jobs.run(run_id)
+        if run is None:
+            raise missing()
+        if not run.conclusion:
+            raise refused(403, "This workflow is already running")
+        jobs = tuple(filter(chosen, run.jobs))
+        if not jobs or jobs[0].trigger.event == "dynamic":
+            raise refused(403, "This workflow run cannot be retried")
+        ask.world.github.rerun(run, jobs)
+        return Reply(201, {}, changed=True)
+
+    return _write(ask, "rerun", run_id, apply)
+
+
+def _write(ask: Ask, action: str, run_id: int, apply: Callable[[], Reply]) -> Reply:
+    """Carry out a request, unless a fault answers it with an error; it may then be carried out later."""
+    github = ask.world.github
+    active = (fault for fault in github.write_faults if fault.action == action and fault.times != 0)
+    fault = next((fault for fault in active if fault.run in {0, run_id}), None)
+    if fault is None:
+        return apply()
+
+    def apply_late() -> None:
+        with suppress(Problem):
+            apply()
+            github.landed.append(Landed(ask.world.now, ask.method, ask.path, ask.body, ""))
+
+    if fault.times is not None:
+        fault.times -= 1
+    if fault.applied_after is not None:
+        github.timeline.after(fault.applied_after, apply_late)
+    verb = "cancel" if action == "cancel" else "re-run"
+    raise missing() if fault.status == 404 else refused(fault.status, f"Failed to {verb} workflow run")
 
 
 def dispatch(ask: Ask) -> Reply:
@@ -207,9 +251,13 @@ def get_workflow(ask: Ask) -> Reply:
 
 
 def show_workflow(ask: Ask) -> Reply:
-    """Return a workflow's metadata and state."""
+    """Return a workflow's metadata and state, by its file name or its id."""
     where, name = repository(ask), ask.names["name"]
-    if name not in ask.world.github.workflows.get(where.full_name, {}):
+    files = set(ask.world.github.workflows.get(where.full_name, {}))
+    if name.isdecimal():
+        files |= {run.jobs[0].trigger.file for run in ask.world.jobs.runs(where)}
+        name = next((file for file in files if str(shapes.workflow_id(file)) == name), name)
+    if name not in files:
         raise missing()
     state = "disabled_manually" if (where.full_name, name) in ask.world.github.disabled else "active"
     return Reply(200, shapes.workflow(ask.api, where, name, state))
@@ -234,6 +282,7 @@ def _entry(api: str, where: Repository, name: str, text: str) -> Json:
 TABLE: Final = (
     Row("GET", f"{ORG}/repos", list_repositories, METADATA),
     Row("GET", REPO, get_repository, METADATA),
+    Row("GET", f"{REPO}/tags", list_tags, METADATA),
     Row("GET", _RUNS, list_runs, ACTIONS),
     Row("GET", _RUN, get_run, ACTIONS),
     Row("GET", f"{_RUN}/jobs", list_jobs, ACTIONS),
@@ -241,7 +290,7 @@ TABLE: Final = (
     Row("GET", f"{_RUN}/concurrency_groups", run_concurrency, ACTIONS),
     Row("GET", f"{REPO}/actions/concurrency_groups/{{name}}", concurrency_group, ACTIONS),
     Row("POST", f"{_RUN}/cancel", cancel_run, ACTIONS, "write"),
-    Row("POST", f"{_RUN}/force-cancel", cancel_run, ACTIONS, "write"),
+    Row("POST", f"{_RUN}/force-cancel", partial(cancel_run, force=True), ACTIONS, "write"),
     Row("POST", f"{_RUN}/rerun", rerun, ACTIONS, "write"),
     Row("POST", f"{_RUN}/rerun-failed-jobs", rerun_failed, ACTIONS, "write"),
     Row("GET", _JOB, get_job, ACTIONS),
