@@ -223,10 +223,16 @@ automation:
   # approval for this long.
   #region_gap: 10m
   # Repositories whose runs can be cancelled and re-run when a job is stranded; * is a wildcard.
-  # Requires the 'Actions: write' permission. Default: all repositories for pools with 'rescue:
-  # auto', otherwise none.
+  # Requires the 'Actions: write' permission. Default: all repositories.
   #rescue_repositories: [acme/web, 'acme/service-*']
-  # Runs older than this are not re-run.
+  # Events whose runs can be re-run besides pull requests, pushes to a branch and schedules; 'tag'
+  # is the push of a tag. Risk: GitHub does not show what such a run is about, so a re-run can
+  # repeat a deployment or publish an old version over a newer one.
+  #rescue_events: [workflow_dispatch]
+  # Workflow files whose runs are never cancelled or re-run, as FILE or OWNER/REPO/FILE; * is a
+  # wildcard.
+  #rescue_exclude_workflows: ['deploy*.yml', acme/web/release.yml]
+  # Runs older than this are not re-run. A run that was cancelled is retried for this long.
   #rescue_max_age: 6h
   # Maximum number of runs to re-run. Default: 20 per 'arc-monitor stranded --rescue', and 150 per
   # switch with 'rescue: auto'.

@@ -201,7 +201,7 @@ def _reconciler(
     executor = Executor(fleet, store, gates, guard, clock, jobs, removed)
     sources = {name: _repository_sources(access, probes) for name, access in settings.connections.items()}
     search = StrandedJobSearch(fleet, jobs, probes.clusters, sources, usage, settings.rescue)
-    rescue = Rescue(store, jobs, guard, clock)
+    rescue = Rescue(store, jobs, guard, clock, settings.rescue.max_age)
     stranded = Stranded(fleet, search, rescue, clock, settings.rescue)
     enforcer = Enforcer(fleet, store, gates, guard, clock)
     commands = Commands(fleet, store, starter, executor, clock, stopped, stranded)

@@ -19,6 +19,7 @@ from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
 from monitor.model.github import FurtherLabels
 from monitor.model.ports import Clock, Lease, Store
+from monitor.model.rescue import owed_runs
 from monitor.model.runner_versions import RunnerVersions
 from monitor.model.status import Status, SwitchTotals
 from monitor.model.switch import HistoryEntry, Intent, PoolState
@@ -348,6 +349,7 @@ class Cycle:
             polls=self._board.polls,
             stopped=situation.stopped,
             scheduled=tuple(sorted((each for each in requests if each.due_at), key=lambda each: each.due_at or 0.0)),
+            owed=owed_runs(requests),
             ends=ends,
             sentences=self._sentences,
             last_day=self._last_day,

@@ -34,6 +34,7 @@ IN_SCENES: Mapping[str, str] = {
     "ArcMonitorStandbyNotReady": "the standby's group is restricted to other workflows for half an hour",
     "ArcMonitorSwitchTooLong": "a switchover with no job to verify it",
     "ArcMonitorNeedsHuman": "another process keeps reopening a drained region",
+    "ArcMonitorRerunOverdue": "GitHub rejects the re-run of a cancelled run",
     "ArcMonitorGateDiffers": "an operator opens the standby of a pool in observe mode",
     "ArcMonitorPausedLong": "a six-hour pause",
     "ArcMonitorKillSwitch": "the kill switch file exists",

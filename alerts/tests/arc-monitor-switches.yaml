@@ -262,6 +262,27 @@ tests:
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m
     alertname: ArcMonitorNeedsHuman
+- name: ArcMonitorRerunOverdue
+  interval: 1m
+  input_series:
+  - series: arc_monitor_reruns_overdue{pool="linux-x64",job="arc-monitor",instance="a:9630"}
+    values: _x4 2x15 stale
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: ArcMonitorRerunOverdue
+  - eval_time: 10m
+    alertname: ArcMonitorRerunOverdue
+    exp_alerts:
+    - exp_labels:
+        severity: page
+        pool: linux-x64
+      exp_annotations:
+        summary: 'Re-run overdue: linux-x64'
+        description: A workflow run with stranded jobs in linux-x64 was cancelled or is being cancelled, and its re-run has not started. List the runs with arc-monitor stranded.
+        runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/rerun-overdue.md
+        dashboard: /d/arc-monitor-switches?var-pool=linux-x64
+  - eval_time: 30m
+    alertname: ArcMonitorRerunOverdue
 - name: 'ArcMonitorGateNotAsWanted: GateNotAsDesired fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:

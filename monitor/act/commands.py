@@ -497,6 +497,10 @@ class Commands:
         if scheduled is not None and scheduled.state is RequestState.RUNNING and not scheduled.intent:
             verb = "would be" if request.dry_run else "was"
             text = f"The scheduled {scheduled.verb} of {scheduled.target} {verb} cancelled by {request.by}."
+            if is_rescue(scheduled):
+                text = (
+                    f"Request {scheduled.id} {verb} cancelled by {request.by}. Its runs are not re-run automatically."
+                )
             if not request.dry_run:
                 await self._store.answer(refused(scheduled, "withdrawn", text))
             return await self._noted(request, "withdrawn", text)

@@ -14,6 +14,7 @@ from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
+from monitor.model.github import RunnerGroup
 from monitor.model.ports import ClusterProbe
 from monitor.model.runs import RunsAtWork
 from monitor.model.verdict import Assessment, Health
@@ -59,6 +60,7 @@ class PoolUsage:
         from_runners: by pool, the repositories whose jobs its runners have run.
         from_webhooks: by connection, the repositories that webhooks have reported jobs of.
         stranded: ids of the jobs that were found to be stranded by the last search for each member.
+        groups: by connection, the runner groups as they were last read, by case-folded name.
         rescues: the runs that the daemon has tried to re-run, as of the last search that followed a switch.
     """
 
@@ -67,13 +69,19 @@ class PoolUsage:
         self.from_runners: dict[str, RecentRepositories] = defaultdict(RecentRepositories)
         self.from_webhooks: dict[str, RecentRepositories] = defaultdict(RecentRepositories)
         self.stranded: dict[str, frozenset[int]] = {}
+        self.groups: dict[str, Mapping[str, RunnerGroup]] = {}
+        self._groups_at: dict[str, float] = {}
         self.rescues = PastRescues()
         self._observed_at: dict[str, float] = {}
         self._sampled_at: dict[str, float] = {}
         self._sample_due: dict[str, None] = {}
 
     def update(self, fleet: Fleet, snapshot: Snapshot, assessment: Assessment, situation: Situation) -> None:
-        """Take in the cluster observations that are new."""
+        """Take in the observations that are new."""
+        for connection, read in snapshot.github.items():
+            if read.groups is not None and self._groups_at.get(connection) != read.at:
+                self._groups_at[connection] = read.at
+                self.groups[connection] = {name.casefold(): group for name, group in read.groups.items()}
         for cluster, seen in snapshot.clusters.items():
             if self._observed_at.get(cluster) == seen.at or cluster not in fleet.clusters:
                 continue

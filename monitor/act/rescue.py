@@ -1,65 +1,67 @@
-"""Cancel runs with stranded jobs, and re-run them once they have ended.
+"""Force-cancel runs with stranded jobs, re-run them, and follow them until their new attempt has started.
 
-The progress of each run is stored in the request before anything is sent, so a new leader continues from there. A
-request whose response was lost is repeated unless the run shows that it arrived. Each cycle handles only a few runs,
-so that it does not delay a switch.
+The progress of a run is stored in the request before anything is sent, so a new leader continues from there. The run is
+read right before each write. Each cycle handles only a few runs, so that it does not delay a switch.
 
-A run's jobs are read right before it is cancelled. Its own status is not enough: it stays ``queued`` while one job runs
-and another waits.
+An ordinary cancellation would start the jobs that have ``always()`` or ``cancelled()``, such as a rollback.
 """
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from contextlib import suppress
+from dataclasses import replace
+
+import structlog
 
 from monitor.act.gate_writer import Guard
+from monitor.decide.rescue_rules import NEWER_RUN
+from monitor.decide.rescue_steps import Write, after_write, before_write, job_to_rerun, next_step, not_cancelled
 from monitor.model.errors import Conflict, MonitorError, Transient
-from monitor.model.github import Run
 from monitor.model.ports import Clock, Jobs, Store
 from monitor.model.request import Request, RequestState
-from monitor.model.rescue import AUTOMATIC, RescuedRun, RescueStage, runs_of, with_runs
-from monitor.model.runs import RunJobs, never_ran
+from monitor.model.rescue import AUTOMATIC, RescuedRun, RescueStage, is_rescue, runs_of, with_runs
+from monitor.model.runs import NewerRun, RunJobs
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import full_stop
+from monitor.observe.concurrency import gather_all
+
+log = structlog.get_logger(__name__)
 
 AT_ONCE = 3
-"""Runs cancelled per cycle: writes to GitHub are a second apart."""
+"""Runs cancelled per cycle: writes to GitHub are a second apart. Twice as many are re-run or checked."""
 
 TIME_LIMIT = 300.0
-"""Seconds after which a request ends. The daemon makes a new one for runs that it has cancelled and not re-run."""
+"""Seconds after which a request cancels no further run, and its progress is reported."""
 
-FORCE_AFTER = 60.0
-"""Seconds after which a run that ignores its cancellation is force-cancelled, as with a job that has ``always()``."""
+LONGEST_PAUSE = 60.0
+"""Most seconds between two readings of a run."""
+
+_REPORTED = "reported"
+"""Argument of a request whose progress is in the history."""
+
+_CONTINUES = "continues"
+"""Argument of a request that follows the runs of an operator's answered one; its value is the id of that request."""
 
 Objection = Callable[[RescuedRun], str]
 """Returns why a run must not be cancelled now; empty if it may."""
 
 
-@dataclass(slots=True)
-class _Wait:
-    """A wait for a cancelled run to end."""
-
-    since: float
-    read_at: float
-    forced: bool = False
-
-    def due(self, now: float) -> bool:
-        """Return whether to read the run again; that happens less often the longer it takes."""
-        return now - self.read_at >= (self.read_at - self.since) / 4
-
-
 class Rescue:
     """Advances the runs of a request in each cycle.
 
+    Args:
+        max_age: seconds after the start of a request for which its runs are owed a re-run.
+
     Attributes:
-        ended: how many rescues this object has finished.
+        ended: grows whenever a request has sent its last write, or has ended.
     """
 
-    def __init__(self, store: Store, jobs: Jobs, guard: Guard, clock: Clock) -> None:
+    def __init__(self, store: Store, jobs: Jobs, guard: Guard, clock: Clock, max_age: float) -> None:
         self._store = store
         self._jobs = jobs
         self._guard = guard
         self._clock = clock
-        self._waits: dict[Run, _Wait] = {}
+        self._max_age = max(max_age, TIME_LIMIT)
+        self._read_after: dict[tuple[str, int], float] = {}
         self.ended = 0
 
     async def begin(self, request: Request, runs: Sequence[RescuedRun]) -> Request:
@@ -71,110 +73,123 @@ class Rescue:
         begun = replace(request, arguments={**request.arguments, "began": str(now)})
         return replace(with_runs(begun, runs), state=RequestState.RUNNING, answer=f"Re-running {names}.")
 
+    async def open_requests(self) -> list[Request]:
+        """Return the rescues in progress. Raises Transient if the store can't be read."""
+        return list(filter(is_rescue, await self._store.open_requests()))
+
     async def go_on(self, request: Request, objection: Objection = lambda _: "") -> Request:
-        """Advance a few runs; answer the request once all are finished.
+        """Advance a few runs; answer the request once none is owed a re-run.
 
         A run that was cancelled is re-run despite an objection. Raises Transient if the store can't be written.
         """
-        runs = runs_of(request)
-        late = self._clock.now() > float(request.arguments["began"]) + TIME_LIMIT
+        before = runs_of(request)
+        age = self._clock.now() - float(request.arguments["began"])
+        runs = [_unless_given_up(run, objection, late=age > TIME_LIMIT, expired=age > self._max_age) for run in before]
         if await self._may_send():
-            chosen = _chosen(runs, objection, room=0 if late else AT_ONCE)
-            if chosen != runs:
-                await self._store.answer(with_runs(request, chosen))
-            pairs = zip(chosen, runs, strict=True)
-            runs = [await self._cancel(run, objection, first=run != before) for run, before in pairs]
-            runs = await self._rerun_some(runs, objection)
-        if late:
-            runs = [run if run.over else run.left(f"Timed out (stage: {run.stage}).") for run in runs]
-        noted = with_runs(request, runs)
-        if not all(run.over for run in runs):
-            return noted
-        text = "\n".join(f"{run}: {run.result}" for run in runs)
-        await self._record(request, runs, "rescue ended", text)
+            await self._advance(request, runs, objection)
+        if _all_sent(runs) and not _all_sent(before):
+            self.ended += 1
+        request = with_runs(request, runs)
+        if all(run.over for run in runs):
+            return await self._end(request, runs)
+        if not {AUTOMATIC, _CONTINUES} & request.arguments.keys() and (_all_sent(runs) or age > TIME_LIMIT):
+            return await self._hand_over(request, runs)
+        if age > TIME_LIMIT and _REPORTED not in request.arguments:
+            await self._record(request, runs, "rescue delayed", _report(runs))
+            return replace(request, arguments={**request.arguments, _REPORTED: "true"})
+        return request
+
+    async def _end(self, request: Request, runs: Sequence[RescuedRun]) -> Request:
+        await self._record(request, runs, "rescue ended", _report(runs))
         self.ended += 1
+        return self._answered(request, runs)
+
+    async def _hand_over(self, request: Request, runs: Sequence[RescuedRun]) -> Request:
+        """Answer an operator, who should not wait for runners to start. A new request follows the runs from here."""
+        arguments = {**request.arguments, _CONTINUES: request.id}
+        with suppress(Conflict):  # it was stored before a crash
+            await self._store.submit(replace(request, id=f"{request.id}-owed", arguments=arguments))
+        return self._answered(request, runs)
+
+    def _answered(self, request: Request, runs: Sequence[RescuedRun]) -> Request:
         for run in runs:
-            self._waits.pop(run.key, None)
-        code = "ok" if all(run.stage is RescueStage.RESCUED for run in runs) else "incomplete"
-        return replace(noted, state=RequestState.DONE, code=code, answer=text)
+            self._read_after.pop((request.id, run.id), None)
+        code = "ok" if all(run.stage is RescueStage.RESCUED or run.queued for run in runs) else "incomplete"
+        return replace(request, state=RequestState.DONE, code=code, answer=_report(runs))
 
     async def _record(self, request: Request, runs: Sequence[RescuedRun], what: str, text: str) -> None:
-        pools = ", ".join(sorted({member.rpartition("@")[0] for run in runs for member in run.members}))
+        pools = ", ".join(sorted({pool for run in runs for pool in run.pools}))
         switch = request.arguments.get(AUTOMATIC, "")
         await self._store.record(HistoryEntry(self._clock.now(), pools, what, text, switch, request.by))
 
-    async def _cancel(self, run: RescuedRun, objection: Objection, *, first: bool) -> RescuedRun:
-        """Return the run after its cancellation, if that is due; ``first`` if nothing was sent for it before."""
-        if run.stage is not RescueStage.CANCELLING:
-            return run
-        unsent = replace(run, stage=RescueStage.WAITING, sent=False) if first else run
+    async def _advance(self, request: Request, runs: list[RescuedRun], objection: Objection) -> None:
+        """Change ``runs`` in place. New runs have turns of their own, so a run that fails holds up no other."""
+        for index in self._due(request, runs, lambda run: not run.sent)[:AT_ONCE]:
+            await self._step(request, runs, index, objection)
+        for index in self._due(request, runs, lambda run: run.sent and not run.queued)[: 2 * AT_ONCE]:
+            await self._step(request, runs, index, objection)
+        queued = self._due(request, runs, lambda run: run.queued)[: 2 * AT_ONCE]
+        for index, run in zip(queued, await gather_all(self._watch(request, runs[at]) for at in queued), strict=True):
+            runs[index] = run
+
+    def _due(self, request: Request, runs: Sequence[RescuedRun], chosen: Callable[[RescuedRun], bool]) -> list[int]:
+        """Return the positions of the chosen runs that are to be read now, the most overdue first."""
+        now = self._clock.now()
+        times = ((self._read_after.get((request.id, run.id), 0.0), index) for index, run in enumerate(runs))
+        return [index for at, index in sorted(times) if at <= now and not runs[index].over and chosen(runs[index])]
+
+    def _read_later(self, request: Request, run: RescuedRun, at_least: float = 0.0) -> None:
+        """Set the time of the next reading; they get rarer the longer a run takes."""
+        now = self._clock.now()
+        pause = min(max((now - (run.since or now)) / 4, at_least), LONGEST_PAUSE)
+        self._read_after[request.id, run.id] = min(now + pause, run.retry_at) if run.retry_at > now else now + pause
+
+    async def _watch(self, request: Request, run: RescuedRun) -> RescuedRun:
+        """Return the progress of an accepted re-run. An unchanged run does not count against the rate limit."""
+        self._read_later(request, run, LONGEST_PAUSE / 4)
+        try:
+            found = await self._jobs.run(run.connection, run.repository, run.id, cached=True)
+        except MonitorError as error:
+            return _unread(run, error)
+        step = next_step(run, found, "", self._clock.now())
+        return replace(run, accepted=False) if isinstance(step, Write) else step  # the attempt was never created
+
+    async def _step(self, request: Request, runs: list[RescuedRun], index: int, objection: Objection) -> None:
+        """Read one run, and send the request that is due."""
+        run = runs[index]
+        self._read_later(request, run)
         try:
             found = await self._jobs.run(run.connection, run.repository, run.id)
-            await self._guard.epochs({})
+            step = next_step(run, found, objection(run), self._clock.now())
+            if step is Write.RERUN:
+                newer = await self._jobs.newer_run(run.connection, run.repository, run.id, tag=run.tag)
+                if newer not in {NewerRun.NONE, NewerRun.MAY_WAIT}:
+                    step = run.closed(f"Not re-run because {NEWER_RUN[newer]}.")
         except MonitorError as error:
-            return unsent if isinstance(error, Transient) else unsent.left(full_stop(error))
-        cancelled = replace(run, stage=RescueStage.CANCELLED, attempt=run.attempt or found.attempt)
-        if why := _changed(run, found) or objection(run):
-            # An earlier request may have been carried out. Another one could stop a healthy job.
-            return _not_cancelled(run, why) if first else cancelled
+            step = _unread(run, error)
+        if not isinstance(step, Write):
+            runs[index] = step
+            return
+        runs[index] = before_write(run, step, found, self._clock.now())
+        await self._store.answer(with_runs(request, runs))
+        runs[index] = await self._send(runs[index], step, found) if await self._may_send() else run
+        if runs[index].queued:
+            self._read_later(request, run, LONGEST_PAUSE / 4)
+
+    async def _send(self, run: RescuedRun, write: Write, found: RunJobs) -> RescuedRun:
         try:
-            if not found.conclusion:
-                await self._jobs.cancel(run.connection, run.repository, run.id)
-        except Conflict:
-            return _not_cancelled(run, "it had already finished") if first else cancelled
+            if write is Write.CANCEL:
+                await self._jobs.cancel(run.connection, run.repository, run.id, force=True)
+            elif run.singly:
+                await self._jobs.rerun_job(run.connection, run.repository, job_to_rerun(run, found).id)
+            else:
+                # Jobs that have succeeded keep their results.
+                begun = any(job.started_at is not None for job in found.jobs)
+                await self._jobs.rerun(run.connection, run.repository, run.id, failed=begun)
         except MonitorError as error:
-            return run if isinstance(error, Transient) else unsent.left(full_stop(error))
-        return cancelled
-
-    async def _rerun_some(self, runs: Sequence[RescuedRun], objection: Objection) -> list[RescuedRun]:
-        after, room = [], 2 * AT_ONCE
-        for run in runs:
-            due = room > 0 and run.stage in {RescueStage.CANCELLED, RescueStage.RERUNNING}
-            try:
-                after.append(await self._rerun(run, objection) if due else run)
-            except MonitorError as error:
-                after.append(run if isinstance(error, Transient) else run.left(full_stop(error)))
-            room -= due and after[-1].over
-        return after
-
-    async def _rerun(self, run: RescuedRun, objection: Objection) -> RescuedRun:
-        """Return the run after re-running it, if it has ended. A run that finished by itself has done its work."""
-        now = self._clock.now()
-        wait = self._waits.setdefault(run.key, _Wait(now, now))
-        if not wait.due(now):
-            return run
-        wait.read_at = now
-        found = await self._jobs.run(run.connection, run.repository, run.id)
-        rescued = replace(run, stage=RescueStage.RESCUED, result="Re-run started.")
-        if _ran_again(run, found):
-            return rescued
-        if not found.conclusion:
-            if now - wait.since >= FORCE_AFTER and not wait.forced and not _changed(run, found) and not objection(run):
-                await self._guard.epochs({})
-                await self._force_cancel(run)
-                wait.forced = True
-            return run
-        unstarted = [job for job in found.jobs if never_ran(job) and (not run.singly or job.name in run.tried)]
-        if not unstarted and (run.singly or found.conclusion != "cancelled"):
-            return replace(
-                run, stage=RescueStage.LEFT, result=f"Not re-run because it finished on its own ({found.conclusion})."
-            )
-        if await self._jobs.superseded(run.connection, run.repository, run.id):
-            return replace(run, stage=RescueStage.LEFT, result="Not re-run because a newer run has superseded it.")
-        await self._guard.epochs({})
-        if run.singly:
-            await self._jobs.rerun_job(run.connection, run.repository, unstarted[0].id)
-        else:
-            # Jobs that have succeeded keep their results.
-            begun = any(job.started_at is not None for job in found.jobs)
-            await self._jobs.rerun(run.connection, run.repository, run.id, failed=begun)
-        return rescued
-
-    async def _force_cancel(self, run: RescuedRun) -> None:
-        try:
-            await self._jobs.cancel(run.connection, run.repository, run.id, force=True)
-        except Conflict:
-            return  # it has ended meanwhile
+            log.warning("failed to cancel or re-run a run", run=str(run), stage=str(run.stage), reason=str(error))
+            return after_write(run, error, self._clock.now())
+        return after_write(run, None, self._clock.now())
 
     async def _may_send(self) -> bool:
         try:
@@ -184,41 +199,26 @@ class Rescue:
         return True
 
 
-def _chosen(runs: Sequence[RescuedRun], objection: Objection, room: int) -> list[RescuedRun]:
-    """Return the runs, with the next ones marked for cancellation."""
-    room -= sum(run.stage is RescueStage.CANCELLING for run in runs)
-    chosen = []
-    for run in runs:
-        if run.stage is RescueStage.WAITING and (why := objection(run)):
-            chosen.append(_not_cancelled(run, why))
-        elif run.stage is RescueStage.WAITING and room > 0:
-            chosen.append(replace(run, stage=RescueStage.CANCELLING, examined=True, sent=True))
-            room -= 1
-        else:
-            chosen.append(run)
-    return chosen
+def _unless_given_up(run: RescuedRun, objection: Objection, *, late: bool, expired: bool) -> RescuedRun:
+    if run.over:
+        return run
+    if run.sent:
+        return run.left("No re-run started within automation.rescue_max_age.") if expired else run
+    if why := objection(run):
+        return not_cancelled(run, why)
+    return run.left("Timed out before its turn.") if late else run
 
 
-def _not_cancelled(run: RescuedRun, why: str) -> RescuedRun:
-    return replace(run, stage=RescueStage.LEFT, result=f"Not cancelled because {why}.", sent=False)
+def _unread(run: RescuedRun, error: MonitorError) -> RescuedRun:
+    """Return the progress of a run that could not be read."""
+    if isinstance(error, Transient):
+        return run
+    return replace(run, error=full_stop(error)) if run.sent else replace(run, examined=True).left(full_stop(error))
 
 
-def _changed(run: RescuedRun, found: RunJobs) -> str:
-    """Return how a run has changed since its jobs were found to be stranded; empty if it has not."""
-    if run.attempt and found.attempt != run.attempt:
-        return "it has already been re-run"
-    if found.conclusion:
-        return "" if run.ended else "it had already finished"
-    started = any(job.started_at is not None and job.name in run.jobs for job in found.jobs)
-    if found.running or started or found.started_job_failed != run.singly:
-        return "one of its jobs has started"
-    if run.jobs and any(job.status == "queued" and job.name not in run.jobs for job in found.jobs):
-        return "another job in the run may be about to start"
-    return ""
+def _all_sent(runs: Sequence[RescuedRun]) -> bool:
+    return all(run.over or run.queued for run in runs)
 
 
-def _ran_again(run: RescuedRun, found: RunJobs) -> bool:
-    """Return whether a run was re-run, by a request whose response was lost or by a user."""
-    if run.attempt:
-        return found.attempt > run.attempt
-    return run.stage is RescueStage.RERUNNING and found.conclusion != "cancelled"
+def _report(runs: Sequence[RescuedRun]) -> str:
+    return "\n".join(f"{run}: {run.progress}" for run in runs)

@@ -127,12 +127,8 @@ class StrandedJobFollowUp:
     async def _look(self, switches: Sequence[Intent], evidence: StrandingEvidence) -> None:
         for intent in switches:
             await self._load_rescues(intent, evidence)
-        requests = sorted(
-            (one for intent in switches for one in self._progress[intent.id].rescues), key=lambda one: one.at
-        )
-        past = self._search.usage.rescues = PastRescues(
-            (request.at, run) for request in requests for run in runs_of(request)
-        )
+        requests = [request for intent in switches for request in self._progress[intent.id].rescues]
+        past = self._search.usage.rescues = PastRescues.of([*requests, *await self._rescue.open_requests()])
         members = {intent.id: members_of(intent, evidence) for intent in switches}
         found, repositories = Found(), dict[str, list[str]]()
         for connection in sorted({member.gate.connection for own in members.values() for member in own}):

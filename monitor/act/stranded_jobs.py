@@ -13,12 +13,13 @@ from dataclasses import replace
 from monitor.act.rescue import Rescue
 from monitor.act.stranded_search import Found, StrandedJobSearch
 from monitor.decide.manual import members_named, refuse_stopped
+from monitor.decide.rescue import RunDecision
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
-from monitor.model.fleet import Fleet, Member, RescueMode
+from monitor.model.fleet import Fleet
 from monitor.model.ports import Clock
 from monitor.model.request import Request, RequestState
-from monitor.model.rescue import AUTOMATIC, RescuedRun, is_rescue
+from monitor.model.rescue import AUTOMATIC, OwedRun, RescuedRun, is_rescue, owed_runs
 from monitor.model.settings import RescueSettings
 from monitor.model.switch import StrandedJob
 from monitor.model.text import count
@@ -69,26 +70,16 @@ class Stranded:
             return request
         del self._searches[request.id]
         found = search.result()
-        listed = _listed(request, found)
+        listed = _listed(request, found, owed_runs(await self._rescue.open_requests()))
         if request.arguments.get("rescue") != "true":
             return listed
         refuse_stopped(situation)
-        runs = self._to_rescue(found, members)
+        chosen = [run for run in found.runs if run.on_request][: self._settings.runs_per_command]
         if request.dry_run:
-            calls = "\n".join(f"  POST {path}" for run in runs for path in _calls(run, found))
-            plan = f"--rescue would send:\n{calls}" if calls else "--rescue would not re-run any jobs."
-            return replace(listed, answer=f"{listed.answer}\n{plan}")
-        if not runs:
+            return replace(listed, answer=f"{listed.answer}\n{_plan(found, chosen)}")
+        if not chosen:
             raise Refused("nothing-to-do", _why_none(found))
-        return await self._rescue.begin(request, runs)
-
-    def _to_rescue(self, found: Found, members: Sequence[Member]) -> list[RescuedRun]:
-        """Return the runs that an operator's command re-runs, oldest first."""
-        modes = {self._fleet.pools[member.pool].policy.rescue for member in members}
-        if not self._settings.repositories and RescueMode.AUTO not in modes:
-            fix = "Set automation.rescue_repositories, for example to [acme/web] or [acme/*]."
-            raise Refused("not-allowed", f"Re-runs aren't enabled for any repository. {fix}")
-        return [run.rescue for run in found.runs if run.on_request][: self._settings.runs_per_command]
+        return await self._rescue.begin(request, [run.rescue for run in chosen])
 
     def _objection(self, run: RescuedRun, situation: Situation) -> str:
         """Return why the daemon must no longer cancel a run by itself."""
@@ -103,7 +94,7 @@ class Stranded:
         return ""
 
 
-def _listed(request: Request, found: Found) -> Request:
+def _listed(request: Request, found: Found, owed: Sequence[OwedRun]) -> Request:
     """Return the request with the result of its search as the answer."""
     jobs = found.jobs
     named, more = jobs[:MOST_LISTED], len(jobs) - MOST_LISTED
@@ -118,7 +109,8 @@ def _listed(request: Request, found: Found) -> Request:
         "jobs": json.dumps([_plain(job) for job in named]),
         "sources": json.dumps({"asked": found.asked, "not_known": unknown}),
     }
-    text = "\n".join([*(lines or ["No stranded jobs found."]), *sources])
+    debts = [f"{debt.run} is owed a re-run (request {debt.request}). {debt.run.progress}" for debt in owed]
+    text = "\n".join([*(lines or ["No stranded jobs found."]), *debts, *sources])
     return replace(request, state=RequestState.DONE, code="ok", answer=text, arguments={**request.arguments, **data})
 
 
@@ -146,21 +138,42 @@ def _ignore_error(search: asyncio.Task[Found]) -> None:
         search.exception()
 
 
-def _calls(run: RescuedRun, found: Found) -> list[str]:
+def _plan(found: Found, chosen: Sequence[RunDecision]) -> str:
+    """Return for each run why it is touched or not, and the requests."""
+    lines = ["--rescue would send:" if chosen else "--rescue would not re-run any jobs."]
+    for run in chosen:
+        why = (
+            "is cancelled and not re-run. A newer run has superseded it and is waiting for it."
+            if run.rescue.superseded
+            else "is re-run. Its event is allowed, no other job is active, no newer run replaces it, and an open"
+            " cluster fits."
+        )
+        lines += [f"  {run.rescue} {why}", *(f"    POST {path}" for path in _calls(run))]
+    for run in found.runs:
+        if run not in chosen:
+            why = next(filter(None, (job.obstacle for job in run.jobs)), "automation.rescue_max_runs is reached")
+            lines.append(f"  {run.rescue} is not touched because {why}.")
+    return "\n".join(lines)
+
+
+def _calls(decision: RunDecision) -> list[str]:
     """Return the paths of the requests that rescue a run."""
+    run, job = decision.rescue, next(job for job in decision.jobs if job.rescue)
     base = f"/repos/{run.repository}/actions"
-    job = next(job for job in found.jobs if (job.repository, job.run_id) == run.key)
     verb = "rerun-failed-jobs" if job.begun else "rerun"
     rerun = f"{base}/jobs/{job.id}/rerun" if run.singly else f"{base}/runs/{run.id}/{verb}"
-    return [rerun] if run.ended else [f"{base}/runs/{run.id}/cancel", rerun]
+    return [*([] if run.ended else [f"{base}/runs/{run.id}/force-cancel"]), *([] if run.superseded else [rerun])]
 
 
 def _lines(job: StrandedJob) -> list[str]:
     head = f"{job.repository} run {job.run_id} job {job.name!r}: {job.why}  {job.url}"
     if job.automatic:
-        return [head, "  arc-monitor will re-run it automatically.", f"  {job.command}"]
-    explained = job.obstacle.casefold() in job.why.casefold()
-    return [head, *([] if explained else [f"  --rescue will skip it because {job.obstacle}."]), f"  {job.command}"]
+        note = f"arc-monitor will {'cancel' if job.superseded else 're-run'} it automatically."
+        return [head, f"  {note}", f"  {job.command}"]
+    if not job.obstacle:
+        return [head, f"  {job.command}"]
+    step = "Start a new run after you cancel this one:" if job.cancel_only else "Check that before you run this:"
+    return [head, f"  --rescue will skip it because {job.obstacle}. {step}", f"  {job.command}"]
 
 
 def _plain(job: StrandedJob) -> dict[str, object]:

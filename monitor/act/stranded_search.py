@@ -13,6 +13,7 @@ import structlog
 from monitor.act.pool_usage import PoolUsage
 from monitor.assess.stranding import StrandingState
 from monitor.decide.rescue import LISTED, PastRescues, RunDecision, decide_runs, with_runs_at_work
+from monitor.decide.rescue_rules import Routing
 from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
 from monitor.model.errors import MonitorError
@@ -231,8 +232,10 @@ class StrandedJobSearch:
             ),
             *([coverage.gap] if coverage.gap else []),
         ]
+        runs = {one.run.key: one.run for one in judged if one.stranding.state in LISTED}
+        routing = Routing(self.usage.groups.get(connection, {}), await self._jobs.runs_on(connection, [*runs.values()]))
         return Found(
-            runs=tuple(decide_runs(judged, evidence, self._settings, past)),
+            runs=tuple(decide_runs(judged, evidence, self._settings, past, routing)),
             undecided=tuple(undecided.values()),
             asked=tuple(_asked(coverage, repositories)),
             unknown=tuple(unknown),

@@ -19,7 +19,8 @@ from monitor.assess.stranding import Holding, StrandingState
 from monitor.model.fleet import Thresholds
 from monitor.model.github import Job
 from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobPlace, JobReading, JobState, Stage
-from monitor.model.switch import free_line
+from monitor.model.runs import CANT_BE_RERUN, DEFAULT_EVENTS, event_risk
+from monitor.model.switch import cancel_line, free_line
 from monitor.model.text import count, listed, quoted, span, span_ago
 from monitor.model.urls import gh
 
@@ -158,7 +159,13 @@ class _Queued:
         more = (
             f" This also cancels {count(self.job.running, 'running job')} in the same run." if self.job.running else ""
         )
-        return advice + more, free_line(self.reading.run.gh_repository, self.job.run_id)
+        run = self.reading.run
+        if run.event in CANT_BE_RERUN:
+            return f"Cancel the run and start a new one. Note that {event_risk(run.event)}.{more}", cancel_line(
+                run.place, run.id
+            )
+        risk = "" if run.event in DEFAULT_EVENTS else f" Check first, because {event_risk(run.event)}."
+        return advice + more + risk, free_line(run.place, self.job.run_id)
 
     def _stranded(self, location: Location, holder: Prospect | None) -> JobPlace:
         if holder is None:

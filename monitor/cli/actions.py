@@ -347,7 +347,7 @@ def stranded(
     rescue: Annotated[
         bool,
         typer.Option(
-            "--rescue", help="Cancel and re-run the affected workflow runs, within the automation.rescue_* limits."
+            "--rescue", help="Cancel and re-run the runs that pass the safety checks and automation.rescue_* limits."
         ),
     ] = False,
     yes: YesOption = False,

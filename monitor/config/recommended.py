@@ -24,6 +24,6 @@ OVERFLOW = Recommended(
 RESCUE = Recommended(
     "rescue",
     RescueMode.AUTO,
-    "Jobs stranded on a failed cluster are re-run automatically instead of staying queued for up to a day.",
+    "Stranded jobs of pull requests, branches and schedules are re-run instead of staying queued for up to a day.",
     "The daemon cancels workflow runs and needs 'Actions: write'. Restrict it with automation.rescue_repositories.",
 )

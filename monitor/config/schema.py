@@ -28,6 +28,7 @@ from monitor.model.fleet import (
     Timing,
     Window,
 )
+from monitor.model.runs import CANT_BE_RERUN
 from monitor.model.settings import (
     LogSettings,
     PagerDutyAccess,
@@ -143,6 +144,20 @@ def _repository(text: str) -> str:
     return text
 
 
+def _rescue_event(name: str) -> str:
+    if name in CANT_BE_RERUN:
+        raise ValueError(f"a {name} run can't be re-run: {CANT_BE_RERUN[name]}")
+    if not re.fullmatch(r"[a-z_]+", name):
+        raise ValueError("expected the name of an event, such as workflow_dispatch, or tag")
+    return name
+
+
+def _workflow_pattern(pattern: str) -> str:
+    if pattern.count("/") not in {0, 2} or pattern.startswith(".github/"):
+        raise ValueError("expected FILE or OWNER/REPO/FILE without the folder, such as deploy.yml")
+    return pattern
+
+
 def _repository_pattern(text: str) -> str:
     if not _REPOSITORY_PATTERN.fullmatch(text):
         raise ValueError(
@@ -215,6 +230,8 @@ FilePath = Annotated[PublicText, AfterValidator(_path)]
 EnvironmentName = Annotated[str, AfterValidator(_environment)]
 RepositoryName = Annotated[str, AfterValidator(_repository)]
 RepositoryPattern = Annotated[str, AfterValidator(_repository_pattern)]
+RescueEvent = Annotated[PublicText, AfterValidator(_rescue_event)]
+WorkflowPattern = Annotated[PublicText, AfterValidator(_workflow_pattern)]
 WorkflowName = Annotated[str, AfterValidator(_workflow)]
 VariableName = Annotated[str, AfterValidator(_variable)]
 RunnerLabel = Annotated[str, AfterValidator(_runner_label)]
@@ -983,12 +1000,25 @@ class AutomationSection(Section):
     rescue_repositories: tuple[RepositoryPattern, ...] = Field(
         default=_RESCUE.repositories,
         description="Repositories whose runs can be cancelled and re-run when a job is stranded; * is a wildcard."
-        " Requires the 'Actions: write' permission. Default: all repositories for pools with 'rescue: auto', otherwise"
-        " none.",
+        " Requires the 'Actions: write' permission. Default: all repositories.",
         examples=[("acme/web", "acme/service-*")],
     )
+    rescue_events: tuple[RescueEvent, ...] = Field(
+        default=(),
+        description="Events whose runs can be re-run besides pull requests, pushes to a branch and schedules; 'tag'"
+        " is the push of a tag. Risk: GitHub does not show what such a run is about, so a re-run can repeat a"
+        " deployment or publish an old version over a newer one.",
+        examples=[("workflow_dispatch",)],
+    )
+    rescue_exclude_workflows: tuple[WorkflowPattern, ...] = Field(
+        default=(),
+        description="Workflow files whose runs are never cancelled or re-run, as FILE or OWNER/REPO/FILE; * is a"
+        " wildcard.",
+        examples=[("deploy*.yml", "acme/web/release.yml")],
+    )
     rescue_max_age: PositiveDuration = Field(
-        default=_RESCUE.max_age, description="Runs older than this are not re-run."
+        default=_RESCUE.max_age,
+        description="Runs older than this are not re-run. A run that was cancelled is retried for this long.",
     )
     rescue_max_runs: int | None = Field(
         default=None,

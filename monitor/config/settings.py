@@ -336,7 +336,9 @@ def _rescue(root: Root) -> RescueSettings:
     section = root.automation
     owner = github_url(next(iter(root.github.values())).url).owner
     names = _distinct(_full_name(owner, each) for each in section.rescue_repositories)
-    return RescueSettings(names, section.rescue_max_age, section.rescue_max_runs)
+    return RescueSettings(
+        names, section.rescue_max_age, section.rescue_max_runs, section.rescue_events, section.rescue_exclude_workflows
+    )
 
 
 def _notify(base: Path, root: Root) -> NotifySettings:

@@ -1,7 +1,7 @@
 """Decide which runs with stranded jobs may be re-run, and whether the daemon does that by itself.
 
-GitHub can only cancel a whole run, and only re-run a run that has ended. So a run is left alone while one of its jobs
-runs or may be about to start. A job that has started is never run a second time: it may have done half of a deployment.
+GitHub can only cancel a whole run, and only re-run a run that has ended. ``rescue_rules`` has what a run must meet for
+that. A job that has started is never run a second time: it may have done half of a deployment.
 """
 
 import re
@@ -10,11 +10,13 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.assess.stranding import Stranding, StrandingState
+from monitor.decide import rescue_rules as rules
 from monitor.decide.stranding_evidence import Judged, StrandingEvidence
 from monitor.model.fleet import Fleet, Member
 from monitor.model.github import Run
-from monitor.model.rescue import RescuedRun, RescueStage
-from monitor.model.runs import RunJobs, never_ran
+from monitor.model.request import Request, RequestState
+from monitor.model.rescue import RescuedRun, RescueStage, runs_of
+from monitor.model.runs import CANT_BE_RERUN, TAG, NewerRun, RunJobs, never_ran
 from monitor.model.settings import RescueSettings
 from monitor.model.switch import StrandedJob
 from monitor.model.text import count, full_stop
@@ -25,8 +27,6 @@ MOST_TRIES = 3
 
 RETRY_AFTER = 90.0
 """Seconds before the second try; twice as long before the third."""
-
-NOT_ALLOWED = "its repository is not in automation.rescue_repositories"
 
 _NEXT_STEP = re.compile(r" To finish: |; then: ")
 """Where the command begins in a run's stored result; older versions wrote the second form."""
@@ -51,6 +51,15 @@ class PastRescues:
             if run.examined or not run.over:
                 self._by_run[run.key].append((at, run))
 
+    @classmethod
+    def of(cls, requests: Iterable[Request]) -> "PastRescues":
+        """Return the runs of these requests. Those of a request that an operator has withdrawn are owed nothing."""
+        return cls(
+            (request.at, replace(run.closed(""), sent=False) if request.state is RequestState.REFUSED else run)
+            for request in sorted({request.id: request for request in requests}.values(), key=lambda one: one.at)
+            for run in runs_of(request)
+        )
+
     @property
     def runs(self) -> Collection[Run]:
         """The runs that were cancelled or re-run, or are about to be."""
@@ -62,31 +71,49 @@ class PastRescues:
             key for key, run in self._last_sent.items() if run.owed and any(name in members for name in run.members)
         ]
 
-    def in_progress(self, run: Run) -> bool:
-        """Return whether the run is being rescued now."""
-        return any(not entry.over for _, entry in self._by_run.get(run, ()))
+    def in_progress(self, run: RunJobs) -> bool:
+        """Return whether this attempt of a run is being rescued now."""
+        entries = self._by_run.get(run.key, ())
+        return any(not entry.over and entry.attempt in {0, run.attempt} for _, entry in entries)
 
     def failure(self, run: Run) -> str:
-        """Return why the last try to re-run a run failed; empty if it did not."""
-        entries = self._by_run.get(run)
-        return (
-            _NEXT_STEP.split(entries[-1][1].result)[0] if entries and entries[-1][1].stage is RescueStage.LEFT else ""
-        )
+        """Return why the last try to re-run a run failed, or keeps failing; empty if it did not."""
+        if not (entries := self._by_run.get(run)):
+            return ""
+        last = entries[-1][1]
+        if last.over:
+            return _NEXT_STEP.split(last.result)[0] if last.stage is RescueStage.LEFT else ""
+        return last.error if last.writes > 1 and not last.accepted else ""
 
     def tries(self, run: Run, job: str) -> list[float]:
         """Return when the daemon tried to re-run a job."""
         return [at for at, entry in self._by_run.get(run, ()) if job in entry.tried]
 
+    def cancelled(self, run: RunJobs, job: str) -> bool:
+        """Return whether the daemon cancelled a job in this attempt of its run."""
+        last = self._last_sent.get(run.key)
+        return (
+            last is not None and job in last.owed and run.attempt <= last.attempt + (last.stage is RescueStage.RESCUED)
+        )
+
     def owed(self, run: RunJobs, fleet: Fleet) -> Iterator[Judged]:
         """Yield the jobs of a run that the daemon cancelled and has not re-run, unless an operator has since."""
         last = self._last_sent.get(run.key)
-        if last is None:
+        member = next((member for member in fleet.members if last and member.name in last.members), None)
+        if last is None or member is None:
             return
-        member = next((member for member in fleet.members if member.name in last.members), None)
-        if member is None or run.attempt > last.attempt + (last.stage is RescueStage.RESCUED):
+        # GitHub may carry out an unanswered cancellation late, and so end the new attempt.
+        ended_late = bool(last.error) and last.stage is RescueStage.LEFT and run.attempt == last.attempt + 1
+        jobs = [job for job in run.jobs if self.cancelled(run, job.name) or (ended_late and job.name in last.owed)]
+        started = any(
+            job.started_at is not None and (job in jobs or 0 < last.since <= job.started_at) for job in run.jobs
+        )
+        if run.conclusion == "cancelled" and started:
+            found = Stranding(StrandingState.LOST, "A job started while its run was being cancelled for a re-run")
+            yield from (Judged(job, run, member, found) for job in jobs)
             return
         found = Stranding(StrandingState.ENDED, f"Stranded on {member.name} and cancelled for a re-run")
-        yield from (Judged(job, run, member, found) for job in run.jobs if job.name in last.owed and never_ran(job))
+        yield from (Judged(job, run, member, found) for job in jobs if never_ran(job))
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,7 +154,11 @@ def with_runs_at_work(judged: Iterable[Judged], at_work: Collection[Run], known:
 
 
 def decide_runs(
-    judged: Iterable[Judged], evidence: StrandingEvidence, settings: RescueSettings, past: PastRescues
+    judged: Iterable[Judged],
+    evidence: StrandingEvidence,
+    settings: RescueSettings,
+    past: PastRescues,
+    routing: rules.Routing,
 ) -> list[RunDecision]:
     """Return the decision for each run with a stranded job, oldest first."""
     by_run: dict[Run, dict[int, Judged]] = defaultdict(dict)
@@ -138,7 +169,7 @@ def decide_runs(
     decisions, room = [], settings.runs_per_switch - len(past.runs)
     for jobs in sorted(runs, key=lambda jobs: (jobs[0].job.created_at, jobs[0].job.id)):
         new = jobs[0].run.key not in past.runs
-        decision = _StrandedRun(jobs, evidence, settings, past).decision(within_limit=room > 0 or not new)
+        decision = _StrandedRun(jobs, evidence, settings, past, routing).decision(within_limit=room > 0 or not new)
         room -= new and any(job.automatic for job in decision.jobs)
         decisions.append(decision)
     return decisions
@@ -155,7 +186,12 @@ class _StrandedRun:
     """One run and its stranded jobs."""
 
     def __init__(
-        self, jobs: Sequence[Judged], evidence: StrandingEvidence, settings: RescueSettings, past: PastRescues
+        self,
+        jobs: Sequence[Judged],
+        evidence: StrandingEvidence,
+        settings: RescueSettings,
+        past: PastRescues,
+        routing: rules.Routing,
     ) -> None:
         self._jobs = jobs
         self._run = jobs[0].run
@@ -165,14 +201,18 @@ class _StrandedRun:
         self._evidence = evidence
         self._settings = settings
         self._past = past
+        self._routing = routing
+        self._stranded = [one.job for one in self._unstarted]
+        self._singly = self._run.other_job_failed(self._stranded)
+        self._blocks_newer = self._run.newer is NewerRun.SUPERSEDES_AND_WAITS and not self._run.conclusion
 
     def decision(self, *, within_limit: bool) -> RunDecision:
         run = self._run
-        lasting, passing, forbidden = self._lasting_obstacle(), self._passing_obstacle(), self._forbidden()
-        # The daemon can come back for the others when the first has ended; a command can't.
-        several = run.started_job_failed and len(self._unstarted) > 1
-        unsafe = lasting or passing or ("another job in the run failed and would be re-run too" if several else "")
+        lasting, passing, forbidden = self._lasting_obstacle(), rules.active_job(run, self._stranded), self._forbidden()
+        unsafe = lasting or passing
         automatic = within_limit and not lasting and not forbidden and self._automatic()
+        automatic |= self._past.in_progress(run) and not lasting
+        automatic &= not (self._past.in_progress(run) and self._past.failure(run.key))
         jobs = tuple(self._listed(one, unsafe, forbidden, automatic=automatic) for one in self._jobs)
         rescue = RescuedRun(
             connection=self._jobs[0].member.gate.connection,
@@ -183,36 +223,36 @@ class _StrandedRun:
             jobs=tuple(one.job.name for one in self._unstarted),
             members=tuple(self._members),
             ended=bool(run.conclusion),
-            singly=run.started_job_failed,
+            singly=self._singly,
+            tag=run.event == TAG,
+            superseded=self._blocks_newer,
         )
         due = automatic and not passing and self._may_try(rescue)
         return RunDecision(jobs, rescue, on_request=not unsafe and not forbidden, due=due)
 
     def _lasting_obstacle(self) -> str:
+        """Return the first rule that the run does not meet, and won't meet just because its other jobs end."""
+        run = self._run
         if not self._unstarted:
             return "it had already started"
-        if self._run.superseded:
-            return "a newer run has superseded it"
+        if self._blocks_newer:
+            return rules.held_job(run)
+        if run.superseded:
+            return rules.NEWER_RUN[run.newer]
         if any(map(self._maybe_cancelled_by_user, self._unstarted)):
             return "a user may have cancelled it"
-        if not all(map(self._evidence.replaced, self._members.values())):
-            return "no other cluster can run it"
-        return ""
-
-    def _passing_obstacle(self) -> str:
-        if running := max(self._run.running, self._run.on_runner):
-            return f"cancelling the run would also stop {count(running, 'running job')}"
-        stranded = {one.job.id for one in self._jobs}
-        if (
-            any(job.status == "queued" and job.id not in stranded for job in self._run.jobs)
-            and not self._run.conclusion
-        ):
-            return "another job in the run may be about to start"
-        return ""
+        misfits = (rules.misfit(one, self._evidence, self._routing) for one in self._unstarted)
+        return (
+            rules.unsafe_event(run, self._settings)
+            or rules.NEWER_RUN.get(run.newer, "")
+            or rules.held_job(run)
+            or rules.repeats_job(run, self._stranded)
+            or next(filter(None, misfits), "")
+        )
 
     def _forbidden(self) -> str:
-        if not all(self._settings.allows(self._run.repository, pool.policy.rescue) for pool in self._pools):
-            return NOT_ALLOWED
+        if why := rules.excluded(self._run, self._settings):
+            return why
         if self._evidence.now - self._jobs[0].job.run_created_at > self._settings.max_age:
             return "the run is older than automation.rescue_max_age"
         return ""
@@ -232,7 +272,7 @@ class _StrandedRun:
             return False
         tried = max(len(self._past.tries(run.key, one.job.name)) for one in self._unstarted)
         certain = all(one.stranding.state is not StrandingState.PROBABLY for one in self._unstarted)
-        return certain and (tried < MOST_TRIES or self._past.in_progress(run.key))
+        return certain and tried < MOST_TRIES
 
     def _maybe_cancelled_by_user(self, one: Judged) -> bool:
         """Return whether a job has ended, and not certainly because GitHub gave up or the daemon cancelled it.
@@ -242,12 +282,12 @@ class _StrandedRun:
         run = one.run
         if one.stranding.state is not StrandingState.ENDED or one.job.conclusion == "failure":
             return False
-        given_up = run.conclusion == "failure" and not run.started_job_failed
-        return not given_up and all(owed.job.id != one.job.id for owed in self._past.owed(run, self._evidence.fleet))
+        given_up = run.conclusion == "failure" and not self._singly
+        return not given_up and not self._past.cancelled(run, one.job.name)
 
     def _may_try(self, rescue: RescuedRun) -> bool:
         evidence = self._evidence
-        if self._past.in_progress(rescue.key) or held_back(evidence, rescue.connection):
+        if self._past.in_progress(self._run) or held_back(evidence, rescue.connection):
             return False
         tries = self._past.tries(rescue.key, rescue.jobs[0])
         return not tries or evidence.now >= tries[-1] + len(tries) * RETRY_AFTER
@@ -274,5 +314,7 @@ class _StrandedRun:
             obstacle=unsafe or forbidden,
             automatic=automatic,
             superseded=self._run.superseded,
+            singly=self._singly and len(self._jobs) == 1,
+            cancel_only=self._run.event in CANT_BE_RERUN,
         )
         return replace(listed, rescue=False, obstacle="it had already started", automatic=False) if lost else listed

@@ -110,10 +110,10 @@ class StrandingEvidence:
         started_at = self.assessment.last_job_at.get(member.name) or 0.0
         return fence is not None and fence.kind is SwitchKind.FAILOVER and started_at < fence.since
 
-    def replaced(self, member: Member) -> bool:
-        """Return whether another open member of the pool can run the member's jobs."""
+    def replacements(self, member: Member) -> list[Member]:
+        """Return the other open members of the pool that can run jobs."""
         places = self.fleet.pools[member.pool].places
-        return any(other.name != member.name and self._runs_jobs(other) for other in places)
+        return [other for other in places if other.name != member.name and self._runs_jobs(other)]
 
     def closed(self, member: Member) -> bool:
         """Return whether the member's gate is closed, so that a re-run can't be assigned to it again."""

@@ -74,6 +74,7 @@ class WorkflowRun:
         status: as for a job; ``conclusion`` is empty until it has ended.
         workflow: its own workflow file, None if unknown; ``called`` are the reusable workflows that it calls.
         changed_at: when it last changed.
+        event: what started it.
     """
 
     id: int
@@ -86,6 +87,7 @@ class WorkflowRun:
     workflow: WorkflowFile | None = None
     called: tuple[WorkflowFile, ...] = ()
     changed_at: float = 0.0
+    event: str = "push"
 
     @property
     def host(self) -> str:
@@ -93,9 +95,14 @@ class WorkflowRun:
         return urlsplit(self.url).netloc
 
     @property
+    def place(self) -> str:
+        """Its repository, with the host before it unless that is github.com."""
+        return self.repository if self.host in {"", "github.com"} else f"{self.host}/{self.repository}"
+
+    @property
     def gh_repository(self) -> str:
         """Its repository in the form that ``gh -R`` needs, quoted for the shell."""
-        return quoted(self.repository if self.host in {"", "github.com"} else f"{self.host}/{self.repository}")
+        return quoted(self.place)
 
     def files_of(self, job: Job) -> tuple[WorkflowFile, ...]:
         """Return the files that may define a job. GitHub names the job of a called workflow ``CALLER / NAME``."""

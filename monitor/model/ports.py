@@ -17,7 +17,7 @@ from monitor.model.job_place import RunnerTrace
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.request import Request
 from monitor.model.runner_versions import RunnerVersions
-from monitor.model.runs import RunJobs, RunQuery, RunsAtWork, RunSearch
+from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunsAtWork, RunSearch, RunsOn
 from monitor.model.status import Notice, Status
 from monitor.model.switch import Access, GateImage, HistoryEntry, Intent, LeftBehind, Pause, PoolState, Proposal
 from monitor.model.verdict import GateState
@@ -164,11 +164,14 @@ class Jobs(Protocol):
     async def recently_pushed(self, connection: str, owner: str) -> list[str]:
         """Return an organisation's repositories, those that were pushed to last first; [] if they can't be read."""
 
-    async def run(self, connection: str, repository: str, run_id: int) -> RunJobs:
-        """Return a run and its jobs, without any cache; raise a MonitorError on failure."""
+    async def run(self, connection: str, repository: str, run_id: int, *, cached: bool = False) -> RunJobs:
+        """Return a run and its jobs; raise a MonitorError on failure. Only with ``cached`` are ETags used."""
 
-    async def superseded(self, connection: str, repository: str, run_id: int) -> bool:
-        """Return whether a newer run has replaced a run, without any cache; raise a MonitorError on failure."""
+    async def newer_run(self, connection: str, repository: str, run_id: int, *, tag: bool) -> NewerRun:
+        """Return what the newest runs of its repository mean for a run; raise a MonitorError on failure."""
+
+    async def runs_on(self, connection: str, runs: Sequence[RunJobs]) -> Mapping[int, RunsOn]:
+        """Return ``runs-on`` by job id, as far as the workflow files can be read; errors do not raise."""
 
     async def cancel(self, connection: str, repository: str, run_id: int, *, force: bool = False) -> str:
         """Cancel a run without retries; return GitHub's request id. ``force`` also stops jobs with ``always()``.

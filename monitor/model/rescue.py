@@ -1,23 +1,23 @@
 """The progress of re-running a workflow run, as it is stored in a request."""
 
 import json
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Any
 
 from monitor.model.github import Run
 from monitor.model.request import Request, RequestState
-from monitor.model.switch import free_line
+from monitor.model.switch import cancel_line, free_line, view_line
 
 AUTOMATIC = "automatic"
 """Argument of a request that the daemon made itself; its value is the id of the switch."""
 
 
 class RescueStage(StrEnum):
-    """Progress of a run; in CANCELLING and RERUNNING a request was sent that may be unanswered.
+    """Progress of a run; CANCELLING and RERUNNING are stored before their request is sent.
 
-    The last two are final: the run was re-run, or is left to the operator.
+    The last two are final: the new attempt has started, or the run is left to the operator.
     """
 
     WAITING = "waiting"
@@ -41,7 +41,12 @@ class RescuedRun:
         ended: whether the run had ended already, so that it needs no cancellation.
         singly: whether only the first of ``jobs`` is re-run, because re-running failed jobs would repeat a started one.
         examined: whether its turn has come; it then counts as a try, whatever the result.
-        sent: whether a request that changes the run may have reached GitHub.
+        sent: whether a request that changes the run may have reached GitHub; ``since`` is when the first was sent.
+        tag: whether it is for the push of a tag.
+        superseded: whether it is only cancelled, because a newer run waits for its concurrency group.
+        writes: how many cancellations, or in RERUNNING re-runs, were sent; ``retry_at`` is when the next may follow.
+        accepted: whether GitHub has accepted the last one.
+        error: GitHub's response to the last request that failed.
     """
 
     connection: str
@@ -57,6 +62,13 @@ class RescuedRun:
     singly: bool = False
     examined: bool = False
     sent: bool = False
+    since: float = 0.0
+    tag: bool = False
+    superseded: bool = False
+    writes: int = 0
+    retry_at: float = 0.0
+    accepted: bool = False
+    error: str = ""
 
     def __str__(self) -> str:
         return f"{self.repository}#{self.id}"
@@ -72,6 +84,24 @@ class RescuedRun:
         return self.stage in {RescueStage.RESCUED, RescueStage.LEFT}
 
     @property
+    def pools(self) -> list[str]:
+        """Names of the pools of its stranded jobs."""
+        return sorted({member.rpartition("@")[0] for member in self.members})
+
+    @property
+    def queued(self) -> bool:
+        """Whether GitHub has accepted the re-run, and no job of it has started yet."""
+        return self.stage is RescueStage.RERUNNING and self.accepted
+
+    @property
+    def progress(self) -> str:
+        """Its result or its state in whole sentences, with GitHub's last error."""
+        state = "Re-run requested. No job has started yet." if self.queued else _STATES.get(self.stage, self.result)
+        if not self.error or self.error in state:
+            return state
+        return f"{state} Last error: {self.error}"
+
+    @property
     def tried(self) -> tuple[str, ...]:
         """Names of the jobs that this rescue re-runs."""
         return self.jobs[:1] if self.singly else self.jobs
@@ -79,18 +109,50 @@ class RescuedRun:
     @property
     def owed(self) -> tuple[str, ...]:
         """Names of the jobs that may have been cancelled and were not re-run."""
-        if not self.sent:
+        if not self.sent or self.superseded:
             return ()
         return self.jobs[len(self.tried) :] if self.stage is RescueStage.RESCUED else self.jobs
 
+    @property
+    def command(self) -> str:
+        """Shell command that finishes the rescue."""
+        place = self.place or self.repository
+        if self.superseded:
+            return cancel_line(place, self.id)
+        if self.singly:
+            return view_line(place, self.id)  # the id of the job to re-run is not stored
+        cancelled = self.ended or self.stage is RescueStage.CANCELLED or self.stage is RescueStage.RERUNNING
+        return free_line(place, self.id, cancelled=cancelled and not self.queued)
+
+    def closed(self, result: str, stage: RescueStage = RescueStage.LEFT) -> "RescuedRun":
+        """Return the run with its final result."""
+        return replace(self, stage=stage, result=result)
+
     def left(self, why: str) -> "RescuedRun":
         """Return the run as left to the operator, with the command that finishes the rescue."""
-        cancelled = self.ended or self.stage in {RescueStage.CANCELLED, RescueStage.RERUNNING}
-        line = free_line(self.place or self.repository, self.id, cancelled=cancelled)
-        return replace(self, stage=RescueStage.LEFT, result=f"{why} To finish: {line}")
+        error = f" Last error: {self.error}" if self.error else ""
+        return self.closed(f"{why}{error} To finish: {self.command}")
 
 
-_DETAILS = ("attempt", "jobs", "members", "ended", "singly", "examined", "sent")
+_STATES = {
+    RescueStage.WAITING: "Waiting for its turn.",
+    RescueStage.CANCELLING: "GitHub has not confirmed the cancellation.",
+    RescueStage.CANCELLED: "Cancelled, and not re-run yet.",
+    RescueStage.RERUNNING: "Cancelled. GitHub has not accepted the re-run.",
+}
+
+_DETAILS = (
+    "attempt", "jobs", "members", "ended", "singly", "examined", "sent",
+    "since", "tag", "superseded", "writes", "retry_at", "accepted", "error",
+)  # fmt: skip
+
+
+@dataclass(frozen=True, slots=True)
+class OwedRun:
+    """A run that is owed a re-run, and the id of the request that follows it."""
+
+    request: str
+    run: RescuedRun
 
 
 def is_rescue(request: Request) -> bool:
@@ -113,12 +175,23 @@ def runs_of(request: Request) -> list[RescuedRun]:
         RescuedRun(str(connection), str(repository), int(number), RescueStage(stage), *rest)
         for connection, repository, number, stage, *rest in json.loads(request.arguments["runs"])
     ]
-    if "details" not in request.arguments:
-        return runs
+    if "details" in request.arguments:
+        runs = [
+            replace(run, **{name: _stored(more[name]) for name in _DETAILS if name in more})
+            for run, more in zip(runs, json.loads(request.arguments["details"]), strict=True)
+        ]
+    # Older versions did not store when the first request was sent, and the oldest not whether one was.
+    began = float(request.arguments.get("began", request.at))
     return [
-        replace(run, **{name: _stored(more[name]) for name in _DETAILS if name in more})
-        for run, more in zip(runs, json.loads(request.arguments["details"]), strict=True)
+        run if run.over or run.stage is RescueStage.WAITING else replace(run, sent=True, since=run.since or began)
+        for run in runs
     ]
+
+
+def owed_runs(requests: Iterable[Request]) -> tuple[OwedRun, ...]:
+    """Return the runs that may have been cancelled, and whose new attempt has not been seen to start."""
+    runs = ((request.id, run) for request in requests if is_rescue(request) for run in runs_of(request))
+    return tuple({run.key: OwedRun(request, run) for request, run in runs if run.sent and not run.over}.values())
 
 
 def _stored(value: Any) -> Any:

@@ -1,14 +1,32 @@
 """Workflow runs with their jobs, as a search for stranded jobs reads them."""
 
 import math
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from enum import Enum, auto
 
 from monitor.model.github import Job, Run
 
 RunsAtWork = Mapping[tuple[str, str], frozenset[Run]]
 """The runs that have a job on a cluster's runners, by namespace and name of the AutoscalingRunnerSet."""
 
+DEFAULT_EVENTS = frozenset({"pull_request", "push", "schedule"})
+"""Events whose runs may be re-run without a setting; ``push`` stands for a push to a branch."""
+
+TAG = "tag"
+UNKNOWN_PUSH = "unknown push"
+"""In place of the event: the push of a tag, and one that may be of a tag or a branch."""
+
+CANT_BE_RERUN = {
+    "merge_group": "cancelling it removes its pull request from the merge queue, and a re-run does not put it back",
+    "dynamic": "GitHub manages it and does not allow a re-run",
+}
+"""Events whose runs have to be started anew, each with the reason."""
+
+_RISKS = CANT_BE_RERUN | {
+    TAG: "it is for a tag, and a re-run could publish an old version over a newer one",
+    UNKNOWN_PUSH: "it may be for a tag, as not all of the repository's tags could be read",
+}
 _HARMLESS = frozenset({"success", "skipped", "neutral"})
 _UNSUCCESSFUL = frozenset({"cancelled", "failure", "timed_out"})
 
@@ -16,6 +34,35 @@ _UNSUCCESSFUL = frozenset({"cancelled", "failure", "timed_out"})
 def never_ran(job: Job) -> bool:
     """Return whether a job was cancelled or failed without having had a runner."""
     return job.status == "completed" and job.started_at is None and job.conclusion in _UNSUCCESSFUL
+
+
+def event_risk(event: str) -> str:
+    """Return why a run of an event outside of ``DEFAULT_EVENTS`` is not re-run, as a clause."""
+    return _RISKS.get(event) or f"its event is {event or 'unknown'}, and a re-run could repeat or undo newer work"
+
+
+class NewerRun(Enum):
+    """What a newer run means for a run: it does or may replace it, and does or may wait for its concurrency group."""
+
+    NONE = auto()
+    SUPERSEDES = auto()
+    SUPERSEDES_AND_WAITS = auto()
+    MAY_SUPERSEDE = auto()
+    MAY_WAIT = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class RunsOn:
+    """A job's ``runs-on`` in its workflow file.
+
+    Attributes:
+        group: the runner group that it names; empty for none, None if an expression may name one.
+        computed: whether it has an expression; ``variables`` are the case-folded names of those that it reads.
+    """
+
+    group: str | None = ""
+    computed: bool = False
+    variables: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,8 +73,10 @@ class RunJobs:
         repository: full name.
         conclusion: empty until the run has ended.
         attempt: starts at 1, and grows with each re-run.
-        superseded: whether a newer run of its workflow, event and branch was seen for another commit.
+        newer: what the newer runs that were seen mean for it.
         on_runner: whether a cluster shows one of its jobs on a runner, although GitHub lists none as running.
+        event: what started it; also ``TAG`` or ``UNKNOWN_PUSH``.
+        workflow: path of its workflow file; ``commit`` is its SHA.
     """
 
     repository: str
@@ -35,8 +84,11 @@ class RunJobs:
     jobs: tuple[Job, ...]
     conclusion: str = ""
     attempt: int = 1
-    superseded: bool = False
+    newer: NewerRun = NewerRun.NONE
     on_runner: bool = False
+    event: str = "push"
+    workflow: str = ""
+    commit: str = ""
 
     @property
     def key(self) -> Run:
@@ -49,11 +101,14 @@ class RunJobs:
         return sum(job.status == "in_progress" for job in self.jobs)
 
     @property
-    def started_job_failed(self) -> bool:
-        """Whether a job started and did not succeed. "Re-run failed jobs" would run that job a second time."""
+    def superseded(self) -> bool:
+        """Whether a newer run of its workflow, event and branch was seen for another commit."""
+        return self.newer in {NewerRun.SUPERSEDES, NewerRun.SUPERSEDES_AND_WAITS}
+
+    def other_job_failed(self, stranded: Collection[Job]) -> bool:
+        """Return whether another job ended without success. "Re-run failed jobs" would run that job too."""
         return any(
-            job.status == "completed" and job.started_at is not None and job.conclusion not in _HARMLESS
-            for job in self.jobs
+            job.status == "completed" and job.conclusion not in _HARMLESS and job not in stranded for job in self.jobs
         )
 
 

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 
-from monitor.model.fleet import Fleet, RescueMode
+from monitor.model.fleet import Fleet
 from monitor.model.urls import GitHubUrl
 from monitor.model.verdict import Severity
 
@@ -282,11 +282,15 @@ class RescueSettings:
         repositories: full names or patterns of the repositories whose runs may be re-run; () if none is configured.
         max_age: seconds after its creation for which a run may be re-run.
         max_runs: most runs per command, and per switch with ``rescue: auto``; None for the default of each.
+        events: those whose runs may be re-run besides pull requests, pushes to a branch and schedules.
+        exclude_workflows: patterns of workflow files whose runs are never touched, as ``FILE`` or ``OWNER/REPO/FILE``.
     """
 
     repositories: tuple[str, ...] = ()
     max_age: float = 6 * 3600.0
     max_runs: int | None = None
+    events: tuple[str, ...] = ()
+    exclude_workflows: tuple[str, ...] = ()
 
     @property
     def runs_per_command(self) -> int:
@@ -298,11 +302,18 @@ class RescueSettings:
         """Most runs that the daemon re-runs after one switch. Each takes two of GitHub's 500 writes an hour."""
         return self.max_runs or 150
 
-    def allows(self, repository: str, mode: RescueMode) -> bool:
-        """Return whether runs of a repository may be re-run. Without a list, only ``rescue: auto`` allows that."""
-        if not self.repositories:
-            return mode is RescueMode.AUTO
-        return any(fnmatchcase(repository.casefold(), pattern.casefold()) for pattern in self.repositories)
+    def allows(self, repository: str) -> bool:
+        """Return whether runs of a repository may be re-run; without a list, those of all repositories may."""
+        return not self.repositories or _matches(repository, self.repositories)
+
+    def excludes(self, repository: str, workflow: str) -> bool:
+        """Return whether the runs of the workflow file with this path are never touched."""
+        file = workflow.partition("@")[0].rpartition("/")[2]
+        return _matches(file, self.exclude_workflows) or _matches(f"{repository}/{file}", self.exclude_workflows)
+
+
+def _matches(name: str, patterns: tuple[str, ...]) -> bool:
+    return any(fnmatchcase(name.casefold(), pattern.casefold()) for pattern in patterns)
 
 
 @dataclass(frozen=True, slots=True)

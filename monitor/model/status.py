@@ -8,6 +8,7 @@ from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet
 from monitor.model.records import Records
 from monitor.model.request import Request
+from monitor.model.rescue import OwedRun
 from monitor.model.switch import HistoryEntry, Intent, Outcome, Pause, PoolState, Proposal, SwitchKind
 from monitor.model.verdict import Assessment, Decision, Subject
 
@@ -181,6 +182,7 @@ class Status:
         history: newest first.
         stopped: why all changes are blocked (the kill switch); empty if they are allowed.
         scheduled: scheduled requests, soonest first.
+        owed: the runs that were cancelled for a re-run which has not started yet.
         leased_at: when the lease was last renewed, or seen to be held by another process; None if it was never read.
         recorded: None if recording is off.
         grafana_url: the Grafana that has our dashboards; empty where none is configured.
@@ -219,6 +221,7 @@ class Status:
     takeovers: Mapping[str, Takeover] = field(default_factory=dict)
     config_parts: Mapping[str, str] = field(default_factory=dict)
     records: Records = field(default_factory=Records)
+    owed: tuple[OwedRun, ...] = ()
 
     @property
     def unconfigured(self) -> Mapping[str, str]:

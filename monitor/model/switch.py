@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 from monitor.model.fleet import GateRef, Order, Pool
 from monitor.model.github import Repository, Variable, Visibility
-from monitor.model.text import count
+from monitor.model.text import count, quoted
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +28,8 @@ class StrandedJob:
         obstacle: why ``stranded --rescue`` would not re-run it now, as a clause; empty if it would.
         automatic: whether the daemon re-runs it without an operator, now or when the other jobs of its run have ended.
         superseded: whether a newer run has replaced its run, so that it is no longer needed.
+        singly: whether it has to be re-run alone, because another job of its run has failed.
+        cancel_only: whether its run can't be re-run and has to be started anew, as one of the merge queue.
     """
 
     id: int
@@ -46,13 +48,16 @@ class StrandedJob:
     obstacle: str = ""
     automatic: bool = False
     superseded: bool = False
+    singly: bool = False
+    cancel_only: bool = False
 
     @property
     def command(self) -> str:
-        """Shell command that makes it run elsewhere, or cancels it if it is superseded."""
-        if self.superseded and self.status != "completed":
-            return f"gh run cancel {self.run_id} -R {self.place}"
-        return free_line(self.place, self.run_id, cancelled=self.status == "completed")
+        """Shell command that makes it run elsewhere, or only ends its run if a re-run would be wrong."""
+        ended = self.status == "completed"
+        if self.superseded or self.cancel_only:
+            return (view_line if ended else cancel_line)(self.place, self.run_id)
+        return free_line(self.place, self.run_id, cancelled=ended, job=self.id if self.singly else 0)
 
     @property
     def place(self) -> str:
@@ -91,20 +96,36 @@ class LeftBehind:
         return tuple(job for job in self.jobs if job.freed_at is None)
 
 
-def free_line(repository: str, run_id: int, *, cancelled: bool = False) -> str:
+def cancel_line(repository: str, run_id: int) -> str:
+    """Return a shell command that force-cancels a run; ``repository`` is as for ``free_line``.
+
+    An ordinary cancellation starts the jobs with ``always()``. Only recent releases have ``gh run cancel --force``.
+    """
+    *host, owner, name = repository.split("/")
+    elsewhere = f" --hostname {quoted(host[0])}" if host else ""
+    return f"gh api -X POST {quoted(f'repos/{owner}/{name}/actions/runs/{run_id}/force-cancel')}{elsewhere}"
+
+
+def view_line(repository: str, run_id: int) -> str:
+    """Return a shell command that shows a run and its jobs."""
+    return f"gh run view {run_id} -R {quoted(repository)}"
+
+
+def free_line(repository: str, run_id: int, *, cancelled: bool = False, job: int = 0) -> str:
     """Return a shell line that cancels a run, waits for its end, and re-runs its jobs that did not succeed.
 
-    GitHub refuses to re-run an unfinished run. Cancelled jobs count as failed. If the run has ended before it could be
-    cancelled, the rest of the line is still right.
+    GitHub refuses to re-run an unfinished run. Cancelled jobs count as failed. A failed cancellation ends the line.
 
     Args:
         repository: full name, with the host before it unless that is github.com.
         run_id: of the run.
         cancelled: whether it was cancelled already.
+        job: id of the only job to re-run; 0 for all that did not succeed.
     """
-    run = f"{run_id} -R {repository}"
-    again = f"gh run watch {run} && gh run rerun {run} --failed"
-    return again if cancelled else f"gh run cancel {run}; {again}"
+    place = f"-R {quoted(repository)}"
+    rerun = f"--job {job} {place}" if job else f"{run_id} {place} --failed"
+    again = f"gh run watch {run_id} {place} && gh run rerun {rerun}"
+    return again if cancelled else f"{cancel_line(repository, run_id)} && {again}"
 
 
 class SwitchKind(StrEnum):

@@ -79,6 +79,7 @@ SWITCH_BLOCKED = "ArcMonitorSwitchBlocked"
 SWITCH_PROPOSED = "ArcMonitorSwitchProposed"
 SWITCH_INCOMPLETE = "ArcMonitorSwitchIncomplete"
 NEEDS_HUMAN = "ArcMonitorNeedsHuman"
+RERUN_OVERDUE = "ArcMonitorRerunOverdue"
 STANDBY_NOT_READY = "ArcMonitorStandbyNotReady"
 GATE_NOT_AS_WANTED = "ArcMonitorGateNotAsWanted"
 INCIDENT = "ArcMonitorIncident"
@@ -103,6 +104,7 @@ DASHBOARDS = {
     SWITCH_PROPOSED: SWITCHES,
     SWITCH_INCOMPLETE: SWITCHES,
     NEEDS_HUMAN: SWITCHES,
+    RERUN_OVERDUE: SWITCHES,
 }
 """Grafana's uid of the dashboard for each alert; ``FLEET`` for all others."""
 

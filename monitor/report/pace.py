@@ -79,7 +79,7 @@ def _summary(status: Status) -> _Summary:
     """Return what must be published at once: leader, running switches, requests, decisions and verdicts."""
     decided = {name: (decision.kind, decision.code, decision.blocks) for name, decision in status.decisions.items()}
     held = {subject: verdict.health for subject, verdict in status.assessment.verdicts.items()}
-    asked = (status.pauses, status.proposals, status.scheduled, status.stopped)
+    asked = (status.pauses, status.proposals, status.scheduled, status.stopped, status.owed)
     return (status.leader, status.running, asked), decided, held
 
 

@@ -29,6 +29,7 @@ _EVENTS: dict[str, str] = {
     "fence lifted": "re-enabled",
     "continued": "automation resumed",
     "rescue begun": "re-run started",
+    "rescue delayed": "re-run delayed",
     "rescue ended": "re-run finished",
     "withdrawn": "request cancelled",
     "decided none": "no action needed",

@@ -8,14 +8,16 @@ from act.stage import Killed, Process, Stage
 from decide.scene import NOW
 
 from monitor.act.gate_writer import Guard
-from monitor.act.rescue import AT_ONCE, FORCE_AFTER, TIME_LIMIT, Rescue
+from monitor.act.rescue import AT_ONCE, TIME_LIMIT, Rescue
+from monitor.decide.rescue_steps import FIRST_WAIT
 from monitor.model.errors import Conflict, Permanent, Transient, Unreachable
 from monitor.model.github import Job
 from monitor.model.request import Request, RequestState, Verb
-from monitor.model.rescue import RescuedRun
-from monitor.model.runs import RunJobs
+from monitor.model.rescue import AUTOMATIC, RescuedRun, owed_runs
+from monitor.model.runs import NewerRun, RunJobs
 
 pytestmark = pytest.mark.anyio
+MAX_AGE = 3600.0
 
 
 @dataclass
@@ -25,7 +27,7 @@ class Runs:
     Attributes:
         at_work: runs whose job has had a runner.
         newer: runs that a newer one has superseded.
-        stubborn: runs that ignore an ordinary cancellation.
+        stubborn: runs that do not end after their cancellation.
     """
 
     status: dict[int, str]
@@ -38,16 +40,16 @@ class Runs:
     async def cancel(self, _connection: str, _repository: str, run_id: int, *, force: bool = False) -> str:
         if self.status[run_id] in {"success", "cancelled"}:
             raise Conflict("it has ended")
-        after = "queued" if run_id in self.stubborn and not force else "cancelled"
-        return self._lands("force-cancel" if force else "cancel", run_id, after)
+        assert force
+        return self._lands("cancel", run_id, "queued" if run_id in self.stubborn else "cancelled")
 
     async def rerun(self, _connection: str, _repository: str, run_id: int, *, failed: bool) -> str:
-        return self._lands("rerun failed jobs of" if failed else "rerun", run_id, "queued")
+        return self._lands("rerun failed jobs of" if failed else "rerun", run_id, "success")
 
-    async def superseded(self, _connection: str, _repository: str, run_id: int) -> bool:
-        return run_id in self.newer
+    async def newer_run(self, _connection: str, _repository: str, run_id: int, **_) -> NewerRun:
+        return NewerRun.SUPERSEDES if run_id in self.newer else NewerRun.NONE
 
-    async def run(self, _connection: str, repository: str, run_id: int) -> RunJobs:
+    async def run(self, _connection: str, repository: str, run_id: int, **_) -> RunJobs:
         conclusion = self.status[run_id] if self.status[run_id] in {"success", "cancelled"} else ""
         started = run_id in self.at_work or conclusion == "success"
         status = "completed" if conclusion else "in_progress" if started else "queued"
@@ -67,7 +69,7 @@ class Runs:
 
 async def begun(stage: Stage, github: Runs) -> Request:
     process = stage.process()
-    request = Request("r-1", Verb.STRANDED, "ann", NOW, "", {"rescue": "true"})
+    request = Request("r-1", Verb.STRANDED, "ann", NOW, "", {"rescue": "true", AUTOMATIC: "s-1"})
     await process.store.submit(request)
     runs = [RescuedRun("acme", "acme/web", number, attempt=1, jobs=("build",)) for number in github.status]
     request = await rescue(stage, process, github).begin(request, runs)
@@ -77,7 +79,7 @@ async def begun(stage: Stage, github: Runs) -> Request:
 
 def rescue(stage: Stage, process: Process, github: Runs) -> Rescue:
     guard = Guard(stage.fleet, process.store, stage.lease, lambda: stage.stopped)
-    return Rescue(process.store, github, guard, stage.clock)  # type: ignore[arg-type]  # it finds no jobs
+    return Rescue(process.store, github, guard, stage.clock, MAX_AGE)  # type: ignore[arg-type]  # it finds no jobs
 
 
 async def turn(stage: Stage, github: Runs) -> Request:
@@ -93,7 +95,9 @@ async def turn(stage: Stage, github: Runs) -> Request:
 
 
 async def ended(stage: Stage, github: Runs) -> Request:
-    for _ in range(8):
+    for _ in range(4):
+        await turn(stage, github)
+        stage.clock.advance(FIRST_WAIT / 2)
         request = await turn(stage, github)
     return request
 
@@ -120,7 +124,11 @@ async def test_cancelled_run_is_re_run_once(name: str, tmp_path: Path) -> None:
         request = await ended(stage, github)
     except Killed:
         request = await ended(stage, github)
-    assert (request.state, request.code, request.answer) == (RequestState.DONE, "ok", "acme/web#7: Re-run started.")
+    assert (request.state, request.code, request.answer[:27]) == (
+        RequestState.DONE,
+        "ok",
+        "acme/web#7: Re-run started.",
+    )
     assert github.sent == ["cancel 7", "rerun 7"]
 
 
@@ -148,16 +156,14 @@ async def test_a_run_whose_job_started_since_it_was_found_is_left_alone(tmp_path
 async def test_a_job_that_started_after_an_unanswered_cancel_is_not_cancelled_again(
     tmp_path: Path, *, lands: bool
 ) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, {"cancel": (LOST, lands)})
+    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, {"cancel": (LOST, lands)}, stubborn={7})
     await begun(stage, github)
     await turn(stage, github)
     github.at_work.add(7)
-    assert (await ended(stage, github)).state is (RequestState.DONE if lands else RequestState.RUNNING)
-    assert github.sent == (["cancel 7", "rerun failed jobs of 7"] if lands else [])
-    stage.clock.advance(TIME_LIMIT)
-    request = await turn(stage, github)
-    assert request.state is RequestState.DONE
-    assert "gh run cancel" not in request.answer
+    github.status[7] = "cancelled" if lands else "queued"
+    request = await ended(stage, github)
+    assert (request.code, github.sent) == ("incomplete", ["cancel 7"] if lands else [])
+    assert "job started" in request.answer
 
 
 async def test_a_run_that_ended_by_itself_is_left_alone(tmp_path: Path) -> None:
@@ -167,26 +173,29 @@ async def test_a_run_that_ended_by_itself_is_left_alone(tmp_path: Path) -> None:
     assert (request.code, "it had already finished" in request.answer, github.sent) == ("incomplete", True, [])
 
 
-async def test_a_run_that_can_not_be_re_run_is_listed_with_its_command(tmp_path: Path) -> None:
+async def test_debt_ends_after_the_maximum_age_with_the_error_and_a_command(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, {"rerun": (Permanent("422"), False)})
     await begun(stage, github)
-    request = await ended(stage, github)
-    assert (request.code, "gh run rerun 7 -R acme/web" in request.answer) == ("incomplete", True)
+    assert owed_runs([await turn(stage, github)])
+    stage.clock.advance(MAX_AGE)
+    request = await turn(stage, github)
+    assert (request.code, owed_runs([request])) == ("incomplete", ())
+    assert "Last error: 422. To finish: gh run watch 7 -R acme/web && gh run rerun 7" in request.answer
 
 
-async def test_the_kill_switch_between_cancel_and_rerun_forgets_nothing(tmp_path: Path) -> None:
+async def test_kill_switch_between_cancel_and_rerun_keeps_the_debt(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
     github.stubborn = set(github.status)
     await begun(stage, github)
     await turn(stage, github)
-    assert len(github.sent) == AT_ONCE
+    github.status |= dict.fromkeys(range(AT_ONCE), "cancelled")
     stage.stopped = "hands off"
-    assert (await ended(stage, github)).state is RequestState.RUNNING
-    assert len(github.sent) == AT_ONCE
     stage.clock.advance(TIME_LIMIT)
-    request = await turn(stage, github)
-    assert (request.state, request.code) == (RequestState.DONE, "incomplete")
-    assert all(f"gh run rerun {number} -R acme/web" in request.answer for number in github.status)
+    assert (len(owed_runs([await ended(stage, github)])), len(github.sent)) == (AT_ONCE, AT_ONCE)
+    stage.stopped = ""
+    request = await ended(stage, github)
+    assert request.answer.count("Re-run started.") == AT_ONCE
+    assert f"gh run rerun {AT_ONCE} -R acme/web" in request.answer
 
 
 async def test_run_that_is_superseded_after_its_cancellation_is_not_re_run(tmp_path: Path) -> None:
@@ -196,24 +205,14 @@ async def test_run_that_is_superseded_after_its_cancellation_is_not_re_run(tmp_p
     assert (github.sent, "superseded" in request.answer) == (["cancel 7"], True)
 
 
-async def test_run_that_ignores_its_cancellation_is_force_cancelled_once(tmp_path: Path) -> None:
-    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, stubborn={7})
-    request = await begun(stage, github)
-    one_process = rescue(stage, stage.process(), github)
-    while request.state is RequestState.RUNNING:
-        assert github.sent in ([], ["cancel 7"]) or stage.clock.now() >= NOW + FORCE_AFTER
-        request = await one_process.go_on(request)
-        stage.clock.advance(5)
-    assert (request.code, github.sent) == ("ok", ["cancel 7", "force-cancel 7", "rerun 7"])
-
-
 async def test_objection_stops_cancellations_but_not_the_re_run_of_a_cancelled_run(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs(dict.fromkeys(range(AT_ONCE + 1), "queued"))
     github.stubborn = set(github.status)
     await begun(stage, github)
     request = await turn(stage, github)
     github.status |= dict.fromkeys(range(AT_ONCE), "cancelled")
-    request = await rescue(stage, stage.process(), github).go_on(request, lambda _: "linux is paused")
+    for _ in range(2):
+        request = await rescue(stage, stage.process(), github).go_on(request, lambda _: "linux is paused")
     assert github.sent == [f"{verb} {number}" for verb in ("cancel", "rerun") for number in range(AT_ONCE)]
     assert request.answer.endswith(f"acme/web#{AT_ONCE}: Not cancelled because linux is paused.")
 
@@ -225,7 +224,7 @@ async def test_objection_stops_cancellations_but_not_the_re_run_of_a_cancelled_r
         ("cancelling", "cancelled", ["rerun 7"]),
         ("cancelled", "cancelled", ["rerun 7"]),
         ("rerunning", "cancelled", ["rerun 7"]),
-        ("rerunning", "queued", []),
+        ("rerunning", "success", []),
     ],
 )
 async def test_rescue_stored_by_an_older_version_is_finished(stored, status, sent, tmp_path: Path) -> None:
@@ -235,3 +234,17 @@ async def test_rescue_stored_by_an_older_version_is_finished(stored, status, sen
         Request("r-1", Verb.STRANDED, "ann", NOW, "", arguments, state=RequestState.RUNNING)
     )
     assert ((await ended(stage, github)).code, github.sent) == ("ok", sent)
+
+
+async def test_cancelled_run_stored_with_the_details_of_an_older_version_is_owed_and_re_run(tmp_path: Path) -> None:
+    stage, github = Stage(tmp_path / "state.db"), Runs({7: "cancelled"})
+    details = (
+        '[{"attempt": 1, "jobs": ["build"], "members": ["linux@eu-west"], "ended": false, "singly": false,'
+        ' "examined": true, "sent": true}]'
+    )
+    runs = '[["acme", "acme/web", 7, "cancelled", "", "acme/web"]]'
+    arguments = {"rescue": "true", "began": str(NOW), "runs": runs, "details": details}
+    request = Request("r-1", Verb.STRANDED, "ann", NOW, "", arguments, state=RequestState.RUNNING)
+    await stage.process().store.submit(request)
+    assert [(owed.run.since, owed.run.pools) for owed in owed_runs([request])] == [(NOW, ["linux"])]
+    assert ((await ended(stage, github)).code, github.sent) == ("ok", ["rerun 7"])

@@ -38,11 +38,12 @@ class Search:
 def ask(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     """Asks again about one request, as each cycle does."""
     stage, none = Stage(tmp_path / "state.db"), SimpleNamespace()
+    rescue = SimpleNamespace(open_requests=stage.process().store.open_requests)
     request = Request("r-1", Verb.STRANDED, "ann", NOW, "", {})
 
     def asking(search: Search, moment: float) -> Any:
         monkeypatch.setattr(stranded_jobs, "INITIAL_WAIT", moment)
-        answers = Stranded(stage.fleet, search, none, stage.clock, RescueSettings())  # type: ignore[arg-type]
+        answers = Stranded(stage.fleet, search, rescue, stage.clock, RescueSettings())  # type: ignore[arg-type]
         return lambda: answers.answer(request, none, none)  # type: ignore[arg-type]
 
     return asking

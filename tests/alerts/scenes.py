@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from alerts.simulated import Scraped
 from e2e.play import OthersLease
-from e2e.rig import AWAY, Rig
+from e2e.rig import AWAY, HOME, Rig
 
 from monitor.model.errors import Transient
 from monitor.model.request import Request, Verb
@@ -42,6 +42,14 @@ class Stage:
         """What an operator asks for, as the command writes it down."""
         now = rig.clock.now()
         await rig.store.submit(Request(f"r-{now:.0f}", verb, "ann", now, target, arguments))
+
+
+async def rerun_rejected(stage: Stage) -> None:
+    rig = stage.rig(changes={"defaults": {"rescue": "auto"}}, interval=90.0)
+    await stage.run(rig, 2 * MINUTE)
+    rig.world.faults.start("run_writes_fail", action="rerun", status=403)
+    rig.world.faults.start("region_dark", cluster=HOME)
+    await stage.run(rig, 18 * MINUTE)
 
 
 async def standby_restricted(stage: Stage) -> None:
@@ -126,6 +134,7 @@ async def drills_stop(stage: Stage) -> None:
 SCENES: Mapping[str, Callable[[Stage], Awaitable[None]]] = {
     "the standby's group is restricted to other workflows for half an hour": standby_restricted,
     "the kill switch file exists": kill_switch,
+    "GitHub rejects the re-run of a cancelled run": rerun_rejected,
     "a six-hour pause": long_pause,
     "another process keeps reopening a drained region": repeatedly_reverted,
     "an operator opens the standby of a pool in observe mode": opened_in_mode_observe,

@@ -232,7 +232,7 @@ CASES = {
     ),
     "an unhealthy cluster beside a healthy one": (
         {"job": old(400, running=2), "sets": [scale_set(listens=False), scale_set("west")]},
-        ("stranded", True, "most likely assigned this job to linux in cluster east", "gh run cancel 7 -R acme/web; "),
+        ("stranded", True, "most likely assigned this job to linux in cluster east", "runs/7/force-cancel && "),
     ),
     # Reassurance needs evidence, and ends.
     "no runner requested for minutes": ({"job": old(200)}, ("queued", True, "hasn't requested one", "get pods")),
@@ -292,7 +292,12 @@ CASES = {
     # Jobs that a failover left behind.
     "a closed cluster that still wants runners": (
         {"job": old(540), "group": CLOSED, "sets": [scale_set(**NO_ROOM), west()]},
-        ("stranded", True, "linux in cluster east, which is closed to new jobs and can't run it", "gh run cancel 7"),
+        (
+            "stranded",
+            True,
+            "linux in cluster east, which is closed to new jobs and can't run it",
+            "runs/7/force-cancel",
+        ),
     ),
     "a closed cluster, while the standby starts a runner for a newer job": (
         {
@@ -301,11 +306,11 @@ CASES = {
             "sets": [scale_set(**NO_ROOM), west(wanted=1, troubles=trouble("ContainerCreating"))],
             "similar": (similar(100, "west-runners"),),
         },
-        ("stranded", True, "linux in cluster east", "gh run cancel 7"),
+        ("stranded", True, "linux in cluster east", "runs/7/force-cancel"),
     ),
     "a closed cluster that ran the job before it": (
         {"job": old(1500), "group": CLOSED, "sets": [scale_set(), west()], "similar": (similar(1600),)},
-        ("stranded", True, "most likely assigned this job to linux in cluster east", "gh run cancel 7"),
+        ("stranded", True, "most likely assigned this job to linux in cluster east", "runs/7/force-cancel"),
     ),
     "a closed cluster on which the daemon found it": (
         {
@@ -316,11 +321,11 @@ CASES = {
                 west(**FULL),
             ],
         },
-        ("stranded", True, "GitHub assigned this job to linux in cluster east", "gh run cancel 7"),
+        ("stranded", True, "GitHub assigned this job to linux in cluster east", "runs/7/force-cancel"),
     ),
     "a closed cluster or a full standby": (
         {"job": old(540), "group": CLOSED, "sets": [scale_set(**NO_ROOM), west(**FULL)]},
-        ("queued", True, "may instead be stranded on linux in cluster east", "gh run cancel 7"),
+        ("queued", True, "may instead be stranded on linux in cluster east", "runs/7/force-cancel"),
     ),
     "a full standby, queued long after the failover": (
         {
@@ -439,6 +444,15 @@ def test_reason_for_a_queued_job(given, answer):
 def test_a_refusal_beside_a_scale_set_that_fits_is_listed_after_it():
     found = place(sets=[west(), scale_set()], groups=(EAST, replace(CLOSED, name="west-runners")))
     assert [(one.cluster, bool(one.refusal)) for one in found.options] == [("east", False), ("west", True)]
+
+
+@pytest.mark.parametrize(
+    ("event", "warning", "reruns"), [("merge_group", "merge queue", False), ("release", "could repeat or undo", True)]
+)
+def test_command_for_a_stranded_job_warns_of_its_event(event, warning, reruns):
+    stranded = CASES["a closed cluster that still wants runners"][0]
+    advice, command = place(run=replace(RUN, event=event), **stranded).step
+    assert (warning in advice, "gh run rerun" in command) == (True, reruns)
 
 
 def test_usual_queue_time_and_unknowns_are_reported():

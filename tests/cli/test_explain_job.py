@@ -199,7 +199,9 @@ async def test_job_assigned_to_an_unhealthy_cluster_gets_rerun_commands(tmp_path
     assert (place.stage, place.stuck) == ("stranded", True), here.text
     assert "most likely assigned this job to linux in cluster eu, which can't run it" in place.sentence
     assert "Cause: pods can't be scheduled" in place.sentence
-    assert place.step[-1].startswith(f"gh run cancel {job.run_id} -R github.example/acme/web; gh run watch")
+    assert place.step[-1].startswith(
+        f"gh api -X POST repos/acme/web/actions/runs/{job.run_id}/force-cancel --hostname github.example && gh run"
+    )
 
 
 async def test_a_job_that_runs_and_one_that_ended_name_cluster_node_and_image(tmp_path):

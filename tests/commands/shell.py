@@ -128,6 +128,10 @@ class Shell:
         if verb == "run":
             return await self._gh_run(what, rest)
         assert verb == "api", words
+        if what == "-X":
+            method, path, *elsewhere = rest
+            assert elsewhere[:1] in ([], ["--hostname"]), words
+            return await self._github(elsewhere[1] if elsewhere else host, method, path)
         body = await self._github(host, "GET", what)
         if not rest:
             return body

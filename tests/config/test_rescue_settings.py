@@ -6,7 +6,6 @@ import pytest
 
 from monitor.config import parse
 from monitor.model.errors import ConfigError
-from monitor.model.fleet import RescueMode
 
 
 def settings(rescue="manual", **automation):
@@ -22,19 +21,18 @@ def settings(rescue="manual", **automation):
 
 
 @pytest.mark.parametrize(
-    ("written", "mode", "repository", "allowed"),
+    ("written", "repository", "allowed"),
     [
-        ([], RescueMode.MANUAL, "acme/web", False),
-        ([], RescueMode.AUTO, "acme/web", True),
-        (["web"], RescueMode.MANUAL, "Acme/Web", True),
-        (["web"], RescueMode.AUTO, "acme/web-2", False),
-        (["*"], RescueMode.MANUAL, "acme/web", True),
-        (["*"], RescueMode.MANUAL, "other/web", False),
-        (["*/service-*"], RescueMode.MANUAL, "other/service-a", True),
+        ([], "acme/web", True),
+        (["web"], "Acme/Web", True),
+        (["web"], "acme/web-2", False),
+        (["*"], "acme/web", True),
+        (["*"], "other/web", False),
+        (["*/service-*"], "other/service-a", True),
     ],
 )
-def test_repositories_are_allowed_by_name_or_pattern(written, mode, repository, allowed) -> None:
-    assert settings(rescue_repositories=written).rescue.allows(repository, mode) is allowed
+def test_repositories_are_allowed_by_name_or_pattern(written, repository, allowed) -> None:
+    assert settings(rescue_repositories=written).rescue.allows(repository) is allowed
 
 
 @pytest.mark.parametrize("pattern", ["acme/[a-z]", "a/b/*", "acme/"])
@@ -52,3 +50,25 @@ def test_limit_of_runs_has_a_default_for_commands_and_one_for_switches(automatio
 @pytest.mark.parametrize(("rescue", "writes"), [("manual", False), ("auto", True)])
 def test_automatic_rescue_asks_for_the_permission_to_re_run(rescue: str, writes: bool) -> None:
     assert settings(rescue).connections["acme"].runs is writes
+
+
+@pytest.mark.parametrize(
+    ("pattern", "excluded"),
+    [("deploy*", True), ("ACME/*/deploy.yml", True), ("acme/api/deploy.yml", False), ("ci.yml", False)],
+)
+def test_workflows_are_excluded_by_file_name_or_with_their_repository(pattern, excluded) -> None:
+    rescue = settings(rescue_exclude_workflows=[pattern]).rescue
+    assert rescue.excludes("acme/web", ".github/workflows/deploy.yml@main") is excluded
+
+
+@pytest.mark.parametrize(
+    ("automation", "problem"),
+    [
+        ({"rescue_events": ["merge_group"]}, "from the merge queue"),
+        ({"rescue_events": ["Workflow Dispatch"]}, "expected the name of an event"),
+        ({"rescue_exclude_workflows": [".github/workflows/deploy.yml"]}, "without the folder"),
+    ],
+)
+def test_setting_that_would_not_work_is_refused(automation, problem) -> None:
+    with pytest.raises(ConfigError, match=problem):
+        settings(**automation)

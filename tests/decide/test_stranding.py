@@ -8,6 +8,7 @@ from decide.scene import EU, NOW, US, Scene, hold, intent, verdict
 from monitor.assess.stranding import Alternative, Demand, Holding, QueuePosition, StrandingState, stranding
 from monitor.decide.demand import DemandRecord, with_reading
 from monitor.decide.rescue import PastRescues, decide_runs
+from monitor.decide.rescue_rules import Routing
 from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.model.fleet import DELAYS, Thresholds, Timing
 from monitor.model.github import Job
@@ -116,10 +117,12 @@ def failed_over() -> Scene:
 
 
 def listed(scene: Scene, *jobs: Job, conclusion: str = ""):
-    assessment = replace(scene.assessment, labels={f"linux@{EU}": frozenset({"x64"})})
+    assessment = replace(
+        scene.assessment, labels={f"linux@{EU}": frozenset({"x64", "in-eu"}), f"linux@{US}": frozenset({"x64"})}
+    )
     evidence = StrandingEvidence(scene.fleet, assessment, scene.with_states(), {})
     judged = evidence.judge("acme", [RunJobs("acme/web", 10, jobs, conclusion)])
-    runs = decide_runs(judged, evidence, RescueSettings(("acme/*",)), PastRescues())
+    runs = decide_runs(judged, evidence, RescueSettings(("acme/*",)), PastRescues(), Routing())
     return [job for run in runs for job in run.jobs]
 
 
@@ -131,18 +134,25 @@ def test_job_is_stranded_on_the_member_that_has_its_labels(labels, found) -> Non
     assert [(job.member, job.rescue) for job in jobs] == ([(f"linux@{EU}", True)] if found else [])
 
 
+def test_job_with_a_label_that_no_open_member_has_is_listed_and_not_re_run() -> None:
+    (job,) = listed(failed_over(), replace(OLD, labels=("linux", "in-eu")))
+    assert (job.rescue, job.obstacle) == (False, "no open cluster is known to have the label in-eu")
+
+
 def test_queued_job_of_an_ended_run_is_not_listed() -> None:
     assert listed(failed_over(), OLD, conclusion="success") == []
 
 
 OTHER = replace(OLD, id=2, name="other", labels=("ubuntu-latest",))
+HELD = "cancelling the run would also end a job that is waiting for an approval or a concurrency group"
 
 
 @pytest.mark.parametrize(
     ("other", "obstacle"),
     [
         ({"status": "completed", "conclusion": "success", "started_at": NOW - 1990}, ""),
-        ({"status": "waiting"}, ""),
+        ({"status": "waiting"}, HELD),
+        ({"status": "pending"}, HELD),
         ({"status": "in_progress", "started_at": NOW - 1990}, "cancelling the run would also stop 1 running job"),
         ({}, "another job in the run may be about to start"),
     ],
@@ -166,7 +176,8 @@ def test_job_whose_runner_is_lost_is_listed_and_left_to_an_operator() -> None:
     run = "10 -R acme/web"
     assert (job.rescue, job.automatic) == (False, False)
     assert job.why.endswith(". Cancelling the run would also stop 2 running jobs.")
-    assert job.command == f"gh run cancel {run}; gh run watch {run} && gh run rerun {run} --failed"
+    cancel = "gh api -X POST repos/acme/web/actions/runs/10/force-cancel"
+    assert job.command == f"{cancel} && gh run watch {run} && gh run rerun {run} --failed"
 
 
 @pytest.mark.parametrize(

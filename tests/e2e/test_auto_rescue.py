@@ -4,7 +4,8 @@ import re
 from pathlib import Path
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Killed, Rig
+from e2e.outage import Outage
+from e2e.rig import AWAY, HOME, Killed
 from e2e.test_verbs import ask, submit
 
 from monitor.decide.rescue import MOST_TRIES
@@ -13,52 +14,9 @@ from monitor.model.request import Verb
 from monitor.observe.github.workflows import GitHubJobs
 from monitor.report.document.headline import headline
 from monitor.sim.build import Layout, scale_set_name
-from monitor.sim.jobs import Job, JobState
+from monitor.sim.jobs import JobState
 
 pytestmark = pytest.mark.anyio
-NO_TRAFFIC = 1e6
-
-
-class Outage:
-    """A pool without traffic of its own, whose home cluster can be broken and left."""
-
-    def __init__(self, folder: Path, automation=None, rig=None, **policy) -> None:
-        changes = {"defaults": {"rescue": "auto", "overflow": "never", **policy}, "automation": automation or {}}
-        self.rig = Rig(folder, changes=changes, interval=NO_TRAFFIC, **(rig or {}))
-        self.github, self.faults = self.rig.world.github, self.rig.world.faults
-
-    async def start(self) -> "Outage":
-        await self.rig.run(SETTLED)
-        return self
-
-    def queue(self, repository="web", duration=30.0, label="linux", **more) -> Job:
-        return self.github.queue_job(self.github.repository(repository), label, duration, **more)
-
-    def strand(self, *repositories: str) -> list[Job]:
-        self.faults.start("runners_pending", cluster=HOME)
-        return [self.queue(name) for name in repositories or ("web",)]
-
-    async def fail_over(self) -> None:
-        """Run until the home gate has just closed."""
-        await self.rig.run(50)
-        await submit(self.rig, Verb.FAILOVER, "linux")
-        await self.rig.run(120, lambda _: self.rig.serving() == {AWAY})
-
-    def writes(self, job: Job | None = None) -> list[str]:
-        """The cancellations and re-runs that have reached GitHub, of one job's run or of all."""
-        paths = (one.path for one in self.github.landed if re.search("/actions/(runs|jobs)/", one.path))
-        own = (path for path in paths if job is None or f"/runs/{job.run_id}/" in path or f"/jobs/{job.id}/" in path)
-        return [path.rpartition("/")[2] for path in own]
-
-    def latest(self, job: Job) -> Job:
-        return next(one for one in self.rig.world.jobs.run(job.run_id).jobs if one.name == job.name)
-
-    def ran_away(self, *jobs: Job) -> bool:
-        return all((self.latest(job).cluster, self.latest(job).conclusion) == (AWAY, "success") for job in jobs)
-
-    @property
-    def headline(self):
-        return headline(self.rig.status)
 
 
 @pytest.mark.parametrize("fault", ["runners_pending", "region_dark"])
@@ -70,7 +28,7 @@ async def test_jobs_of_every_repository_are_re_run_within_a_minute(tmp_path: Pat
     await outage.rig.run(60, lambda _: outage.writes().count("rerun") == len(jobs))
     status = await outage.rig.run(240)
     assert outage.ran_away(*jobs)
-    assert [outage.writes(job) for job in jobs] == [["cancel", "rerun"]] * 3
+    assert [outage.writes(job) for job in jobs] == [["force-cancel", "rerun"]] * 3
     assert "stranded" not in outage.headline.title + outage.headline.sentence
     assert [(entry.pool, entry.by) for entry in status.history if entry.what == "rescue ended"] == [
         ("linux", "arc-monitor")
@@ -98,21 +56,22 @@ async def test_run_is_re_run_only_after_its_running_job_has_ended(tmp_path: Path
     assert (outage.writes(), outage.headline.attention) == ([], "none")
     assert re.fullmatch("Re-running (at least )?1 job stranded in eu-west", outage.headline.title)
     await outage.rig.run(240)
-    assert outage.writes() == ["cancel", "rerun-failed-jobs"]
+    assert outage.writes() == ["force-cancel", "rerun-failed-jobs"]
     assert (outage.latest(deploy), deploy.conclusion, outage.ran_away(test)) == (deploy, "success", True)
 
 
-async def test_job_that_had_started_and_failed_is_not_run_again(tmp_path: Path) -> None:
+@pytest.mark.parametrize(("names", "writes"), [(("test",), ["force-cancel", "rerun"]), (("test", "lint"), [])])
+async def test_job_that_had_started_and_failed_is_not_run_again(tmp_path: Path, names, writes) -> None:
+    """Re-run one at a time, the first job's dependents would run while the second is cancelled."""
     outage = await Outage(tmp_path).start()
     deploy = outage.queue(duration=300.0, name="deploy")
     await outage.rig.run(30)
     outage.faults.start("runners_pending", cluster=HOME)
-    others = [outage.queue(run=deploy, name=name) for name in ("test", "lint")]
+    others = [outage.queue(run=deploy, name=name) for name in names]
     outage.github.end_job(deploy, "failure")
     await outage.fail_over()
-    await outage.rig.run(300)
-    assert (outage.latest(deploy), outage.ran_away(*others)) == (deploy, True)
-    assert outage.writes() == ["cancel", "rerun", "rerun"]
+    await outage.rig.run(180)
+    assert (outage.latest(deploy), outage.ran_away(*others), outage.writes()) == (deploy, bool(writes), writes)
 
 
 async def test_superseded_run_is_left_alone_and_is_no_open_problem(tmp_path: Path) -> None:
@@ -154,7 +113,7 @@ async def test_job_that_waits_for_the_open_member_is_not_touched(tmp_path: Path,
         outage.faults.clear("runners_pending", cluster=AWAY)
     await outage.rig.run(500)
     assert [outage.writes(one) for one in waiting] == [[]] * 4
-    assert outage.writes(job) == ["cancel", "rerun"]
+    assert outage.writes(job) == ["force-cancel", "rerun"]
 
 
 async def test_jobs_that_a_working_member_is_still_starting_are_not_touched(tmp_path: Path) -> None:
@@ -312,7 +271,7 @@ async def test_cancelled_run_is_re_run_after_a_long_outage_of_github(tmp_path: P
     outage.faults.clear("github_errors")
     outage.rig.crash()
     await outage.rig.run(420)
-    assert (outage.writes(), outage.ran_away(job)) == (["cancel", "rerun"], True)
+    assert (outage.writes(), outage.ran_away(job)) == (["force-cancel", "rerun"], True)
 
 
 @pytest.mark.full
@@ -328,7 +287,7 @@ async def test_run_that_was_cancelled_and_could_not_be_re_run_stays_an_open_prob
     (job,) = outage.strand()
     await outage.fail_over()
     await outage.rig.run(420)
-    assert (outage.headline.title, outage.writes()) == ("1 job is stranded in eu-west", ["cancel"])
+    assert (outage.headline.title, outage.writes()) == ("1 job is stranded in eu-west", ["force-cancel"])
     monkeypatch.undo()
     assert (await ask(outage.rig, Verb.STRANDED, HOME, rescue="true")).code == "ok"
     await outage.rig.run(90)

@@ -367,7 +367,7 @@ async def test_jobs_left_behind_are_listed_with_their_commands_and_rescued_on_re
     await rig.run(400)
     writes = len(landed(rig))
     answer = await ask(rig, Verb.STRANDED, f"linux@{HOME}")
-    line = r"  gh run cancel (\d+ -R github\.example/acme/web); gh run watch \1 && gh run rerun \1 --failed\n"
+    line = r"/force-cancel --hostname github\.example && gh run watch (\d+ -R \S+) && gh run rerun \1 --failed\n"
     assert re.search(line, answer.answer), answer.answer
     found = json.loads(answer.arguments["jobs"])
     assert {one["member"] for one in found} == {f"linux@{HOME}"}
@@ -375,19 +375,21 @@ async def test_jobs_left_behind_are_listed_with_their_commands_and_rescued_on_re
     assert begun["run"] == stuck.run_id
     assert begun["why"].endswith(" Cancelling the run would also stop 1 running job.")
     plan = await ask(rig, Verb.STRANDED, "", dry_run=True, rescue="true")
-    assert plan.answer.count("/cancel") == plan.answer.count("/rerun") > 0
+    sent = re.findall(r"^    POST .*/([\w-]+)$", plan.answer, re.MULTILINE)
+    assert sent.count("force-cancel") == sent.count("rerun") == plan.answer.count(" is re-run. ") > 0
+    assert f"#{stuck.run_id} is not touched because cancelling the run would also stop 1 running job." in plan.answer
     assert len(landed(rig)) == writes
     done = await ask(rig, Verb.STRANDED, "", rescue="true")
-    assert (done.code, "Re-run started." in done.answer) == ("ok", True), done.answer
+    assert (done.code, "Re-run requested." in done.answer) == ("ok", True), done.answer
     await rig.run(400)
     left = json.loads((await ask(rig, Verb.STRANDED, "")).arguments["jobs"])
     assert {one["run"] for one in found} & {one["run"] for one in left} == {stuck.run_id}
     assert migration.status == "in_progress"
 
 
-async def test_no_repository_is_rescued_that_is_not_named(tmp_path: Path) -> None:
+async def test_rescue_on_request_needs_no_setting(tmp_path: Path) -> None:
     rig = await ready(tmp_path)
-    assert (await ask(rig, Verb.STRANDED, "", rescue="true")).code == "not-allowed"
+    assert (await ask(rig, Verb.STRANDED, "", rescue="true")).code == "nothing-to-do"
     assert (await ask(rig, Verb.STRANDED, "mars")).code == "unknown-target"
 
 

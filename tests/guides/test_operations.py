@@ -39,7 +39,7 @@ def test_outage_and_review(guide, served):
             assert served.serving() == {AWAY}
             poll(lambda: stranded(site), site.diagnostics)
             listed = guide.run(until="arc-monitor history")
-            assert "gh run cancel" in listed["arc-monitor stranded"]
+            assert "/force-cancel" in listed["arc-monitor stranded"]
             poll(lambda: served.do(lambda world: any(job.attempt > 1 for job in world.jobs.all())), site.diagnostics)
 
         failover = switch_id(site, "failover")

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from report import samples
 
-from monitor.decide.rescue import NOT_ALLOWED
+from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.decide.stranded_jobs import TOO_SOON
 from monitor.model.switch import LeftBehind, StrandedJob, SwitchKind
 from monitor.report.document.headline import headline

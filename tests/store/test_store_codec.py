@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from store.values import any_of, intent, request, state
+from store.values import LEFT, any_of, intent, request, state
 
 from monitor.model.errors import Permanent
 from monitor.model.request import Request, Verb
@@ -40,6 +40,13 @@ def test_a_field_that_an_older_version_did_not_write_takes_its_default() -> None
     older = json.loads(encode(state(reverts=3)))
     del older["reverts"], older["fences"]
     assert decode(PoolState, json.dumps(older)) == state(reverts=0)
+
+
+def test_stranded_job_of_an_older_version_opens_whole() -> None:
+    older = json.loads(encode(intent(stranded=LEFT)))
+    for name in ("singly", "cancel_only"):
+        older["stranded"]["jobs"][0].pop(name, None)
+    assert decode(Intent, json.dumps(older)).stranded == LEFT
 
 
 def test_any_mapping_can_be_stored() -> None:

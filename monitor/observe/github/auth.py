@@ -119,6 +119,8 @@ class Rights(StrEnum):
 
     READ = "read"
     WRITE = "write"
+    RUNS = "runs"
+    """Cancelling and re-running, which an operator may ask for although no setting enables it."""
 
 
 class Credentials(Protocol):
@@ -275,6 +277,7 @@ class AppCredentials:
         self._time = time
         self._key_files = (key.private_key_file, *key.further_key_files)
         self._asked = {Rights.READ: _choices(access, reading), Rights.WRITE: _choices(access, writing)}
+        self._asked[Rights.RUNS] = ({"actions": "write", "metadata": "read"},)
         self._held: dict[Rights, _Installed] = {}
         self._again_at = -math.inf
         self._locks = {rights: asyncio.Lock() for rights in Rights}

@@ -268,7 +268,9 @@ class GitHubClient:
         """Send one write without retries and return GitHub's request id; see ``write``."""
         return request_id(await self.write(method, path, body))
 
-    async def write(self, method: str, path: str, body: object | None) -> HttpResponse:
+    async def write(
+        self, method: str, path: str, body: object | None, *, rights: Rights = Rights.WRITE
+    ) -> HttpResponse:
         """Send one write without retries. Writes are sent one at a time, a second apart, and never after the deadline.
 
         The deadline is the HTTP client's timeout, counted from the call: if the caller's lease is valid for longer, the
@@ -286,7 +288,7 @@ class GitHubClient:
         what = f"{method} {path}"
         async with self._turns.next(what) as turn:
             self._admit(Lane.CONTROL)
-            token = await self._credentials.token(Rights.WRITE)
+            token = await self._credentials.token(rights)
             left = turn.begin()
             self._counters = self._counters.plus(mutations=1)
             self.lists.written(path)
@@ -294,7 +296,7 @@ class GitHubClient:
                 response = await self._exchange(method, path, None, token, {}, body=body, timeout=left)
             finally:
                 self.lists.written(path)
-            if response.status == 401 and await self._credentials.renew(Rights.WRITE, token) != token:
+            if response.status == 401 and await self._credentials.renew(rights, token) != token:
                 raise Transient(f"{what}: token expired and has been renewed", retry_after=0.0)
             self._raise_for_status(what, response, Lane.CONTROL)
             return response

@@ -18,7 +18,8 @@ from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.observe.clock import by_our_clock
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.run_search import JobEntry, RunEntry, jobs_of
+from monitor.observe.github.run_lineage import RunEntry
+from monitor.observe.github.run_search import JobEntry, jobs_of
 from monitor.observe.github.runs_on import read_pinned_group
 from monitor.observe.github.schemas import GroupShape, RepositoryShape, RunnerShape
 from monitor.observe.github.workflows import FOLDER
@@ -57,10 +58,6 @@ class _Called(msgspec.Struct, frozen=True):
 class _Run(RunEntry, frozen=True, kw_only=True):
     html_url: str
     repository: _Repository
-    path: str = ""
-    event: str = ""
-    head_branch: str | None = None
-    head_sha: str = ""
     referenced_workflows: list[_Called] | None = None
 
     def value(self, skew: float | None) -> WorkflowRun:
@@ -76,6 +73,7 @@ class _Run(RunEntry, frozen=True, kw_only=True):
             workflow=self._workflow(),
             called=tuple(one.value() for one in self.referenced_workflows or ()),
             changed_at=by_our_clock(self.updated_at or self.created_at, skew),
+            event=clean(self.event),
         )
 
     def _workflow(self) -> WorkflowFile | None:

@@ -23,7 +23,7 @@ from monitor.observe.clock import by_our_clock
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.budget import HOUR, MONITORING, SENTINELS_AT_LEAST
 from monitor.observe.github.client import PER_PAGE, GitHubClient
-from monitor.observe.github.schemas import JobShape, JobsShape, RunsShape
+from monitor.observe.github.schemas import JobShape, JobsShape, RunsShape, is_copy
 
 SAVED = 300.0
 """Most unused requests that are saved for later, enough to read some busy minutes at every poll."""
@@ -321,6 +321,8 @@ class QueueReader:
         if run.casefold().startswith(self._canary_paths):
             return
         for job in jobs:
+            if is_copy(job.created_at, job.started_at):
+                continue
             if job.status != "queued" and job.runner_group_name and job.created_at is not None:
                 created = by_our_clock(job.created_at, self._client.skew)
                 if created > self.overtaken.get(job.runner_group_name, -math.inf):
@@ -392,6 +394,8 @@ class QueueReader:
     def _begun(self, job: JobShape, last: _Opened, now: float) -> bool:
         """Return whether a runner has taken the job, and count it if that is news."""
         if job.status == "queued" or not job.runner_group_name or job.created_at is None or job.started_at is None:
+            return False
+        if is_copy(job.created_at, job.started_at):
             return False
         started = by_our_clock(job.started_at, self._client.skew)
         created = by_our_clock(job.created_at, self._client.skew)

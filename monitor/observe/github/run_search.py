@@ -5,7 +5,7 @@ lane, so unchanged responses are not counted and part of the rate limit is left 
 """
 
 from collections.abc import Coroutine, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
@@ -13,11 +13,14 @@ import msgspec
 
 from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.github import Job, Run
-from monitor.model.runs import RunJobs, RunQuery, RunSearch
+from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunSearch
 from monitor.model.text import count
 from monitor.observe.clock import by_our_clock
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.client import PER_PAGE, GitHubClient
+from monitor.observe.github.run_lineage import RunEntry, Tags, event_of, newer_run, read_tags
+from monitor.observe.github.schemas import is_copy
+from monitor.observe.log import clean
 
 STATUSES = ("queued", "in_progress", "waiting", "pending", "requested")
 """Statuses of unfinished runs. A run has that of its least advanced job, so any of them may have a queued job."""
@@ -38,34 +41,6 @@ _UNSUCCESSFUL = frozenset({"failure", "cancelled"})
 _NEVER_RAN = _UNSUCCESSFUL | {"skipped"}
 
 T = TypeVar("T")
-
-
-class _HeadRepository(msgspec.Struct, frozen=True):
-    id: int = 0
-
-
-class RunEntry(msgspec.Struct, frozen=True):
-    """A workflow run."""
-
-    id: int
-    status: str
-    created_at: datetime
-    updated_at: datetime | None = None
-    conclusion: str | None = None
-    run_attempt: int = 1
-    workflow_id: int = 0
-    event: str = ""
-    head_branch: str | None = None
-    head_sha: str = ""
-    head_repository: _HeadRepository | None = None
-
-    def supersedes(self, older: "RunEntry") -> bool:
-        """Return whether this is a later run of the same workflow and branch, for another commit or scheduled time."""
-        same = (self.workflow_id, self.event, self.head_branch, self.head_repository)
-        if same != (older.workflow_id, older.event, older.head_branch, older.head_repository):
-            return False
-        later = (self.created_at, self.id) > (older.created_at, older.id)
-        return later and self.conclusion != "skipped" and (self.head_sha != older.head_sha or self.event == "schedule")
 
 
 class JobEntry(msgspec.Struct, frozen=True):
@@ -109,28 +84,30 @@ def run_path(repository: str, run_id: int) -> str:
     return f"{repository_path(repository)}/actions/runs/{run_id}"
 
 
-async def read_run(client: GitHubClient, run: Run) -> RunJobs:
-    """Return a run and its jobs, without any cache. The jobs are read last, as a write may depend on them."""
-    entry = (await client.get(run_path(*run), fresh=True, shape=RunEntry)).data
-    jobs = await client.pages(f"{run_path(*run)}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry, fresh=True)
-    return _run_jobs(run[0], entry, jobs, client.skew, superseded=False)
+async def read_run(client: GitHubClient, run: Run, *, fresh: bool = True) -> RunJobs:
+    """Return a run and its jobs, by default uncached. The jobs are read last, as a write may depend on them."""
+    entry = (await client.get(run_path(*run), fresh=fresh, shape=RunEntry)).data
+    jobs = await client.pages(f"{run_path(*run)}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry, fresh=fresh)
+    return _run_jobs(run[0], entry, jobs, client.skew)
 
 
-async def read_superseded(client: GitHubClient, run: Run) -> bool:
-    """Return whether one of the newest runs of a run's branch supersedes it, without any cache."""
+async def read_newer_run(client: GitHubClient, run: Run, *, tag: bool) -> NewerRun:
+    """Return what the newest runs of its branch mean for a run, without any cache; for a tag, those of all tags."""
     entry = (await client.get(run_path(*run), fresh=True, shape=RunEntry)).data
-    query = {"exclude_pull_requests": "true", "per_page": str(PER_PAGE), "branch": entry.head_branch or ""}
-    query = {name: value for name, value in query.items() if value}
+    tags = await read_tags(client, repository_path(run[0])) if tag else Tags(complete=True)
+    branch = "" if tag else entry.head_branch or ""
+    query = {"exclude_pull_requests": "true", "per_page": str(PER_PAGE)} | ({"branch": branch} if branch else {})
     page = await client.get(f"{repository_path(run[0])}/actions/runs", query, fresh=True, shape=_Page)
-    return any(other.supersedes(entry) for other in page.data.workflow_runs)
+    return newer_run(entry, page.data.workflow_runs, tags)
 
 
 @dataclass(frozen=True, slots=True)
 class _Listing:
-    """A repository's unfinished and newest runs by id, and a line for those that GitHub does not list."""
+    """A repository's unfinished and newest runs by id, a line for those that GitHub does not list, and its tags."""
 
     runs: Mapping[int, RunEntry]
     unlisted: tuple[str, ...] = ()
+    tags: Tags = field(default_factory=Tags)
 
 
 async def search_runs(client: GitHubClient, query: RunQuery) -> RunSearch:
@@ -148,6 +125,10 @@ async def search_runs(client: GitHubClient, query: RunQuery) -> RunSearch:
         raise passing[0]
     listed = {(name, number): run for name, part in listings.items() for number, run in part.runs.items()}
     chosen, left_out = _chosen(query, listed, client.skew)
+    # Without the list of its repository, a run would seem to have no newer one.
+    unlisted = {name.casefold() for name in query.repositories if name not in listings}
+    left_out += [run for run in chosen if run[0].casefold() in unlisted]
+    chosen = [run for run in chosen if run[0].casefold() not in unlisted]
     read = await gather_all(_tried(_with_jobs(client, run, listings.get(run[0]))) for run in chosen)
     failed = {run: part for run, part in zip(chosen, read, strict=True) if isinstance(part, MonitorError)}
     unknown = [
@@ -198,17 +179,21 @@ async def _tried(part: Coroutine[Any, Any, T]) -> T | MonitorError:
 
 
 async def _listing(client: GitHubClient, repository: str) -> _Listing:
-    """Return the repository's newest runs and all unfinished ones. In a quiet repository that takes one request."""
+    """Return the repository's newest runs and all unfinished ones. A quiet repository takes one or two requests."""
     path = f"{repository_path(repository)}/actions/runs"
     async with client.in_bulk:
         page = (await client.get(path, {"exclude_pull_requests": "true", "per_page": PER_PAGE}, shape=_Page)).data
     found = {run.id: run for run in page.workflow_runs}
-    if page.total_count <= len(found) or _spans_days(page.workflow_runs):
-        return _Listing(found)
-    cut_short = [status for status in STATUSES if not await _list_status(client, path, status, found)]
+    cut_short = []
+    if page.total_count > len(found) and not _spans_days(page.workflow_runs):
+        cut_short = [status for status in STATUSES if not await _list_status(client, path, status, found)]
     most = LISTED_AT_MOST * MOST_SEARCHES
     lines = (f"{repository} has over {most} {status} runs; the oldest were not checked." for status in cut_short)
-    return _Listing(found, tuple(lines))
+    tags = Tags()
+    if any(run.event == "push" and run.conclusion != "success" for run in found.values()):
+        async with client.in_bulk:
+            tags = await read_tags(client, repository_path(repository))
+    return _Listing(found, tuple(lines), tags)
 
 
 def _spans_days(runs: Sequence[RunEntry]) -> bool:
@@ -237,21 +222,33 @@ async def _list_status(client: GitHubClient, path: str, status: str, found: dict
 
 async def _with_jobs(client: GitHubClient, run: Run, listing: _Listing | None) -> RunJobs:
     """Return a run with its jobs; the run itself is read if it was not listed."""
-    others = listing.runs if listing else {}
+    listing = listing or _Listing({})
     async with client.in_bulk:
-        entry = others.get(run[1]) or (await client.get(run_path(*run), shape=RunEntry)).data
+        entry = listing.runs.get(run[1]) or (await client.get(run_path(*run), shape=RunEntry)).data
         jobs = await client.pages(f"{run_path(*run)}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry)
-    superseded = any(other.supersedes(entry) for other in others.values())
-    return _run_jobs(run[0], entry, jobs, client.skew, superseded=superseded)
+    others, tags = listing.runs.values(), listing.tags
+    found = _run_jobs(run[0], entry, jobs, client.skew)
+    return replace(found, event=event_of(entry, others, tags), newer=newer_run(entry, others, tags))
 
 
-def _run_jobs(
-    repository: str, run: RunEntry, jobs: Sequence[JobEntry], skew: float | None, *, superseded: bool
-) -> RunJobs:
+def _run_jobs(repository: str, run: RunEntry, jobs: Sequence[JobEntry], skew: float | None) -> RunJobs:
     conclusion = (run.conclusion or "completed") if run.status == "completed" else ""
+    found = tuple(jobs_of(repository, run, jobs, skew))
     return RunJobs(
-        repository, run.id, tuple(jobs_of(repository, run, jobs, skew)), conclusion, run.run_attempt, superseded
+        repository,
+        run.id,
+        found,
+        conclusion,
+        run.run_attempt,
+        event=clean(run.event),
+        workflow=run.path,
+        commit=run.head_sha,
     )
+
+
+def _created_at(job: JobEntry, run: RunEntry) -> datetime:
+    """Return when a job was created. A copy hides that, and must not look like a new job that has started."""
+    return run.created_at if job.created_at is None or is_copy(job.created_at, job.started_at) else job.created_at
 
 
 def jobs_of(repository: str, run: RunEntry, found: Sequence[JobEntry], skew: float | None) -> list[Job]:
@@ -265,7 +262,7 @@ def jobs_of(repository: str, run: RunEntry, found: Sequence[JobEntry], skew: flo
             name=job.name,
             status=job.status,
             labels=tuple(job.labels),
-            created_at=by_our_clock(job.created_at or run.created_at, skew),
+            created_at=by_our_clock(_created_at(job, run), skew),
             run_created_at=by_our_clock(run.created_at, skew),
             run_changed_at=by_our_clock(run.updated_at, skew) if run.updated_at else 0.0,
             begun=begun,

@@ -1,17 +1,19 @@
-"""Read the runner group in a job's ``runs-on``. GitHub's API shows only its labels, so the workflow file is read.
+"""Read a job's ``runs-on`` as it is written. GitHub's API shows only its labels, so the workflow file is read.
 
 That needs the optional permission *Contents: read*.
 """
 
 import base64
+import re
 from collections.abc import Iterator, Sequence
 from urllib.parse import quote
 
 import msgspec
 
 from monitor.model import yaml_text
-from monitor.model.errors import MonitorError
+from monitor.model.errors import MonitorError, Permanent
 from monitor.model.job_place import WorkflowFile
+from monitor.model.runs import RunJobs, RunsOn
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.log import clean
 
@@ -19,6 +21,7 @@ MOST_FILES = 4
 """Most workflow files that are read for one job."""
 
 _EXPRESSION = "${{"
+_VARIABLE = re.compile(r"\bvars(?:\.|\[')(\w+)")
 
 
 class _Content(msgspec.Struct, frozen=True):
@@ -29,26 +32,39 @@ async def read_pinned_group(client: GitHubClient, files: Sequence[WorkflowFile],
     """Return the runner group that a job is limited to; empty if it names none, None if that is unknown."""
     if not 0 < len(files) <= MOST_FILES:
         return None
-    texts = []
     try:
-        for file in files:
-            path = quote(f"/repos/{file.repository}/contents/{file.path}")
-            reply = await client.get(path, {"ref": file.commit} if file.commit else None, shape=_Content)
-            texts.append(base64.b64decode(reply.data.content).decode(errors="replace"))
-    except (MonitorError, ValueError):
+        texts = [await _read(client, file.repository, file.path, file.commit) for file in files]
+    except MonitorError:
         return None
     return pinned_group(texts, job_name)
+
+
+async def read_runs_on(client: GitHubClient, run: RunJobs) -> dict[int, RunsOn]:
+    """Return ``runs-on`` by id for the jobs that a run's own file defines. Raises as ``GitHubClient.get``."""
+    async with client.in_bulk:
+        definitions = list(_definitions(await _read(client, run.repository, run.workflow, run.commit)))
+    found = {job.id: {value for title, value in definitions if _may_name(title, job.name)} for job in run.jobs}
+    return {number: values.pop() for number, values in found.items() if len(values) == 1}
+
+
+async def _read(client: GitHubClient, repository: str, path: str, commit: str) -> str:
+    address = quote(f"/repos/{repository}/contents/{path}")
+    reply = await client.get(address, {"ref": commit} if commit else None, shape=_Content)
+    try:
+        return base64.b64decode(reply.data.content).decode(errors="replace")
+    except ValueError:
+        raise Permanent(f"GET {address}: invalid content") from None
 
 
 def pinned_group(workflows: Sequence[str], job_name: str) -> str | None:
     """Return the group on which all definitions that may be the job's agree; None if they differ or compute it."""
     name = job_name.rpartition(" / ")[2]
-    groups = {group for text in workflows for title, group in _definitions(text) if _may_name(title, name)}
+    groups = {value.group for text in workflows for title, value in _definitions(text) if _may_name(title, name)}
     return groups.pop() if len(groups) == 1 else None
 
 
-def _definitions(text: str) -> Iterator[tuple[str, str | None]]:
-    """Yield the name and the runner group of each job in a workflow file."""
+def _definitions(text: str) -> Iterator[tuple[str, RunsOn]]:
+    """Yield the name and ``runs-on`` of each job in a workflow file."""
     try:
         document = yaml_text.load(text)
     except yaml_text.YamlError:
@@ -56,10 +72,18 @@ def _definitions(text: str) -> Iterator[tuple[str, str | None]]:
     jobs = document.get("jobs") if isinstance(document, dict) else None
     for key, job in jobs.items() if isinstance(jobs, dict) else ():
         if isinstance(job, dict) and "runs-on" in job:
-            runs_on = job["runs-on"]
-            group = str(runs_on.get("group", "")) if isinstance(runs_on, dict) else ""
-            computed = _EXPRESSION in (runs_on if isinstance(runs_on, str) else group)
-            yield str(job.get("name", key)), None if computed else clean(group)
+            yield str(job.get("name", key)), _runs_on(job["runs-on"])
+
+
+def _runs_on(value: object) -> RunsOn:
+    group = str(value.get("group", "")) if isinstance(value, dict) else ""
+    labels = value.get("labels") if isinstance(value, dict) else value
+    written = " ".join(label for label in (labels if isinstance(labels, list) else [labels]) if isinstance(label, str))
+    return RunsOn(
+        group=None if _EXPRESSION in (value if isinstance(value, str) else group) else clean(group),
+        computed=_EXPRESSION in written,
+        variables=frozenset(_VARIABLE.findall(written.casefold())),
+    )
 
 
 def _may_name(title: str, name: str) -> bool:

@@ -127,6 +127,11 @@ class JobShape(msgspec.Struct, frozen=True):
     conclusion: str | None = None
 
 
+def is_copy(created_at: datetime | None, started_at: datetime | None) -> bool:
+    """Return whether a job is a partial re-run's copy, which is created after its start (actions/runner#432)."""
+    return created_at is not None and started_at is not None and (created_at - started_at).total_seconds() > 1
+
+
 class JobsShape(msgspec.Struct, frozen=True):
     """One page of a run's jobs."""
 

@@ -31,7 +31,7 @@ from monitor.model.urls import Scope
 from monitor.observe.clock import by_our_clock
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.queued_jobs import PROMPT, QUEUED_AT_MOST, WaitingJob
-from monitor.observe.github.schemas import DeliveryShape, RunShape, WorkflowJobShape
+from monitor.observe.github.schemas import DeliveryShape, RunShape, WorkflowJobShape, is_copy
 
 CONFIRM_AFTER = 300.0
 """Seconds for which a delivery or a response about a waiting job is trusted; then the job is read again."""
@@ -376,7 +376,7 @@ class WorkflowJobs:
     def _note_start(self, job: WorkflowJobShape, repository: str, at: float) -> None:
         """Record which runner group runs the job. A delivery may be late, so its own start time is used if earlier."""
         started = self._ours_at(job.started_at)
-        if not job.runner_id or not job.runner_group_id or started is None:
+        if not job.runner_id or not job.runner_group_id or started is None or is_copy(job.created_at, job.started_at):
             return
         if job.id not in self._past:
             self._count_start(job, started)
@@ -399,6 +399,8 @@ class WorkflowJobs:
         """Count a job for the runner group that served it to its end."""
         group = job.runner_group_id
         if not job.runner_id or not group or job.started_at is None or job.completed_at is None:
+            return
+        if is_copy(job.created_at, job.started_at):
             return
         ran = (job.completed_at - job.started_at).total_seconds()
         match job.conclusion:

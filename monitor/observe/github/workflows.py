@@ -7,23 +7,28 @@ that were pushed to last are read, one of each workflow first, as a workflow usu
 import base64
 import binascii
 import re
-from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections import defaultdict, deque
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 
 import msgspec
+import structlog
 
 from monitor.model import yaml_text
-from monitor.model.errors import MonitorError
+from monitor.model.errors import MonitorError, Unauthorised
 from monitor.model.fleet import CanaryWorkflow
 from monitor.model.github import DispatchedRun, JobRouting, RunnerGroup, Visibility
-from monitor.model.runs import RunJobs, RunQuery, RunSearch
+from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunSearch, RunsOn
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.observe.concurrency import gather_all
+from monitor.observe.github.auth import Rights
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.responses import request_id
-from monitor.observe.github.run_search import read_run, read_superseded, repository_path, run_path, search_runs
+from monitor.observe.github.run_search import read_newer_run, read_run, repository_path, run_path, search_runs
+from monitor.observe.github.runs_on import read_runs_on
 from monitor.observe.github.schemas import JobsShape
+
+log = structlog.get_logger(__name__)
 
 _WEB_ADDRESS = re.compile(r"https?://[!#-;=?-~]+")
 """Excludes characters that would end the URL in a page or report: blanks, quotes and angle brackets."""
@@ -42,6 +47,7 @@ class GitHubJobs:
 
     def __init__(self, clients: Mapping[str, GitHubClient]) -> None:
         self._clients = clients
+        self._unreadable: deque[tuple[str, str, str]] = deque(maxlen=1000)
 
     async def search(self, connection: str, query: RunQuery) -> RunSearch:
         """Read the runs that may have a stranded job."""
@@ -51,18 +57,41 @@ class GitHubJobs:
         """Return an organisation's repositories, those that were pushed to last first; [] if they can't be read."""
         return await _pushed(self._clients[connection], owner)
 
-    async def run(self, connection: str, repository: str, run_id: int) -> RunJobs:
-        """Return a run and its jobs, without any cache."""
-        return await read_run(self._clients[connection], (repository, run_id))
+    async def run(self, connection: str, repository: str, run_id: int, *, cached: bool = False) -> RunJobs:
+        """Return a run and its jobs."""
+        return await read_run(self._clients[connection], (repository, run_id), fresh=not cached)
 
-    async def superseded(self, connection: str, repository: str, run_id: int) -> bool:
-        """Return whether a newer run has replaced a run."""
-        return await read_superseded(self._clients[connection], (repository, run_id))
+    async def newer_run(self, connection: str, repository: str, run_id: int, *, tag: bool) -> NewerRun:
+        """Return what the newest runs of its repository mean for a run."""
+        return await read_newer_run(self._clients[connection], (repository, run_id), tag=tag)
+
+    async def runs_on(self, connection: str, runs: Sequence[RunJobs]) -> Mapping[int, RunsOn]:
+        """Return ``runs-on`` by job id. Few credentials can read workflow files, so one run of each goes first."""
+        first = list({(run.repository, run.workflow): run for run in runs}.values())
+        found: dict[int, RunsOn] = {}
+        for batch in (first, [run for run in runs if run not in first]):
+            for part in await gather_all(self._runs_on(connection, run) for run in batch):
+                found |= part
+        return found
+
+    async def _runs_on(self, connection: str, run: RunJobs) -> Mapping[int, RunsOn]:
+        file = (connection, run.repository, run.workflow)
+        if file in self._unreadable or not run.workflow.startswith(FOLDER):
+            return {}
+        try:
+            return await read_runs_on(self._clients[connection], run)
+        except Unauthorised:
+            self._unreadable.append(file)
+        except MonitorError as error:
+            log.debug("failed to read a workflow file", repository=run.repository, reason=str(error))
+        return {}
 
     async def cancel(self, connection: str, repository: str, run_id: int, *, force: bool = False) -> str:
         """Cancel a run."""
-        verb = "force-cancel" if force else "cancel"
-        return await self._clients[connection].send("POST", f"{run_path(repository, run_id)}/{verb}", None)
+        return await self._post(connection, f"{run_path(repository, run_id)}/{'force-cancel' if force else 'cancel'}")
+
+    async def _post(self, connection: str, path: str) -> str:
+        return request_id(await self._clients[connection].write("POST", path, None, rights=Rights.RUNS))
 
     async def dispatch(self, connection: str, workflow: CanaryWorkflow, inputs: Mapping[str, str]) -> DispatchedRun:
         """Dispatch a workflow. GitHub returns the new run on request; GHES up to 3.19 can't."""
@@ -77,12 +106,12 @@ class GitHubJobs:
     async def rerun(self, connection: str, repository: str, run_id: int, *, failed: bool) -> str:
         """Run an ended run again, or only its jobs that did not succeed."""
         verb = "rerun-failed-jobs" if failed else "rerun"
-        return await self._clients[connection].send("POST", f"{run_path(repository, run_id)}/{verb}", None)
+        return await self._post(connection, f"{run_path(repository, run_id)}/{verb}")
 
     async def rerun_job(self, connection: str, repository: str, job_id: int) -> str:
         """Run one job of an ended run again, and the jobs that depend on it."""
         path = f"{repository_path(repository)}/actions/jobs/{job_id}/rerun"
-        return await self._clients[connection].send("POST", path, None)
+        return await self._post(connection, path)
 
 
 def _url_of(body: bytes) -> str:

@@ -4,12 +4,13 @@ from collections.abc import Sequence
 
 from msgspec import structs
 
-from monitor.decide.rescue import NOT_ALLOWED
+from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.decide.stranded_jobs import shut_members, strands, too_soon
 from monitor.model.status import Status
 from monitor.model.switch import Intent, StrandedJob, SwitchKind
 from monitor.model.text import count, name_list, quoted
 from monitor.report.document.schema import HeadlineDoc
+from monitor.report.owed_runs import is_overdue
 
 ENDED_SHOWN_FOR = 3600.0
 """Seconds after it was queued for which an ended job stays in the headline although no command would re-run it.
@@ -20,9 +21,20 @@ A user may have cancelled it on purpose, and nothing else would ever resolve it.
 
 def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
     """Return the headline with the stranded jobs; they come first unless new jobs can't run either."""
+    if overdue := [owed.run for owed in status.owed if is_overdue(owed.run, status)]:
+        title = f"{count(len(overdue), 're-run is', 're-runs are')} overdue"
+        remedy = "To list the runs and their errors: `arc-monitor stranded`"
+        own = HeadlineDoc("bad", "us", title, f"{overdue[0]}: {overdue[0].progress}", "now", remedy)
+        return _combined(_with_jobs(headline, status, owed=0), own)
+    return _with_jobs(headline, status, owed=len(status.owed))
+
+
+def _with_jobs(headline: HeadlineDoc, status: Status, owed: int) -> HeadlineDoc:
     switches = [intent for intent in status.switches if strands(intent) and status.fleet.pools.keys() & intent.pools]
     lists = [intent.stranded for intent in switches if intent.stranded]
     jobs = list({job.id: job for left in lists for job in left.standing if _open(job, status.at)}.values())
+    if not jobs and owed and headline.level == "ok":
+        return HeadlineDoc("warn", "us", f"Waiting for {count(owed, 're-run')} to start", "", "none")
     if not jobs:
         return _with_pending_search(headline, switches)
     exact = not any(left.unknown or left.undecided or left.partial for left in lists if left.standing)

@@ -11,7 +11,6 @@ from msgspec import Struct
 
 from monitor.model.job_place import JobPlace, JobState, Stage
 from monitor.model.switch import free_line
-from monitor.model.text import quoted
 from monitor.model.urls import JobAddress
 from monitor.report.explain.sections import HEAD, head, hints
 from monitor.report.layout import Line
@@ -82,8 +81,8 @@ def job_answer(address: JobAddress, place: JobPlace, now: float) -> JobAnswer:
         host = urlsplit(address.origin).netloc.removeprefix("www.")
         repository = address.repository if host in {"", "github.com"} else f"{host}/{address.repository}"
         step = [
-            "Cancel the run and re-run it. This also stops its other jobs:",
-            free_line(quoted(repository), address.run),
+            "Cancel the run and re-run it, unless it is outdated or in a merge queue. This also stops its other jobs:",
+            free_line(repository, address.run),
         ]
     elif not place.stuck and place.state in {JobState.QUEUED, JobState.ASSIGNED}:
         step = ["Wait, and check again if it hasn't started in five minutes."]

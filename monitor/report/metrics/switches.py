@@ -4,6 +4,7 @@ from collections import Counter
 
 from monitor.model.status import Status
 from monitor.model.switch import Outcome, SwitchKind
+from monitor.report import owed_runs
 from monitor.report.metrics.exposition import Samples, counter, gauge, histogram
 
 TOTAL = counter(
@@ -29,6 +30,10 @@ LAST_END = gauge(
     "kind",
     "outcome",
 )
+RERUNS_OWED = gauge(
+    "reruns_owed", "Workflow runs that were cancelled for a re-run which has not started. Omitted if zero.", "pool"
+)
+RERUNS_OVERDUE = gauge("reruns_overdue", "Owed re-runs that should have started by now. Omitted if zero.", "pool")
 
 
 def samples(status: Status) -> Samples:
@@ -46,3 +51,6 @@ def samples(status: Status) -> Samples:
         for pool in intent.pools:
             yield RUNNING(pool, intent.kind, value=1)
             yield RUNNING_SINCE(pool, intent.kind, value=intent.created_at)
+    for family, overdue in ((RERUNS_OWED, False), (RERUNS_OVERDUE, True)):
+        for pool, runs in owed_runs.by_pool(status, overdue=overdue).items():
+            yield family(pool, value=len(runs))

@@ -9,6 +9,7 @@ from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.text import count, date, duration, full_stop, inline, is_command, listed, one_line, quoted, reach
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
+from monitor.report import owed_runs
 from monitor.report.actions import command_in, offered
 from monitor.report.alerts import (
     EXPLAINS_OTHERS,
@@ -16,6 +17,7 @@ from monitor.report.alerts import (
     LOCAL_PAGE,
     NEEDS_HUMAN,
     REPAIRABLE,
+    RERUN_OVERDUE,
     STANDBY_NOT_READY,
     SWITCH_BLOCKED,
     SWITCH_INCOMPLETE,
@@ -41,6 +43,7 @@ SLUGS = {
     SWITCH_BLOCKED: "switch-blocked",
     SWITCH_PROPOSED: "switch-proposed",
     NEEDS_HUMAN: "needs-human",
+    RERUN_OVERDUE: "rerun-overdue",
     SWITCH_INCOMPLETE: "switch-incomplete",
 }
 
@@ -54,6 +57,9 @@ NEWS = 60.0
 
 _ROUTINE = frozenset({"drill", "overflow", "overflow-end", "shed", "shed-end"})
 """Kinds of switches that leave the active cluster as it is, so that no outcome of theirs is a page."""
+
+_MOST_RUNS = 5
+"""Most runs that an alert names."""
 
 _TITLES = {SWITCH_BLOCKED: "Failover blocked", SWITCH_PROPOSED: "Approval needed"}
 
@@ -118,7 +124,11 @@ def alerts_of(
             approval = offered(f"approve {decision.proposal}", decision.pool, status) if decision.proposal else None
             alert = replace(_of_decision(name, decision, labels, expires_at), action=approval)
             add(_with_remedy(alert, [decision], status), passing=name == SWITCH_BLOCKED)
-    for alert in (*_stuck(status, labels, now), *_unsuccessful_switches(status, labels, now)):
+    for alert in (
+        *_stuck(status, labels, now),
+        *_unsuccessful_switches(status, labels, now),
+        *_overdue(status, labels),
+    ):
         add(alert, passing=False)
     return tuple(found.values())
 
@@ -174,6 +184,16 @@ def _at_page(alert: Alert, page_url: str) -> Alert:
         return alert
     runbook = page_url.rstrip("/") + alert.annotations["runbook_url"].removeprefix(LOCAL_PAGE)
     return replace(alert, annotations={**alert.annotations, "runbook_url": runbook})
+
+
+def _overdue(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
+    for pool, runs in owed_runs.by_pool(status, overdue=True).items():
+        own = {"alertname": RERUN_OVERDUE, "severity": Severity.PAGE} | ({"pool": pool} if pool else {})
+        sentence = f"The re-run of {count(len(runs), 'workflow run')} with stranded jobs has not started."
+        details = [f"- {owed.run}: {owed.run.progress}" for owed in runs[:_MOST_RUNS]]
+        since = min(owed.run.since for owed in runs) + owed_runs.OVERDUE_AFTER
+        description = _description(sentence, (), ("arc-monitor stranded",), details)
+        yield _alert({**labels, **own}, "Re-run overdue", description, since)
 
 
 def runs_again(alert: Alert, status: Status) -> bool:

@@ -13,7 +13,7 @@ const EVENTS = {
   adopted: ["Monitoring started"], continued: ["Automation resumed"], withdrawn: ["Request cancelled"],
   "gate given up": ["Gate enforcement stopped"], "fence given up": ["Gate enforcement stopped"],
   "gate opened again": ["Gate reopened"], "fence re-imposed": ["Gate closed again"], "fence lifted": ["Re-enabled"],
-  "rescue begun": ["Re-run started"], "rescue ended": ["Re-run finished"],
+  "rescue begun": ["Re-run started"], "rescue delayed": ["Re-run delayed"], "rescue ended": ["Re-run finished"],
   "decided none": ["No action needed"], "decided hold": ["Switch on hold"], "decided switch": ["Switch triggered"],
   "decided propose": ["Switch proposed", "busy"], "decided alert": ["Alert raised", "warn"],
   "incident began": ["Incident opened"], "incident changed": ["Incident updated"], "incident over": ["Resolved", "ok"],

@@ -64,6 +64,30 @@ async def test_newest_started_job_is_remembered_by_group():
     assert (await probe.poll()).overtaken == {"g2": int(START) - 20}
 
 
+COPY = started(1, START, START - 30) | {
+    "status": "completed",
+    "conclusion": "success",
+    "completed_at": timestamp(START - 9),
+}
+"""A job that a partial re-run has copied."""
+
+
+async def test_copied_job_of_a_sentinel_is_not_a_new_start():
+    scene = organisation(sentinels=("web",))
+    list_run(scene, [COPY, job(2, "queued", START)])
+    seen = await scene.probe(pool("eu")).poll()
+    assert (seen.overtaken, seen.waits) == ({}, {})
+
+
+def test_delivery_of_a_copied_job_is_neither_a_start_nor_an_end():
+    feeds = []
+    for about in (COPY, job(1, "completed", START, conclusion="skipped")):
+        _, jobs, _ = with_webhooks()
+        jobs.take("d-1", delivery("completed", about))
+        feeds.append(jobs.value({2: "g2"}))
+    assert feeds[0] == feeds[1]
+
+
 @pytest.mark.parametrize(("status", "count"), [("queued", 1), ("completed", 0)])
 async def test_delivered_job_is_dropped_when_its_run_has_ended(status, count):
     scene, jobs, probe = with_webhooks()

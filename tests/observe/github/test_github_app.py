@@ -19,6 +19,7 @@ from monitor.model.settings import AppKey, GitHubAccess
 from monitor.model.urls import GitHubUrl
 from monitor.observe.github.auth import Rights
 from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.workflows import GitHubJobs
 
 pytestmark = pytest.mark.anyio
 
@@ -61,6 +62,15 @@ async def test_jobs_are_asked_for_only_where_they_are_watched(key_file: Path) ->
     await scene.client.get("/meta")
     auth = {"organization_self_hosted_runners": "read", "actions": "read", "metadata": "read"}
     assert scene.github.asked(MINT)[0].body == {"permissions": auth}
+
+
+async def test_cancelling_a_run_gets_its_permission_without_a_setting(key_file: Path) -> None:
+    scene = app_bench(key_file)
+    scene.github.on("POST /repos/acme/web/actions/runs/7/force-cancel", reply({}, 202))
+    await GitHubJobs({"main": scene.client}).cancel("main", "acme/web", 7, force=True)
+    assert [seen.body for seen in scene.github.asked(MINT)] == [
+        {"permissions": {"actions": "write", "metadata": "read"}}
+    ]
 
 
 async def test_concurrent_requests_share_one_new_token(key_file: Path) -> None:

@@ -11,13 +11,14 @@ from starlette.responses import Response
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import CanaryWorkflow
 from monitor.model.github import DispatchedRun
-from monitor.model.runs import RunQuery, RunSearch
+from monitor.model.runs import UNKNOWN_PUSH, NewerRun, RunQuery, RunSearch
 from monitor.observe.github.run_search import LISTED_AT_MOST, MOST_NEWER
 from monitor.observe.github.workflows import GitHubJobs
 
 pytestmark = pytest.mark.anyio
 
 RUNS = "/repos/acme/web/actions/runs"
+TAGS = "/repos/acme/web/tags"
 MOST = 100
 
 
@@ -169,6 +170,7 @@ def a_run(number: int, status: str = "queued", **more: object) -> dict[str, obje
 
 def with_runs(*runs: dict[str, object]) -> Bench:
     scene = bench()
+    scene.github.on(f"GET {TAGS}", reply([]))
     scene.github.on(f"GET {RUNS}", reply({"total_count": len(runs), "workflow_runs": runs}))
     for run in runs:
         scene.github.on(f"GET {RUNS}/{run['id']}", reply(run))
@@ -194,7 +196,33 @@ def with_runs(*runs: dict[str, object]) -> Bench:
 async def test_only_a_later_run_of_the_same_workflow_and_branch_supersedes(own, other, superseded) -> None:
     scene = with_runs(other, a_run(5, **own))
     assert {run.id: run.superseded for run in (await search(scene)).runs}[5] is superseded
-    assert await GitHubJobs({"main": scene.client}).superseded("main", "acme/web", 5) is superseded
+    newer = await GitHubJobs({"main": scene.client}).newer_run("main", "acme/web", 5, tag=False)
+    assert (newer is NewerRun.SUPERSEDES) is superseded
+
+
+@pytest.mark.parametrize(
+    ("tags", "others", "event"),
+    [
+        (reply([{"name": "v1"}]), [], "push"),
+        (reply([{"name": "main"}]), [], "tag"),
+        (reply({"message": "Forbidden"}, 403), [], UNKNOWN_PUSH),
+        (reply([{"name": f"v{number}"} for number in range(100)]), [], UNKNOWN_PUSH),
+        (reply({"message": "Forbidden"}, 403), [a_run(1, head_sha="b")], "push"),
+    ],
+)
+async def test_push_counts_as_one_to_a_branch_only_with_evidence(tags, others, event) -> None:
+    scene = with_runs(a_run(5), *others)
+    scene.github.on(f"GET {TAGS}", tags)
+    assert {run.id: run.event for run in (await search(scene)).runs}[5] == event
+
+
+async def test_run_of_a_repository_that_cant_be_listed_stays_unread() -> None:
+    """Its newer runs are unknown."""
+    scene = with_runs(a_run(5))
+    scene.github.on(f"GET {RUNS}", reply({"message": "Server Error"}, 502))
+    scene.github.on("GET /repos/acme/api/actions/runs", reply({"total_count": 0, "workflow_runs": []}))
+    seen = await search(scene, ("acme/web", "acme/api"), runs=(("acme/web", 5),))
+    assert (seen.runs, seen.unread) == ((), {("acme/web", 5)})
 
 
 async def test_search_skips_successful_old_and_most_new_runs() -> None:

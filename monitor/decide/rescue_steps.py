@@ -1,0 +1,144 @@
+"""Decide the next step in the rescue of one run, from its stored progress and a new reading of the run.
+
+Once a request may have reached GitHub, the run is owed a re-run. The conditions for starting a rescue then only keep
+the daemon from cancelling it again.
+"""
+
+from dataclasses import replace
+from enum import Enum, auto
+
+from monitor.decide.rescue_rules import active_job, held_job
+from monitor.model.errors import MonitorError, Transient
+from monitor.model.github import Job
+from monitor.model.rescue import RescuedRun, RescueStage
+from monitor.model.runs import RunJobs, never_ran
+from monitor.model.text import full_stop
+
+FIRST_WAIT = 90.0
+"""Seconds before a request is repeated. GitHub may still carry out one that it did not answer."""
+
+LONGEST_WAIT = 300.0
+
+
+class Write(Enum):
+    """A request that changes a run."""
+
+    CANCEL = auto()
+    RERUN = auto()
+
+
+def next_step(run: RescuedRun, found: RunJobs, objection: str, now: float) -> RescuedRun | Write:
+    """Return the request that is due, or else the run's progress.
+
+    Args:
+        run: its progress so far.
+        found: the run as it was just read.
+        objection: why it must not be cancelled now; empty if it may.
+        now: current time.
+    """
+    if not run.sent:
+        if why := objection or _changed(run, found):
+            return not_cancelled(run, why)
+        return _after_end(run, found, now) if found.conclusion else Write.CANCEL
+    if _ran_again(run, found):
+        return _in_new_attempt(run, found)
+    if found.conclusion:
+        return _after_end(run, found, now)
+    if now < run.retry_at or run.stage is RescueStage.RERUNNING:
+        return run
+    if any(job.started_at is not None for job in _stranded(run, found)):
+        return run.closed("Not re-run because its job started before the cancellation took effect.")
+    return run if objection or _changed(run, found) else Write.CANCEL
+
+
+def not_cancelled(run: RescuedRun, why: str) -> RescuedRun:
+    """Return a run that is left as it was found."""
+    return run.closed(f"Not cancelled because {why}.")
+
+
+def before_write(run: RescuedRun, write: Write, found: RunJobs, now: float) -> RescuedRun:
+    """Return the progress to store before a request is sent."""
+    stage = RescueStage.CANCELLING if write is Write.CANCEL else RescueStage.RERUNNING
+    writes = 1 + (0 if stage is RescueStage.RERUNNING and run.stage is not stage else run.writes)
+    return replace(
+        run,
+        stage=stage,
+        attempt=found.attempt,
+        examined=True,
+        sent=True,
+        accepted=False,
+        since=run.since or now,
+        writes=writes,
+        retry_at=now + min(FIRST_WAIT * writes, LONGEST_WAIT),
+    )
+
+
+def after_write(run: RescuedRun, error: MonitorError | None, now: float) -> RescuedRun:
+    """Return the progress after GitHub's response, or the lack of one."""
+    if error is None:
+        cancelling = run.stage is RescueStage.CANCELLING
+        return replace(run, stage=RescueStage.CANCELLED if cancelling else run.stage, accepted=True)
+    if isinstance(error, Transient):
+        retry_at = run.retry_at if error.retry_after is None else now + error.retry_after
+        return replace(run, error=full_stop(error), retry_at=retry_at)
+    if run.writes == 1 and (run.stage is RescueStage.CANCELLING or run.ended):
+        return replace(run, sent=False).left(full_stop(error))  # refused, so the run is unchanged
+    return replace(run, error=full_stop(error))
+
+
+def job_to_rerun(run: RescuedRun, found: RunJobs) -> Job:
+    """Return the job for a re-run of a single one."""
+    return next(job for job in _stranded(run, found) if job.name in run.tried or not run.jobs)
+
+
+def _stranded(run: RescuedRun, found: RunJobs) -> list[Job]:
+    """Return the stranded jobs of a run. The oldest version did not store their names."""
+    return [job for job in found.jobs if (job.name in run.jobs if run.jobs else job.started_at is None)]
+
+
+def _changed(run: RescuedRun, found: RunJobs) -> str:
+    """Return how a run has changed since its jobs were found to be stranded; empty if it has not."""
+    if run.attempt and found.attempt != run.attempt:
+        return "it has already been re-run"
+    if found.conclusion and not run.ended:
+        return "it had already finished"
+    stranded = _stranded(run, found)
+    if any(job.started_at is not None for job in stranded) or found.other_job_failed(stranded) != run.singly:
+        return "one of its jobs has started"
+    return active_job(found, stranded) or held_job(found)
+
+
+def _ran_again(run: RescuedRun, found: RunJobs) -> bool:
+    """Return whether a run has a new attempt, by our request or a user's."""
+    if run.attempt:
+        return found.attempt > run.attempt
+    return run.stage is RescueStage.RERUNNING and found.conclusion != "cancelled"
+
+
+def _after_end(run: RescuedRun, found: RunJobs, now: float) -> RescuedRun | Write:
+    """Return the next step for a run that has ended and has no new attempt."""
+    if run.superseded:
+        return run.closed("Cancelled so that the newer run can start.", RescueStage.RESCUED)
+    # The list of jobs may lag behind the run, and hide that a job has started.
+    lags = any(job.status != "completed" for job in found.jobs)
+    if now < run.retry_at and (lags or run.stage is RescueStage.RERUNNING):
+        return run
+    stranded = _stranded(run, found)
+    started = any(job.started_at is not None for job in stranded)
+    if found.conclusion == "success" or (started and found.conclusion != "cancelled"):
+        return run.closed(f"Not re-run because it finished on its own ({found.conclusion}).")
+    if started or not stranded or (run.since and any((job.started_at or 0.0) >= run.since for job in found.jobs)):
+        return run.left("Not re-run because a job started during the cancellation. Check what that job has done.")
+    return Write.RERUN
+
+
+def _in_new_attempt(run: RescuedRun, found: RunJobs) -> RescuedRun:
+    """Return the progress of a run with a new attempt. Until a job starts, the re-run is still owed."""
+    jobs = [job for job in found.jobs if job.name in run.jobs or job.created_at >= run.since]
+    if found.conclusion == "success" or any(job.started_at is not None for job in jobs):
+        return run.closed("Re-run started.", RescueStage.RESCUED)
+    if any(job.status == "waiting" for job in jobs):
+        return run.closed("The re-run is waiting for an approval.", RescueStage.RESCUED)
+    if found.conclusion and jobs and all(job.status == "completed" for job in jobs) and any(map(never_ran, jobs)):
+        return replace(run, accepted=True).closed(f"The re-run ended before a job started ({found.conclusion}).")
+    return replace(run, stage=RescueStage.RERUNNING, accepted=True)

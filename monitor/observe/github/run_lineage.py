@@ -1,0 +1,116 @@
+"""Find out what started a workflow run, and what the newer runs of its repository mean for it.
+
+GitHub reports the push of a tag like that of a branch, with the tag as ``head_branch``. The list of tags shows which it
+is, and needs only the permission *Metadata: read*.
+"""
+
+from collections.abc import Collection
+from dataclasses import dataclass
+from datetime import datetime
+
+import msgspec
+
+from monitor.model.errors import MonitorError, Transient
+from monitor.model.runs import DEFAULT_EVENTS, TAG, UNKNOWN_PUSH, NewerRun
+from monitor.observe.github.client import PER_PAGE, GitHubClient
+from monitor.observe.log import clean
+
+MOST_TAG_PAGES = 10
+
+
+class _HeadRepository(msgspec.Struct, frozen=True):
+    id: int = 0
+
+
+class RunEntry(msgspec.Struct, frozen=True):
+    """A workflow run."""
+
+    id: int
+    status: str
+    created_at: datetime
+    updated_at: datetime | None = None
+    conclusion: str | None = None
+    run_attempt: int = 1
+    workflow_id: int = 0
+    path: str = ""
+    event: str = ""
+    head_branch: str | None = None
+    head_sha: str = ""
+    head_repository: _HeadRepository | None = None
+
+    @property
+    def series(self) -> tuple[object, ...]:
+        """What the runs of one workflow, event and branch have in common."""
+        return self.workflow_id, self.event, self.head_branch, self.head_repository
+
+    def follows(self, older: "RunEntry") -> bool:
+        """Return whether this run was created later and was not skipped."""
+        return (self.created_at, self.id) > (older.created_at, older.id) and self.conclusion != "skipped"
+
+    def supersedes(self, older: "RunEntry") -> bool:
+        """Return whether this is a later run of the same workflow and branch, for another commit or scheduled time."""
+        changed = self.head_sha != older.head_sha or self.event == "schedule"
+        return changed and self.series == older.series and self.follows(older)
+
+
+class _Tag(msgspec.Struct, frozen=True):
+    name: str
+
+
+@dataclass(frozen=True, slots=True)
+class Tags:
+    """Names of a repository's tags; ``complete`` is false if it may have others."""
+
+    names: frozenset[str] = frozenset()
+    complete: bool = False
+
+
+async def read_tags(client: GitHubClient, repository_path: str) -> Tags:
+    """Return a repository's tags, as far as the credentials may read them. Raises Transient if a retry may work."""
+    names: set[str] = set()
+    for page in range(1, MOST_TAG_PAGES + 1):
+        try:
+            reply = await client.get(f"{repository_path}/tags", {"per_page": PER_PAGE, "page": page}, shape=list[_Tag])
+        except Transient:
+            raise
+        except MonitorError:
+            break
+        names.update(tag.name for tag in reply.data)
+        if len(reply.data) < PER_PAGE:
+            return Tags(frozenset(names), complete=True)
+    return Tags(frozenset(names))
+
+
+def event_of(run: RunEntry, others: Collection[RunEntry], tags: Tags) -> str:
+    """Return a run's event; for a push ``TAG`` or ``UNKNOWN_PUSH`` unless it is known to be to a branch."""
+    if run.event != "push":
+        return clean(run.event)
+    if run.head_branch in tags.names:
+        return TAG
+    other_commits = (other.series == run.series and other.head_sha != run.head_sha for other in others)
+    return run.event if tags.complete or any(other_commits) else UNKNOWN_PUSH
+
+
+def newer_run(run: RunEntry, others: Collection[RunEntry], tags: Tags) -> NewerRun:
+    """Return what the other runs of its repository mean for a run.
+
+    Only for pull requests, branches and schedules does the branch say what a run is about. A comment's or a manual run
+    carries the default branch, whatever its subject.
+    """
+    later = [other for other in others if other.follows(run)]
+    if (event := event_of(run, others, tags)) not in DEFAULT_EVENTS:
+        alike = (other for other in later if (other.workflow_id, other.event) == (run.workflow_id, run.event))
+        if any(event != TAG or other.head_branch in tags.names for other in alike):
+            return NewerRun.MAY_SUPERSEDE
+    elif successors := [other for other in later if other.supersedes(run)]:
+        pending = any(other.status == "pending" for other in successors)
+        return NewerRun.SUPERSEDES_AND_WAITS if pending else NewerRun.SUPERSEDES
+    return NewerRun.MAY_WAIT if any(_may_wait_for(other, run, others) for other in later) else NewerRun.NONE
+
+
+def _may_wait_for(newer: RunEntry, run: RunEntry, others: Collection[RunEntry]) -> bool:
+    """Return whether a newer run may be waiting for a concurrency group that ``run`` holds. Runs don't show groups."""
+    if newer.status != "pending" or (newer.workflow_id != run.workflow_id and newer.head_branch != run.head_branch):
+        return False
+    ahead = (other for other in others if other.id != run.id and other.series == newer.series and newer.follows(other))
+    return all(other.status == "completed" for other in ahead)
