@@ -10,7 +10,7 @@ export PYTHONDONTWRITEBYTECODE :=
 UV_LOCK := uv pip compile --quiet --universal --generate-hashes --no-emit-index-url --no-header --no-strip-extras
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all lint format kube cluster lock bench chaos screenshots harm soak generate docs manifests dist sbom audit clean
+.PHONY: help demo test test-all lint format kube cluster lock bench chaos screenshots harm soak effects generate docs manifests dist sbom audit clean
 
 help:  ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -53,6 +53,7 @@ kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm and the other programs f
 	@PYTHONPATH=tests $(BIN)/python -m sim.build
 	@PYTHONPATH=tests $(BIN)/python -m helm.build
 	@PYTHONPATH=tests $(BIN)/python -m setup_plan.actionlint
+	@PYTHONPATH=tests $(BIN)/python -m commands.gh
 	@PYTHONPATH=tests $(BIN)/python -m guides.build
 
 cluster: $(VENV)/.with-otel $(VENV)/.with-test $(VENV)/.with-full  ## run and monitor a real local cluster until Ctrl-C (needs root and `make kube`)
@@ -69,6 +70,9 @@ harm: $(VENV)/.with-test  ## play 300 random hours with and without the daemon, 
 
 soak: $(VENV)/.with-test  ## run 1,000 random failure timelines and check the results (SOAK_SEED=1 SOAK_TIMELINES=1000 SOAK_ONLY=1:17)
 	@PYTHONPATH=tests $(BIN)/python -m soak
+
+effects: $(VENV)/.with-test  ## check that re-runs damage no workflow in 300 random hours (EFFECTS="--seed 1000 --hours 50")
+	@PYTHONPATH=tests $(BIN)/python -m effects $(EFFECTS)
 
 screenshots: $(VENV)/.with-test $(VENV)/.with-browser  ## save a screenshot of every status page view in build/screenshots, and update docs/images (needs chromium)
 	@$(BIN)/python -m pytest -q tests/web/test_page_for_everybody.py tests/web/test_screenshots.py

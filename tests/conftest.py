@@ -14,6 +14,7 @@ import hypothesis
 import pytest
 import structlog
 from cluster.node import missing as missing_node
+from commands.gh import missing as missing_gh
 from guides.sandbox import missing as missing_sandbox
 from guides.sandbox import unsupported as unsupported_sandbox
 from helm.build import missing as missing_helm
@@ -130,6 +131,7 @@ REAL: dict[str, Callable[[], str | None]] = {
     "axe-core": missing_axe,
     "helm": missing_helm,
     "actionlint": missing_actionlint,
+    "gh": missing_gh,
     "scaleset": missing_scaleset,
     "image": _index,
     "arc-installed": _folder("ARC_INSTALLED"),

@@ -1,0 +1,1 @@
+"""Random hours in which the effects of workflows are judged."""
