@@ -102,7 +102,7 @@ def busy_hours(trace: str) -> tuple[float, ...]:
 
 def _fleet(cell: Cell) -> FleetPart:
     case = CASES[cell.case]
-    traffic = TrafficPart(runs_per_hour=case.runs_per_hour)
+    traffic = TrafficPart(runs_per_hour=case.runs_per_hour, workflows=True)
     if cell.variant == "trace":
         hours = busy_hours(cell.trace) or (WARM_UP,)
         traffic = TrafficPart(trace=cell.trace, trace_label=POOL, trace_from=hours[cell.seed % len(hours)] - WARM_UP)

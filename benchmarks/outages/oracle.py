@@ -71,7 +71,7 @@ class Oracle:
         busy = {job.run_id for job in jobs if job.state is JobState.RUNNING}
         left = {job.run_id for job in jobs if job.state in _BOUND and job.cluster == self._failed}
         for run_id in sorted(left - busy):
-            self._world.github.cancel(self._world.jobs.run(run_id))
+            self._world.github.cancel(self._world.jobs.run(run_id), force=True)
             self._world.timeline.after(RERUN_AFTER, partial(self._rerun, run_id))
 
     def _rerun(self, run_id: int) -> None:
