@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING
 
-from monitor.sim.jobs import Job, JobState, Repository, RunsOn, Trigger
+from monitor.sim.jobs import HELD, Job, JobState, Repository, RunsOn, Trigger
 from monitor.sim.workflows import OUTPUT, Workflow
 
 if TYPE_CHECKING:
@@ -266,6 +266,8 @@ class WorkflowRuns:
             self._github.release(job)
 
     def _end(self, job: Job, *, unwanted: bool) -> None:
+        if job.state in HELD:
+            job.queued_at = self._github.timeline.now  # it has not waited for a runner
         if unwanted and job.state is not JobState.COMPLETED:
             job.withdrawn_at = self._github.timeline.now
         self._github.end_job(job, "cancelled")

@@ -3,6 +3,7 @@
 import pytest
 from sim.asking import GitHub, run, started
 
+from monitor.sim.waits import Waits
 from monitor.sim.workflows import Workflow, WorkflowJob
 
 pytestmark = pytest.mark.anyio
@@ -103,6 +104,15 @@ async def test_concurrency_group_keeps_one_pending_run(cancel_in_progress, first
     site.wait(300)
     assert [(await site.jobs(played))["deploy"] for played in runs] == [first, "cancelled", "success"]
     assert site.runs.effects[-1].run == runs[-1].number
+
+
+def test_replaced_pending_run_has_not_waited_for_a_runner():
+    site = Site()
+    waits = Waits(site.world.github)
+    for _ in range(3):
+        site.start({"deploy": WorkflowJob(lasts=(900.0,))}, concurrency="production")
+        site.wait(200)
+    assert waits.longest() < 60
 
 
 async def test_tag_run_is_a_push_whose_branch_is_the_tag():
