@@ -156,7 +156,7 @@ class Rescue:
 
     async def _step(self, request: Request, runs: list[RescuedRun], index: int, objection: Objection) -> None:
         """Read one run, and send the request that is due."""
-        run = runs[index]
+        run = replace(runs[index], examined=True)
         self._read_later(request, run)
         try:
             found = await self._jobs.run(run.connection, run.repository, run.id)
@@ -213,7 +213,7 @@ def _unread(run: RescuedRun, error: MonitorError) -> RescuedRun:
     """Return the progress of a run that could not be read."""
     if isinstance(error, Transient):
         return run
-    return replace(run, error=full_stop(error)) if run.sent else replace(run, examined=True).left(full_stop(error))
+    return replace(run, error=full_stop(error)) if run.sent else run.left(full_stop(error))
 
 
 def _all_sent(runs: Sequence[RescuedRun]) -> bool:

@@ -64,7 +64,6 @@ def before_write(run: RescuedRun, write: Write, found: RunJobs, now: float) -> R
         run,
         stage=stage,
         attempt=found.attempt,
-        examined=True,
         sent=True,
         accepted=False,
         since=run.since or now,

@@ -9,6 +9,7 @@ from decide.scene import NOW
 
 from monitor.act.gate_writer import Guard
 from monitor.act.rescue import AT_ONCE, TIME_LIMIT, Rescue
+from monitor.decide.rescue import PastRescues
 from monitor.decide.rescue_steps import FIRST_WAIT
 from monitor.model.errors import Conflict, Permanent, Transient, Unreachable
 from monitor.model.github import Job
@@ -150,6 +151,7 @@ async def test_a_run_whose_job_started_since_it_was_found_is_left_alone(tmp_path
     request = await ended(stage, github)
     assert (request.code, github.sent) == ("incomplete", ["cancel 8", "rerun 8"])
     assert "acme/web#7: Not cancelled because one of its jobs has started" in request.answer
+    assert PastRescues.of([request]).tries(("acme/web", 7), "build") == [NOW]
 
 
 @pytest.mark.parametrize("lands", [True, False])

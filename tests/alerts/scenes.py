@@ -48,8 +48,8 @@ async def rerun_rejected(stage: Stage) -> None:
     rig = stage.rig(changes={"defaults": {"rescue": "auto"}}, interval=90.0)
     await stage.run(rig, 2 * MINUTE)
     rig.world.faults.start("run_writes_fail", action="rerun", status=403)
-    rig.world.faults.start("region_dark", cluster=HOME)
-    await stage.run(rig, 18 * MINUTE)
+    rig.world.faults.start("runners_pending", cluster=HOME)
+    await stage.run(rig, 20 * MINUTE)
 
 
 async def standby_restricted(stage: Stage) -> None:

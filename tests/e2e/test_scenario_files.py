@@ -143,6 +143,11 @@ sources: [somewhere]
         ("cluster: eu-west", "place: eu-west", "timeline[0]: runners_pending takes cluster, reason; found place"),
         ("fault: runners_pending, cluster: eu-west", "ask: dance", "timeline[0]: ask: unknown command dance"),
         ("fault: runners_pending, cluster: eu-west", "daemon: eaten", "timeline[0]: daemon: expected one of restarted"),
+        (
+            "runners_pending, cluster: eu-west",
+            "workflow_run, label: linux, workflow: {jobs: {a: {needs: [b]}}}",
+            "timeline[0]: workflow: job a needs b",
+        ),
         ("open: [eu-west]", "open: [mars]", "unknown cluster mars"),
         ("open: [eu-west]", "found: [{code: Nonsense, within: 1m}]", "unknown code Nonsense"),
         ("open: [eu-west]", "decided: [{pool: linux, blocks: [bad-luck]}]", "unknown block bad-luck"),
