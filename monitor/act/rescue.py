@@ -13,12 +13,12 @@ from dataclasses import replace
 import structlog
 
 from monitor.act.gate_writer import Guard
-from monitor.decide.rescue_rules import NEWER_RUN
+from monitor.decide.rescue_rules import IN_PROGRESS, NEWER_RUN
 from monitor.decide.rescue_steps import Write, after_write, before_write, job_to_rerun, next_step, not_cancelled
 from monitor.model.errors import Conflict, MonitorError, Transient
 from monitor.model.ports import Clock, Jobs, Store
 from monitor.model.request import Request, RequestState
-from monitor.model.rescue import AUTOMATIC, RescuedRun, RescueStage, is_rescue, runs_of, with_runs
+from monitor.model.rescue import AUTOMATIC, RescuedRun, RescueStage, is_rescue, owed_runs, runs_of, with_runs
 from monitor.model.runs import NewerRun, RunJobs
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import full_stop
@@ -124,8 +124,14 @@ class Rescue:
 
     async def _advance(self, request: Request, runs: list[RescuedRun], objection: Objection) -> None:
         """Change ``runs`` in place. New runs have turns of their own, so a run that fails holds up no other."""
-        for index in self._due(request, runs, lambda run: not run.sent)[:AT_ONCE]:
-            await self._step(request, runs, index, objection)
+        new = self._due(request, runs, lambda run: not run.sent)[:AT_ONCE]
+        # A second request could repeat a write that GitHub has not answered and still carries out.
+        taken = {(owed.run.key, owed.run.attempt) for owed in owed_runs(await self.open_requests() if new else ())}
+        for index in new:
+            if (runs[index].key, runs[index].attempt) in taken:
+                runs[index] = not_cancelled(runs[index], IN_PROGRESS)
+            else:
+                await self._step(request, runs, index, objection)
         for index in self._due(request, runs, lambda run: run.sent and not run.queued)[: 2 * AT_ONCE]:
             await self._step(request, runs, index, objection)
         queued = self._due(request, runs, lambda run: run.queued)[: 2 * AT_ONCE]

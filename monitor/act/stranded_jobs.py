@@ -14,6 +14,7 @@ from monitor.act.rescue import Rescue
 from monitor.act.stranded_search import Found, StrandedJobSearch
 from monitor.decide.manual import members_named, refuse_stopped
 from monitor.decide.rescue import RunDecision
+from monitor.decide.rescue_rules import IN_PROGRESS
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet
@@ -69,8 +70,9 @@ class Stranded:
         if not search.done():
             return request
         del self._searches[request.id]
-        found = search.result()
-        listed = _listed(request, found, owed_runs(await self._rescue.open_requests()))
+        owed = owed_runs(await self._rescue.open_requests())
+        found = _without_owed(search.result(), owed)
+        listed = _listed(request, found, owed)
         if request.arguments.get("rescue") != "true":
             return listed
         refuse_stopped(situation)
@@ -92,6 +94,18 @@ class Stranded:
             if state is not None and cluster in state.open:
                 return f"{name} is open in {cluster} again"
         return ""
+
+
+def _without_owed(found: Found, owed: Sequence[OwedRun]) -> Found:
+    """Return the result of a search, in which no run that is being re-run can be rescued again."""
+    taken = {(debt.run.key, debt.run.attempt) for debt in owed}
+    runs = (
+        replace(run, on_request=False, jobs=tuple(replace(job, rescue=False, obstacle=IN_PROGRESS) for job in run.jobs))
+        if run.on_request and (run.rescue.key, run.rescue.attempt) in taken
+        else run
+        for run in found.runs
+    )
+    return replace(found, runs=tuple(runs))
 
 
 def _listed(request: Request, found: Found, owed: Sequence[OwedRun]) -> Request:

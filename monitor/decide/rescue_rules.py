@@ -15,11 +15,12 @@ from monitor.model.text import count, listed
 from monitor.model.verdict import GateState
 
 NOT_ALLOWED = "its repository is not in automation.rescue_repositories"
+IN_PROGRESS = "arc-monitor is already re-running it"
 
 NEWER_RUN = {
     NewerRun.SUPERSEDES: "a newer run has superseded it",
     NewerRun.SUPERSEDES_AND_WAITS: "a newer run has superseded it",
-    NewerRun.MAY_SUPERSEDE: "a newer run of its workflow may have replaced it, and a re-run could undo that one",
+    NewerRun.MAY_SUPERSEDE: "a newer run may have replaced it, and a re-run could undo that one",
     NewerRun.MAY_WAIT: "a newer run may be waiting for its concurrency group, and would then run before it",
 }
 

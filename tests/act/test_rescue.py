@@ -168,6 +168,14 @@ async def test_a_job_that_started_after_an_unanswered_cancel_is_not_cancelled_ag
     assert "job started" in request.answer
 
 
+async def test_second_request_does_not_repeat_an_unanswered_cancel(tmp_path: Path) -> None:
+    stage, github = Stage(tmp_path / "state.db"), Runs({7: "queued"}, {"cancel": (LOST, False)})
+    second = replace(await begun(stage, github), id="r-2")
+    await turn(stage, github)
+    second = await rescue(stage, stage.process(), github).go_on(second)
+    assert (github.sent, "already re-running it" in second.answer) == ([], True)
+
+
 async def test_a_run_that_ended_by_itself_is_left_alone(tmp_path: Path) -> None:
     stage, github = Stage(tmp_path / "state.db"), Runs({7: "success"})
     await begun(stage, github)

@@ -289,9 +289,8 @@ async def test_run_that_was_cancelled_and_could_not_be_re_run_stays_an_open_prob
     await outage.rig.run(420)
     assert (outage.headline.title, outage.writes()) == ("1 job is stranded in eu-west", ["force-cancel"])
     monkeypatch.undo()
-    assert (await ask(outage.rig, Verb.STRANDED, HOME, rescue="true")).code == "ok"
-    await outage.rig.run(90)
-    assert outage.ran_away(job)
+    assert "already re-running it" in (await ask(outage.rig, Verb.STRANDED, HOME, rescue="true")).answer
+    await outage.rig.run(400, lambda _: outage.ran_away(job))
 
 
 async def crash_at(folder: Path, request: int, *, lands: bool) -> bool:

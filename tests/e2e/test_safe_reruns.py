@@ -234,6 +234,19 @@ async def test_cancelled_run_is_rerun_whatever_comes_between(tmp_path, meanwhile
     assert (site.latest(job).attempt, site.latest(job).started_at is not None, site.overdue) == (2, True, "")
 
 
+async def test_owed_run_is_left_to_an_operator_once_a_newer_commit_may_have_been_deployed(tmp_path):
+    site = await Site(tmp_path).start()
+    site.faults.start("run_writes_fail", action="rerun", status=502, times=1)
+    site.break_home()
+    old = site.run(concurrency="production")
+    await site.fail_over()
+    await site.rig.run(90, lambda _: site.writes())
+    new = site.run(file="manual.yml", event="workflow_dispatch", concurrency="production")
+    await site.rig.run(200)
+    assert [effect.run for effect in site.github.runs.effects] == [new.number]
+    assert "a newer run may have replaced it" in site.listed(old.id).obstacle
+
+
 async def test_operator_can_give_up_an_owed_rerun(tmp_path):
     site = await Site(tmp_path).start()
     site.faults.start("run_writes_fail", action="rerun", status=403)

@@ -6,7 +6,7 @@ is, and needs only the permission *Metadata: read*.
 
 from collections.abc import Collection
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 
 import msgspec
 
@@ -16,6 +16,9 @@ from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.log import clean
 
 MOST_TAG_PAGES = 10
+
+_CANCELLATION = timedelta(seconds=15)
+"""About how long before the end of a cancelled run the daemon last checked for newer runs."""
 
 
 class _HeadRepository(msgspec.Struct, frozen=True):
@@ -105,7 +108,17 @@ def newer_run(run: RunEntry, others: Collection[RunEntry], tags: Tags) -> NewerR
     elif successors := [other for other in later if other.supersedes(run)]:
         pending = any(other.status == "pending" for other in successors)
         return NewerRun.SUPERSEDES_AND_WAITS if pending else NewerRun.SUPERSEDES
+    if any(_may_have_taken_over(other, run) for other in later):
+        return NewerRun.MAY_SUPERSEDE
     return NewerRun.MAY_WAIT if any(_may_wait_for(other, run, others) for other in later) else NewerRun.NONE
+
+
+def _may_have_taken_over(newer: RunEntry, run: RunEntry) -> bool:
+    """Return whether a run for another commit of the branch began after ``run`` had given up its concurrency group."""
+    if run.status != "completed" or run.updated_at is None or newer.created_at < run.updated_at - _CANCELLATION:
+        return False
+    same_branch = (newer.head_branch, newer.head_repository) == (run.head_branch, run.head_repository)
+    return same_branch and newer.head_sha != run.head_sha
 
 
 def _may_wait_for(newer: RunEntry, run: RunEntry, others: Collection[RunEntry]) -> bool:
