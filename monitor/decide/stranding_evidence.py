@@ -235,7 +235,9 @@ def _queued_at(job: Job, run: RunJobs) -> float:
     """Return since when a job can have a runner.
 
     GitHub does not say that. An approval changes the run, so the run's last change counts unless a job explains it.
+    Until its first job started, the whole run may have waited for its concurrency group.
     """
     changes = (at for other in run.jobs for at in (other.created_at, other.started_at, other.completed_at) if at)
     explained = any(abs(job.run_changed_at - at) <= _SAME_MOMENT for at in changes)
-    return job.created_at if explained else max(job.created_at, job.run_changed_at)
+    first_start = min((other.started_at for other in run.jobs if other.started_at is not None), default=0.0)
+    return max(job.created_at, first_start if explained else job.run_changed_at)

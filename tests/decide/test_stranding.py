@@ -14,7 +14,7 @@ from monitor.model.fleet import DELAYS, Thresholds, Timing
 from monitor.model.github import Job
 from monitor.model.runs import RunJobs
 from monitor.model.settings import RescueSettings
-from monitor.model.switch import Fence, Outcome, PoolState, Step, StepAction, StepRecord
+from monitor.model.switch import Fence, LeftBehind, Outcome, PoolState, Step, StepAction, StepRecord
 from monitor.model.verdict import GateState, Health, SubjectKind
 
 YES, NO, UNDECIDED, PROBABLY, GHOST, ENDED = (
@@ -160,6 +160,15 @@ HELD = "cancelling the run would also end a job that is waiting for an approval 
 def test_other_jobs_of_the_run_can_prevent_a_re_run(other, obstacle) -> None:
     (job,) = listed(failed_over(), OLD, replace(OTHER, **other))
     assert (job.obstacle, job.rescue) == (obstacle, not obstacle)
+
+
+def test_job_of_a_run_that_waited_for_its_concurrency_group_is_no_ghost() -> None:
+    scene = failed_over()
+    (switch,) = scene.situation.intents
+    kept_up = LeftBehind(NOW, kept_up={f"linux@{EU}": NOW - 1500})
+    scene.situation = replace(scene.situation, intents=(replace(switch, stranded=kept_up),))
+    other = replace(OTHER, status="completed", conclusion="success", started_at=NOW - 900, completed_at=NOW - 800)
+    assert [job.id for job in listed(scene, replace(OLD, run_changed_at=NOW - 800), other)] == [OLD.id]
 
 
 def test_job_whose_runner_is_lost_is_listed_and_left_to_an_operator() -> None:
