@@ -170,6 +170,7 @@ class Rescue:
             if step is Write.RERUN:
                 newer = await self._jobs.newer_run(run.connection, run.repository, run.id, tag=run.tag)
                 if newer not in {NewerRun.NONE, NewerRun.MAY_WAIT}:
+                    run = replace(run, superseded=newer is not NewerRun.MAY_SUPERSEDE)
                     step = run.closed(f"Not re-run because {NEWER_RUN[newer]}.")
         except MonitorError as error:
             step = _unread(run, error)

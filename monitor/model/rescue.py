@@ -43,7 +43,7 @@ class RescuedRun:
         examined: whether its turn has come; it then counts as a try, whatever the result.
         sent: whether a request that changes the run may have reached GitHub; ``since`` is when the first was sent.
         tag: whether it is for the push of a tag.
-        superseded: whether it is only cancelled, because a newer run waits for its concurrency group.
+        superseded: whether a newer run has replaced it, so that it is only cancelled and is owed nothing.
         writes: how many cancellations, or in RERUNNING re-runs, were sent; ``retry_at`` is when the next may follow.
         accepted: whether GitHub has accepted the last one.
         error: GitHub's response to the last request that failed.

@@ -14,7 +14,7 @@ from monitor.decide.rescue_steps import FIRST_WAIT
 from monitor.model.errors import Conflict, Permanent, Transient, Unreachable
 from monitor.model.github import Job
 from monitor.model.request import Request, RequestState, Verb
-from monitor.model.rescue import AUTOMATIC, RescuedRun, owed_runs
+from monitor.model.rescue import AUTOMATIC, RescuedRun, owed_runs, runs_of
 from monitor.model.runs import NewerRun, RunJobs
 
 pytestmark = pytest.mark.anyio
@@ -213,6 +213,7 @@ async def test_run_that_is_superseded_after_its_cancellation_is_not_re_run(tmp_p
     await begun(stage, github)
     request = await ended(stage, github)
     assert (github.sent, "superseded" in request.answer) == (["cancel 7"], True)
+    assert [run.owed for run in runs_of(request)] == [()]
 
 
 async def test_objection_stops_cancellations_but_not_the_re_run_of_a_cancelled_run(tmp_path: Path) -> None:
