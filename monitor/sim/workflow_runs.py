@@ -8,17 +8,34 @@ from collections import defaultdict
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import Protocol
 
-from monitor.sim.jobs import HELD, Job, JobState, Repository, RunsOn, Trigger
+from monitor.sim.jobs import HELD, Job, Jobs, JobState, Repository, RunsOn, Trigger
+from monitor.sim.timeline import Timeline
 from monitor.sim.workflows import OUTPUT, Workflow
-
-if TYPE_CHECKING:
-    from monitor.sim.dispatch import Dispatch
 
 _WORST = ("failure", "cancelled", "skipped")
 _KEPT = 2000
 """Most effects that are kept, and most ended runs that can be re-run."""
+
+
+class JobQueue(Protocol):
+    """The part of the simulated GitHub that runs single jobs."""
+
+    timeline: Timeline
+    jobs: Jobs
+
+    def label(self, repository: Repository, asked: str) -> str:
+        """Return a label with its variable replaced."""
+
+    def hold(self, job: Job, state: JobState) -> None:
+        """Let a job wait without a runner."""
+
+    def release(self, job: Job) -> None:
+        """Queue a held job."""
+
+    def end_job(self, job: Job, conclusion: str) -> None:
+        """End a job in any state."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,7 +122,7 @@ class WorkflowRuns:
         tags: names of the pushed tags, by repository id.
     """
 
-    def __init__(self, github: "Dispatch") -> None:
+    def __init__(self, github: JobQueue) -> None:
         self._github = github
         self._runs: dict[int, WorkflowRun] = {}
         self._groups: dict[tuple[int, str], list[WorkflowRun]] = {}
