@@ -98,7 +98,7 @@ class StrandedJobFollowUp:
 
     async def _follow(self, assessment: Assessment, situation: Situation) -> None:
         view = StrandingEvidence(self._fleet, assessment, situation, self._search.usage.records)
-        switches = [intent for intent in situation.intents if unsettled(intent, view)]
+        switches = [intent for intent in situation.intents if unsettled(intent, view) or self._rescuing(intent)]
         self._progress = {intent.id: self._progress.get(intent.id) or _Progress() for intent in switches}
         if not self._due(switches, view):
             return
@@ -115,6 +115,11 @@ class StrandedJobFollowUp:
                 self._pause = 0.0
             finally:
                 self._latest = None  # data that a cycle stored meanwhile do not include this search
+
+    def _rescuing(self, intent: Intent) -> bool:
+        """Return whether a rescue of the switch was running at the last search. It may yet leave a job to list."""
+        progress = self._progress.get(intent.id)
+        return progress is not None and any(request.state is RequestState.RUNNING for request in progress.rescues)
 
     def _due(self, switches: Sequence[Intent], evidence: StrandingEvidence) -> bool:
         times = [self._progress[intent.id].searched_at for intent in switches]

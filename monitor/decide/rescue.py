@@ -108,7 +108,7 @@ class PastRescues:
         started = any(
             job.started_at is not None and (job in jobs or 0 < last.since <= job.started_at) for job in run.jobs
         )
-        if run.conclusion == "cancelled" and started:
+        if run.cut_short and started:
             found = Stranding(StrandingState.LOST, "A job started while its run was being cancelled for a re-run")
             yield from (Judged(job, run, member, found) for job in jobs)
             return

@@ -124,10 +124,11 @@ def _after_end(run: RescuedRun, found: RunJobs, now: float) -> RescuedRun | Writ
         return run
     stranded = _stranded(run, found)
     started = any(job.started_at is not None for job in stranded)
-    if found.conclusion == "success" or (started and found.conclusion != "cancelled"):
+    if found.conclusion == "success" or (started and not found.cut_short):
         return run.closed(f"Not re-run because it finished on its own ({found.conclusion}).")
     if started or not stranded or (run.since and any((job.started_at or 0.0) >= run.since for job in found.jobs)):
-        return run.left("Not re-run because a job started during the cancellation. Check what that job has done.")
+        why = "Not re-run because a job started during the cancellation. Check what that job has done."
+        return replace(run, ended=True).left(why)
     return Write.RERUN
 
 

@@ -105,6 +105,13 @@ class RunJobs:
         """Whether a newer run of its workflow, event and branch was seen for another commit."""
         return self.newer in {NewerRun.SUPERSEDES, NewerRun.SUPERSEDES_AND_WAITS}
 
+    @property
+    def cut_short(self) -> bool:
+        """Whether it has ended by a cancellation. Its conclusion may not show that if a job had failed before."""
+        return self.conclusion == "cancelled" or (
+            bool(self.conclusion) and any(job.conclusion == "cancelled" for job in self.jobs)
+        )
+
     def other_job_failed(self, stranded: Collection[Job]) -> bool:
         """Return whether another job ended without success. "Re-run failed jobs" would run that job too."""
         return any(

@@ -298,6 +298,22 @@ async def test_job_that_starts_during_the_cancellation_is_not_run_again(tmp_path
     assert "started while its run was being cancelled" in site.listed(run.id).why
 
 
+async def test_late_cancellation_of_a_run_that_had_started_after_all_is_listed(tmp_path):
+    site = await Site(tmp_path).start()
+    site.faults.start("run_writes_fail", action="cancel", status=504, times=1, applied_after=80.0)
+    site.break_home()
+    report = WorkflowJob(needs=("test",), lasts=(300.0,), when=("always()",))
+    run = site.run({"test": WorkflowJob(lasts=(5.0,), failing=(0,)), "report": report})
+    await site.fail_over()
+    await site.rig.run(90, lambda status: status.owed)
+    site.faults.clear("runners_pending")
+    await site.rig.run(200)
+    assert (run.attempt, run.jobs["report"].conclusion) == (1, "cancelled")
+    assert "started while its run was being cancelled" in site.listed(run.id).why
+    assert "Last error: POST" in site.history
+    assert "To finish: gh run watch" in site.history
+
+
 @pytest.mark.full
 async def test_job_that_github_ended_is_not_rerun_after_its_dependents_have_run(tmp_path):
     site = await Site(tmp_path, rescue="manual").start()
