@@ -360,14 +360,14 @@ groups:
       runbook_url: http://localhost:9630/docs/runbooks/needs-human.md
       dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
   - alert: ArcMonitorRerunOverdue
-    expr: max by (pool) (arc_monitor_reruns_overdue) > 0
+    expr: max by (installation, pool) (arc_monitor_reruns_overdue) > 0
     for: 0m
     labels:
       severity: page
     annotations:
       summary: 'Re-run overdue: {{ $labels.pool }}'
       description: A workflow run with stranded jobs in {{ $labels.pool }} was cancelled or is being cancelled, and its re-run has not started. List the runs with arc-monitor stranded.
-      runbook_url: https://github.com/arc-monitor/arc-monitor/blob/main/docs/runbooks/rerun-overdue.md
+      runbook_url: http://localhost:9630/docs/runbooks/rerun-overdue.md
       dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
   - alert: ArcMonitorGateNotAsWanted
     expr: subject:arc_monitor_finding:max{code=~"BothOpen|FencedMemberServing|GateNotAsDesired"} > 0
