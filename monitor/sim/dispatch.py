@@ -260,14 +260,14 @@ class Dispatch(Estate):
         self._asleep.append(job)
         if job.attempt == 1 or Deviation.LOSES_RERUNS not in self.deviations:
             self.wake()
+        if Deviation.ASSIGNS_ONCE in self.deviations:
+            self._queue.pop(job.id, None)
 
     def wake(self) -> None:
         """Assign the queued jobs, including those that ``LOSES_RERUNS`` has kept back."""
         self._queue |= {job.id: job for job in self._asleep if job.state is JobState.QUEUED}
         self._asleep.clear()
         self.dispatch()
-        if Deviation.ASSIGNS_ONCE in self.deviations:
-            self._queue.pop(job.id, None)
 
     def _changed(self, job: Job) -> None:
         for watcher in self.watchers:
