@@ -9,7 +9,7 @@ from monitor.observe.github.workflows import GitHubJobs
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
-@pytest.mark.parametrize("seed", [2, 8])
+@pytest.mark.parametrize("seed", [8, 14])
 async def test_reruns_damage_no_workflow(seed):
     result = await play(seed)
     assert (result.problems, result.touched > 0) == ([], True)
@@ -19,6 +19,6 @@ async def test_judge_notices_an_ordinary_cancellation_and_unlisted_jobs(monkeypa
     cancel = GitHubJobs.cancel
     monkeypatch.setattr(GitHubJobs, "cancel", lambda *arguments, **_: cancel(*arguments))
     monkeypatch.setattr(Found, "jobs", [])
-    problems = "\n".join((await play(2)).problems)
+    problems = "\n".join((await play(14)).problems)
     assert "ran after {'test': 'cancelled'}" in problems
     assert "not listed" in problems
