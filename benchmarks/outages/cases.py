@@ -18,7 +18,8 @@ class Remedy(Enum):
     NOTHING: the standby can't help, or nothing is wrong.
     OPEN: open the standby next to the active region.
     MOVE: open the standby and close the active region.
-    RESCUE: the same, and re-run the jobs that are left behind. After a second fault, do the same in reverse.
+    RESCUE: the same, and re-run the jobs that are left behind. Reopen it when it recovers, and leave
+        the other region after a second fault.
     BALANCE: open the standby, and close the active region whenever it has as many jobs as it can run.
     """
 

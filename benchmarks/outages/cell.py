@@ -144,6 +144,7 @@ class _Play:
         if (second := case.second) is not None:
             world.timeline.after(second.at, lambda: world.faults.start(second.name, cluster=AWAY, **second.arguments))
             if oracle is not None:
+                world.timeline.after(case.lasts, oracle.recovered)
                 world.timeline.after(second.at, oracle.reverse)
         self._sample()
         await self._pass(HOUR)

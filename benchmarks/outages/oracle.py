@@ -45,15 +45,19 @@ class Oracle:
             gates.set(AWAY, opened=True)
             self._look()
 
-    def reverse(self) -> None:
-        """Return to the first region, because the other one has failed."""
-        self._failed = AWAY
+    def recovered(self) -> None:
+        """Open the first region again, next to the other one."""
+        self._failed = None
         self._gates.set(HOME, opened=True)
+
+    def reverse(self) -> None:
+        """Leave the other region, which has failed."""
+        self._failed = AWAY
         self._gates.set(AWAY, opened=False)
 
     def _look(self) -> None:
         self._world.timeline.after(EVERY, self._look)
-        if self._remedy in {Remedy.MOVE, Remedy.RESCUE}:
+        if self._remedy in {Remedy.MOVE, Remedy.RESCUE} and self._failed:
             self._gates.set(self._failed, opened=False)
         if self._remedy is Remedy.RESCUE:
             self._rescue()

@@ -31,6 +31,7 @@ class Outlook:
         lost: a rule has found that its cluster is down or its control plane starts no jobs.
         failing: a rule has found that its jobs fail, while they succeed elsewhere.
         rescues: the daemon re-runs its jobs once it is closed.
+        unreachable: its cluster's API does not respond.
     """
 
     flow: JobFlow
@@ -42,6 +43,7 @@ class Outlook:
     lost: bool = False
     failing: bool = False
     rescues: bool = False
+    unreachable: bool = False
 
 
 class Failover(StrEnum):
@@ -83,6 +85,12 @@ def _unseen(outlook: Outlook) -> bool:
     return outlook.blind and not outlook.covered and flow.down_for >= (outlook.limits.queue_age if in_use else _HOUR)
 
 
+def _unconfirmed(outlook: Outlook) -> bool:
+    """Return whether a cluster is probably down although GitHub does not show it. Only closing it finds its jobs."""
+    lasted = outlook.flow.down_for >= outlook.limits.queue_age
+    return outlook.rescues and outlook.unreachable and outlook.outperformed and lasted and not outlook.lost
+
+
 def _always(_: Outlook) -> bool:
     return True
 
@@ -92,6 +100,15 @@ _ANY = tuple(Service)
 _ON_FAILURE, _ON_LOAD, _PAGE, _TICKET = Overflow.ON_FAILURE, Overflow.ON_LOAD, Severity.PAGE, Severity.TICKET
 
 TABLE: tuple[Row, ...] = (
+    Row(
+        _DOWN,
+        "with `rescue: auto`, unreachable for `queue_age` without confirmation, while jobs are starting elsewhere",
+        _unconfirmed,
+        _ON_FAILURE,
+        shed=True,
+        failover=Failover.YES,
+        urgency=_PAGE,
+    ),
     Row(
         _DOWN,
         "for `pending_after`, while jobs are queued or are starting in another cluster",
@@ -213,6 +230,7 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
         lost=SubjectKind.CLUSTER in harms,
         failing=SubjectKind.MEMBER in harms,
         rescues=pool.policy.rescues,
+        unreachable=member.cluster.silent,
     )
     if (row := row_for(state, outlook)) is None:
         return None

@@ -103,11 +103,15 @@ def lost_either_way(state: PoolState | None, assessment: Assessment) -> bool:
 
 
 def objections(member: str, assessment: Assessment, state: PoolState, *, reopens: bool) -> tuple[Check, ...]:
-    """Return the readiness checks that keep a member closed. With ``reopens``, only those that are known to fail."""
-    failing = assessment.readiness[member].failing
+    """Return the readiness checks that keep a member closed.
+
+    With ``reopens``, only those that show it to be broken count. A cluster that can't be read may still run jobs, and
+    if it is down, it has no listener to accept any.
+    """
     shed = member.rpartition("@")[2] in state.shed
-    ignored = RUNNERS if shed or (reopens and lost_either_way(state, assessment)) else ""
-    return tuple(check for check in failing if check.name != ignored and not (reopens and check.passed is None))
+    ignored = {RUNNERS} if shed or (reopens and lost_either_way(state, assessment)) else set()
+    failing = (check for check in assessment.readiness[member].failing if check.name not in ignored)
+    return tuple(check for check in failing if not reopens or (check.passed is False and check.name != "api"))
 
 
 def last_resort(pool: Pool, source: str, assessment: Assessment) -> Member | None:

@@ -74,7 +74,7 @@ def unready_behind(fleet: Fleet, assessment: Assessment, situation: Situation, o
             return not_ready(member.name, checks[0].text)
         if failure := {verdict.seen} & {Health.FAILED} if reopens else {verdict.seen, verdict.health} - ABLE:
             return health_of(member.name, min(failure))
-        if (service := assessment.flows.get(member.name, UNKNOWN_FLOW).service) in FAILING:
+        if (service := assessment.flows.get(member.name, UNKNOWN_FLOW).service) in FAILING and verdict.seen in ABLE:
             return f"{member.name} is {service}."
     unmanaged = assessment.unmanaged.get((gate.connection, gate.group.casefold()), ()) if gate.carries_access else ()
     return next((f"The unmanaged scale set {one} is not ready." for one in unmanaged if not one.healthy), "")

@@ -73,8 +73,8 @@ def _access(cluster: Cluster) -> dict[str, object]:
 def _policy(layout: Layout) -> Iterator[str]:
     if layout is Layout.ACTIVE_ACTIVE:
         yield "  serve: all"
-        yield "  # A failed cluster rejoins about 8 minutes after it looks healthy again. If it still starts no runners,"
-        yield "  # it is closed again and retried, for about four hours."
+        yield "  # A failed cluster rejoins about 8 minutes after it looks healthy again."
+        yield "  # If it still starts no runners, it is closed again and retried, for about four hours."
         yield from ("  failback: auto", "  failback_after: 3m", "  cooldown: 5m", "  max_switches_per_day: 48")
     for setting in (OVERFLOW, RESCUE) if layout is Layout.STANDBY else (RESCUE,):
         yield f"  # Gain: {setting.gain}"

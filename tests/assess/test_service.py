@@ -56,6 +56,7 @@ OPEN = FAILURE, False, Failover.NO, None
 OPEN_AND_PAGE = FAILURE, False, Failover.NO, PAGE
 OPEN_AND_SHED = FAILURE, True, Failover.NO, None
 SHORT_OF_RUNNERS = FAILURE, True, Failover.WITHOUT_OVERFLOW, PAGE
+UNCONFIRMED = {"rescues": True, "unreachable": True, "outperformed": True}
 IN_USE = {"started_at": NOW - 1000.0}
 
 CASES = [
@@ -68,6 +69,9 @@ CASES = [
     (flow(down=60, waited=60, stalled=60), {"outperformed": True, "rescues": True}, OPEN_AND_SHED),
     (flow(down=60, waited=59, stalled=59), {"outperformed": True, "rescues": True}, OPEN),
     (flow(down=60, waited=60, stalled=60), {"rescues": True}, OPEN),
+    (flow(down=300), UNCONFIRMED, (FAILURE, True, Failover.YES, PAGE)),
+    (flow(down=299), UNCONFIRMED, FAIL_OVER),
+    (flow(down=300), UNCONFIRMED | {"lost": True}, FAIL_OVER),
     (flow(down=30), {"lost": True}, (FAILURE, False, Failover.YES, None)),
     (flow(working=True), {"failing": True}, (None, False, Failover.YES, None)),
     (flow(down=120), {"outperformed": True}, FAIL_OVER),

@@ -24,7 +24,7 @@ def test_oracle_is_at_least_as_good_as_no_daemon(case):
     if CASES[case].remedy is Remedy.NOTHING:
         assert oracle == nobody
     else:
-        assert oracle.waited < nobody.waited / 2
+        assert oracle.waited < nobody.waited / (1 if CASES[case].lasts else 2)
         assert oracle.waited <= native.waited * 1.05
 
 

@@ -15,6 +15,11 @@ async def test_reruns_damage_no_workflow(seed):
     assert (result.problems, result.touched > 0) == ([], True)
 
 
+async def test_jobs_of_a_region_whose_outage_github_never_confirms_are_listed():
+    result = await play(55036)
+    assert (result.problems, result.listed > 0) == ([], True)
+
+
 async def test_judge_notices_an_ordinary_cancellation_and_unlisted_jobs(monkeypatch):
     cancel = GitHubJobs.cancel
     monkeypatch.setattr(GitHubJobs, "cancel", lambda *arguments, **_: cancel(*arguments))

@@ -48,7 +48,6 @@ async def test_fence_that_never_reopens_is_found_harmful(tmp_path, monkeypatch):
 
 @pytest.mark.full
 @pytest.mark.anyio
-@pytest.mark.parametrize("number", [37, 44, 67, 89])
-async def test_hour_with_several_faults_does_no_harm(number, tmp_path):
-    result = await compare(hour(1, number), tmp_path)
-    assert result.harm == []
+@pytest.mark.parametrize(("seed", "number"), [(1, 37), (1, 44), (1, 67), (1, 89), (2, 28)])
+async def test_hour_with_several_faults_does_no_harm(seed, number, tmp_path):
+    assert (await compare(hour(seed, number), tmp_path)).harm == []
