@@ -183,7 +183,7 @@ STEPS: Mapping[str, Callable[[Theatre], None]] = {
     "No failover, because jobs are still running": conflict_named,
     "The conflict is resolved": lambda theatre: theatre.over("ArcMonitorSessionConflict"),
     f"Jobs are running in {AWAY}": failed_over,
-    f"{HOME} stays disabled until an operator fails back": returned,
+    f"{HOME} is a standby until an operator fails back": returned,
     "All pools are healthy": lambda theatre: theatre.over("ArcMonitorFinding", "ArcMonitorSwitchRunning"),
 }
 """What to wait for at steps of the demo's story, by the step's text."""

@@ -16,7 +16,7 @@ from chaos import story
 from chaos.observer import Figures, Observer
 from monitor.act.executor import Executor
 from monitor.act.starter import SwitchStarter
-from monitor.decide import blocks
+from monitor.decide import guard
 from monitor.model.errors import Transient
 from monitor.model.request import Verb
 from monitor.model.switch import Intent
@@ -123,7 +123,7 @@ async def test_a_wrong_switch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
         await house.run(200)
 
     assert (await watched(tmp_path / "whole", scene)).wrong == 0
-    broken.without(blocks.github_unwell)(monkeypatch)
+    broken.without(guard.github_unwell)(monkeypatch)
     figures = await watched(tmp_path / "broken", scene)
     assert (figures.wrong, figures.other, figures.failed) == (1, 0, True)
 

@@ -64,7 +64,12 @@ async def agree_on_job(rig, job, listed):
         assert (answer.stuck, place.stuck) == (True, True), place
     if listed is not None and job.id in listed:
         cluster = listed[job.id]["member"].rpartition("@")[2]
-        assert (answer.state, place.state) == ("stranded", "stranded"), (answer, place)
+        assert answer.state == "stranded", answer
+        if place.state != "stranded":
+            # One look can't tell which of two backlogs a job belongs to. The command must then name both.
+            assert (place.certain, place.stuck) == (False, True), place
+            assert f"may instead be stranded on linux in cluster {cluster}," in place.sentence, place
+            return
         assert answer.cluster == place.cluster, (answer, place)
         assert cluster == place.cluster or not place.certain
         assert place.stage == "blocked" or place.step[-1] == answer.step[-1] == listed[job.id]["command"]

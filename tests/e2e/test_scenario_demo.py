@@ -148,7 +148,7 @@ async def test_a_command_ends_when_its_caller_is_cancelled(tmp_path: Path, monke
         asked.set_result(process)
         return process
 
-    monkeypatch.setattr(stages, "_arc_monitor", endless)
+    monkeypatch.setattr(stages, "_module", endless)
     waiting = asyncio.create_task(standing(tmp_path).command("approve", "p-1"))
     process = await asked
     waiting.cancel()

@@ -87,7 +87,7 @@ STORIES = {
     ),
     "standby drained": Story(TakeoverOutcome.MANUAL, "us-east was drained by ann (upgrade)", drain_standby),
     "after a failover": Story(TakeoverOutcome.NONE, "If us-east fails now, failover won't be possible. ", fail_over),
-    "after the repair": Story(TakeoverOutcome.NONE, "`arc-monitor switchover --back ", fail_over_and_repair),
+    "after the repair": Story(TakeoverOutcome.APPROVAL, "eu-west will open as overflow", fail_over_and_repair),
     "moved scale sets": Story(TakeoverOutcome.AUTOMATIC, "new jobs will go to us-east", kind=MovingRig),
     "a variable": Story(TakeoverOutcome.AUTOMATIC, "new jobs will go to us-east", kind=VariableRig),
     "a shared gate": Story(TakeoverOutcome.NONE, "Add a scale set for builds in us-east", kind=SharedRig),

@@ -1,6 +1,6 @@
 id: A9
 title: A failed region recovers
-why: The new active region stays open. The recovered region stays disabled until failback, so the two don't compete for jobs or a session.
+why: The new active region stays open. The recovered region stays closed, so the two don't compete for jobs or a session.
 catalogue: [A9]
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}

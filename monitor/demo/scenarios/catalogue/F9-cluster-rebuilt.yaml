@@ -1,6 +1,6 @@
 id: F9
 title: A failed cluster is rebuilt with new IDs
-why: The cluster is healthy again but hasn't run any jobs yet. It stays disabled until an operator fails back.
+why: The cluster is healthy again but hasn't run any jobs yet. It is a standby until an operator fails back.
 catalogue: [F9]
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}

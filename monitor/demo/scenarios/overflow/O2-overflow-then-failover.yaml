@@ -1,6 +1,6 @@
 id: O2
 title: A region goes down, and the standby starts running its jobs
-why: The standby opens within a minute. Once it is starting jobs, the failed region is closed and disabled until failback.
+why: The standby opens within a minute. Once it is starting jobs, the failed region is closed and fenced.
 timeline:
   - {at: 0s, fault: region_dark, cluster: eu-west}
 lasts: 6m

@@ -6,7 +6,7 @@ fleet:
   policy: {serve: all}
 timeline:
   - {at: 0s, fault: scale_set_deleted, cluster: eu-west, scale_set: linux}
-  - {at: 80s, fault: listener_evicted, cluster: us-east, scale_set: linux}
+  - {at: 125s, fault: listener_evicted, cluster: us-east, scale_set: linux}
 lasts: 12m
 expect:
   found:
