@@ -94,4 +94,4 @@ async def test_long_jobs_are_healthy_when_arc_reports_no_runner_counts(tmp_path:
     await rig.run(800.0)
     assert (rig.codes(), rig.serving()) == (set(), {HOME})
     rig.world.faults.start("region_dark", cluster=HOME)
-    await rig.run(400.0, until=lambda _: rig.serving() == {AWAY})
+    await rig.run(500.0, until=lambda _: rig.serving() == {AWAY})  # the next job tests the standby

@@ -106,6 +106,7 @@ async def test_with_force_the_gate_reads_shut_and_undo_opens_it(tmp_path: Path) 
     assert any(BUILDS in sentence for sentence in status.switches[-1].overrides)
     back = await ask(rig, Verb.UNDO, moved.intent)
     status = await rig.run(60.0)
+    before["arc-spare"] = before[f"arc-{AWAY}"]  # a group that is closed keeps the canary, even if it started empty
     assert (back.code, status.assessment.gates[BUILDS], lists(rig)) == ("ok", GateState.OPEN, before)
 
 
