@@ -74,7 +74,8 @@ async def test_suggested_commands_complete_the_recovery(tmp_path: Path) -> None:
 async def test_suggested_remedy_lets_jobs_run_again(
     tmp_path: Path, mode: str, paused: bool, failed_before: bool, verb: str
 ) -> None:
-    rig = Rig(tmp_path, changes={"defaults": {"mode": mode}})
+    stays_closed = {"overflow": "never"} if failed_before else {}  # otherwise the daemon goes back by itself
+    rig = Rig(tmp_path, changes={"defaults": {"mode": mode, **stays_closed}})
     shell, now = Shell(rig, 0.0), rig.clock.now()
     await rig.run(SETTLED)
     source, target = (AWAY, HOME) if failed_before else (HOME, AWAY)

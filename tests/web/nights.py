@@ -13,8 +13,8 @@ HOUR = 3600.0
 Night = Callable[[Path], Awaitable[tuple[Rig, Status]]]
 
 
-async def _settled(folder: Path, mode: str = "auto") -> Rig:
-    rig = Rig(folder, pools=("linux", "gpu"), sentinels=("web", "api"), changes={"defaults": {"mode": mode}})
+async def _settled(folder: Path, mode: str = "auto", **policy: str) -> Rig:
+    rig = Rig(folder, pools=("linux", "gpu"), sentinels=("web", "api"), changes={"defaults": {"mode": mode, **policy}})
     await rig.run(900.0)
     return rig
 
@@ -51,8 +51,8 @@ async def observed(folder: Path) -> tuple[Rig, Status]:
 
 
 async def second_region(folder: Path) -> tuple[Rig, Status]:
-    """After a failover the first region was repaired, and now the second one fails."""
-    rig = await _settled(folder)
+    """After a failover the first region was repaired but must stay closed, and now the second one fails."""
+    rig = await _settled(folder, overflow="never")
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(HOUR, lambda _: rig.serving() == {AWAY})
     rig.world.faults.clear("runners_pending", cluster=HOME)

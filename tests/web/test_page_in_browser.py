@@ -132,7 +132,9 @@ def test_overflow_and_shedding_are_shown_as_routine(browser: Browser, site: Site
     expect(heading(page)).to_have_text("No open incidents")
     expect(page.get_by_role("row", name="linux-x64")).to_contain_text("Overflow west-1")
     expect(page.get_by_role("link", name="Needs attention (0)")).to_be_visible()
-    expect(page.locator("main :is(.tone-warn, .tone-bad)")).to_have_count(0)
+    # Only the summary is marked, because nothing shows that the closed member has recovered.
+    expect(page.locator(".overall")).to_contain_text("Closed to shed load: linux-x64 in east-1")
+    expect(page.locator("main :is(.tone-warn, .tone-bad):not(.overall *)")).to_have_count(0)
     page.get_by_role("link", name="linux-x64").click()
     expect(page.locator('[id="member/linux-x64@east-1"]')).to_contain_text("Catching up")
     expect(page.locator('[id="member/linux-x64@west-1"]')).to_contain_text("Overflow")
