@@ -18,7 +18,7 @@ from benchmarks.outages.cell import COLUMNS, ORACLE, POLICIES, VARIANTS, Cell, R
 from benchmarks.tables import show
 
 SEEDS = {"even": (0, 1, 2), "biased": (1, 2), "trace": (0, 1)}
-"""By variant; as many as keep the whole table under ten minutes on two cores."""
+"""By variant. A cell takes about four seconds of CPU."""
 
 QUICK_SEEDS = (1,)
 TRACES = "ARC_TRAFFIC"
