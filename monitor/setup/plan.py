@@ -21,7 +21,7 @@ LAYOUTS = {
     ),
     Layout.ACTIVE_ACTIVE: (
         "All clusters run jobs. A failed one is closed until it recovers, and its stranded jobs are re-run.",
-        "If you have no preferred region, or for the shortest queue times at peaks. GitHub chooses the cluster for each job.",
+        "If no region is preferred, or for short queues at peaks. GitHub chooses the cluster for each job.",
     ),
     Layout.VARIABLE: (
         "Each cluster has its own scale set names, and an Actions variable selects the active one.",
