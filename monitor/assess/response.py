@@ -252,7 +252,7 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
 
 
 def _works(view: View, member: MemberView) -> bool:
-    """Return whether a member is open, and is not known to stall or fail its jobs."""
+    """Return whether a member is open, and shows no stalled or failing jobs."""
     stopped = view.service[member.name] in {Service.STALLED, Service.DOWN}
     failing = view.memory.flows[member.name].outcomes.failing(view.now)
     return member.gate is GateState.OPEN and not stopped and not failing

@@ -336,7 +336,7 @@ def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeo
 
 
 def _without_nodes(assessment: Assessment, member: Member) -> str:
-    """Return why a standby's runners can't start; empty if that is not known."""
+    """Return why a standby's runners can't start; empty if that is unknown."""
     failing = assessment.readiness[member.name].failing if member.name in assessment.readiness else ()
     return next((check.text for check in failing if check.name == RUNNERS and check.passed is False), "")
 
