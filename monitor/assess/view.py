@@ -230,7 +230,7 @@ class MemberView:
         gate: what its gate allows; ``proof`` is whether it can be opened, and why not; ``group`` is the runner group
             that its scale set is registered in.
         group_missing: GitHub's list of runner groups is known, and the group is not on it.
-        shared: another scale set of the fleet is in the same runner group; ``spread``: even one in another cluster.
+        shared: another scale set is in the same runner group; ``spread``: even one in another or an unknown cluster.
         scale_sets: its AutoscalingRunnerSets, normally one; None if not read.
         elsewhere: those with its name in another runner group.
         listeners: the listener that the controller uses first, then orphans; None if not read.

@@ -17,7 +17,7 @@ from monitor.model.board import Snapshot
 from monitor.model.fleet import Fleet, GateRef, Member, Pool
 from monitor.model.flow import member_thresholds, usual_start
 from monitor.model.github import JobRouting, QueuedJobs
-from monitor.model.kubernetes import ListenerPod
+from monitor.model.kubernetes import ListenerPod, owners_of
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.model.switch import PoolState
 from monitor.model.text import span
@@ -43,7 +43,7 @@ def build(
     github = {name: _github(name, snapshot, fleet, now) for name in fleet.connections}
     reported = {name: GitHubIndex.of(view.observation) for name, view in github.items()}
     gates = Gates(snapshot, reported, fleet)
-    neighbours = _neighbours(fleet, clusters)
+    neighbours = _neighbours(fleet, clusters, memory)
     shares = {key: (len(names) > 1, len(set(names)) > 1) for key, names in neighbours.items()}
     pods = {name: _pods_by_listener(view) for name, view in clusters.items()}
     usual = {
@@ -262,10 +262,11 @@ def _all_busy(member: MemberView) -> bool:
     return 0 < (member.memory.max_runners or 0) <= (busy_runners(member) or member.running)
 
 
-def _neighbours(fleet: Fleet, clusters: Mapping[str, ClusterView]) -> dict[tuple[str, str], list[str]]:
+def _neighbours(fleet: Fleet, clusters: Mapping[str, ClusterView], memory: Memory) -> dict[tuple[str, str], list[str]]:
     """Return the clusters that use each runner group, with a scale set of a pool or of none.
 
-    A cluster is listed once for each member in it, and once if it only has a scale set of no pool.
+    A cluster is listed once for each member in it, and once if it only has a scale set of no pool. An empty name
+    stands for a cluster or namespace that is not monitored, and whose runners GitHub has listed in the group.
     """
     found: dict[tuple[str, str], list[str]] = defaultdict(list)
     gates: dict[str, dict[tuple[str, str], GateRef]] = defaultdict(dict)
@@ -280,6 +281,13 @@ def _neighbours(fleet: Fleet, clusters: Mapping[str, ClusterView]) -> dict[tuple
                 pool = (*key, scale_set.scale_set_name.casefold()) in named
                 if not pool and name not in found[key] and belongs(scale_set.config_url, gate):
                     found[key].append(name)
+    known = {name for _, _, name in named}
+    known.update(one.scale_set.name.casefold() for cluster in clusters.values() for one in cluster.memory.inventory)
+    for key, names in found.items():
+        owners = memory.groups.get(key, NO_GROUP).owners
+        all_read = all(clusters[name].memory.at is not None for name in names)
+        if all_read and any(known.isdisjoint(owners_of(owner)) for owner in owners):
+            names.append("")
     return found
 
 

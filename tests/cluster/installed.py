@@ -36,7 +36,11 @@ WORLD: Final[dict[str, Any]] = {
     "organizations": {
         ORGANIZATION: {
             "repositories": ["canary", "web"],
-            "runner_groups": {"arc-here": ["canary", "web"], "arc-standby": ["canary"]},
+            "runner_groups": {
+                "arc-here": ["canary", "web"],
+                "arc-active": ["canary", "web"],
+                "arc-standby": ["canary"],
+            },
         }
     },
     "workloads": {"linux": {"repositories": ["web"], "every": 10, "lasts": 5}},

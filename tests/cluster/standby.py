@@ -8,7 +8,7 @@ from cluster.node import SERVICES
 from helm.chart import NAMESPACE
 
 POOL: Final = "spill"
-GROUPS: Final = {"active": "arc-here", "standby": "arc-standby"}
+GROUPS: Final = {"active": "arc-active", "standby": "arc-standby"}
 """The runner group of each member, by its cluster, which is also its namespace."""
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -35,14 +35,15 @@ def configuration(confirm_after: str = "30m") -> dict[str, Any]:
             "active": {"in_cluster": True, "runner_namespaces": ["active"]},
             "standby": {"kubeconfig": "/etc/arc-monitor/secrets/standby/config", "runner_namespaces": ["standby"]},
         },
-        "thresholds": CONFIG["thresholds"] | {"serving_window": "20s"},
+        # Each change of the image restarts the listener, and the stories make several within minutes.
+        "thresholds": CONFIG["thresholds"] | {"serving_window": "20s", "churn_restarts": 8},
         "pools": {POOL: pool},
     }
 
 
 def install_with_broken_active_member(here: Installed) -> None:
     """Install both scale sets, the active one with an image that can't be pulled, and let the daemon watch them."""
-    here.install(POOL, "active", image=ABSENT)
+    here.install(POOL, "active", group=GROUPS["active"], image=ABSENT)
     here.install(POOL, "standby", group=GROUPS["standby"])
     secret = {"metadata": {"name": "standby"}, "stringData": {"config": json.dumps(_KUBECONFIG)}}
     here.node.plane.ensure(f"/api/v1/namespaces/{NAMESPACE}/secrets", secret)

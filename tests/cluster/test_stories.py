@@ -144,10 +144,24 @@ def test_a_node_that_is_lost(here: Installed) -> None:
     wait_for_job(here, time.time())
 
 
-def wait_until(here: Installed, what: str, holds: Callable[[dict[str, MemberDoc]], object]) -> None:
-    """Wait until something holds for the first pool's members, by cluster."""
+def wait_until(
+    here: Installed, what: str, holds: Callable[[dict[str, MemberDoc]], object], *, traffic: bool = False
+) -> None:
+    """Wait until something holds for the first pool's members, by cluster.
+
+    With ``traffic``, a short job is queued every ten seconds, because GitHub may give any one to either member.
+    """
+    due = time.monotonic()
+
+    def check() -> object:
+        nonlocal due
+        if traffic and time.monotonic() >= due:
+            here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": standby.POOL, "seconds": 5})
+            due += 10.0
+        return holds({one.cluster: one for one in here.status().pools[0].members})
+
     try:
-        until(lambda: holds({one.cluster: one for one in here.status().pools[0].members}), what, WAITS)
+        until(check, what, WAITS)
     except TimeoutError as late:
         raise AssertionError("\n".join([str(late), *summary(here.status())])) from None
 
@@ -155,40 +169,34 @@ def wait_until(here: Installed, what: str, holds: Callable[[dict[str, MemberDoc]
 def test_standby_opens_while_the_active_member_is_stalled_and_closes_afterwards(here: Installed) -> None:
     """It changes the daemon's configuration, so it follows the stories that need the first one."""
     standby.install_with_broken_active_member(here)
-    job = {"repository": "acme/web", "runs_on": standby.POOL}
 
     wait_until(here, "the standby is ready", lambda members: members.get("standby") and members["standby"].ready)
-    here.github("POST", "/jobs", job)
-    wait_until(here, "the standby is open", lambda members: members["standby"].actual == "open")
-    here.github("POST", "/jobs", job)
-    wait_until(here, "the standby starts a job", lambda members: members["standby"].last_job_at)
+    wait_until(here, "the standby starts a job", lambda members: members["standby"].last_job_at, traffic=True)
     here.change(standby.POOL, "active", image=RUNNER)
-    wait_until(here, "the standby is closed", lambda members: members["standby"].actual == "shut")
+    wait_until(here, "the first member works", lambda members: members["active"].last_job_at, traffic=True)
+    wait_until(here, "the standby is closed", lambda members: members["standby"].actual == "shut", traffic=True)
     ended = [(switch.kind, switch.outcome) for switch in reversed(here.status().switches)]
-    assert ended == [("overflow", "done"), ("overflow-end", "done")]
+    assert (ended[0], ended[-1]) == (("overflow", "done"), ("overflow-end", "done"))
+    assert "failover" not in dict(ended)
 
 
 def test_fenced_member_reopens_when_the_other_one_fails(here: Installed) -> None:
     """It continues with the scale sets of the story before it."""
-    job = {"repository": "acme/web", "runs_on": standby.POOL}
     here.change(standby.POOL, "active", image=standby.ABSENT)
     here.configure_product(standby.configuration(confirm_after="20s"), "standby")
-    here.github("POST", "/jobs", job)
-    wait_until(here, "the standby is open", lambda members: members["standby"].actual == "open")
-    here.github("POST", "/jobs", job)
-    wait_until(here, "the first member is fenced", lambda members: members["active"].fence)
-    here.github("POST", "/jobs", job)  # verifies the failover
-    wait_until(here, "the failover has ended", lambda _: not here.status().running)
+    wait_until(here, "the first member is fenced", lambda members: members["active"].fence, traffic=True)
+    wait_until(here, "the failover has ended", lambda _: not here.status().running, traffic=True)
 
     here.change(standby.POOL, "active", image=RUNNER)
+    wait_until(here, "its stranded jobs have run", lambda members: members["active"].state in {"idle", "serving"})
     here.change(standby.POOL, "standby", image=standby.ABSENT)
-    here.github("POST", "/jobs", job)
-    wait_until(here, "the fenced member is open", lambda members: members["active"].actual == "open")
+    wait_until(here, "the fenced member is open", lambda members: members["active"].actual == "open", traffic=True)
     reopened_at = here.status().at
-    here.github("POST", "/jobs", job)
-    wait_until(here, "it starts a job", lambda members: (members["active"].last_job_at or 0.0) > reopened_at)
+    wait_until(
+        here, "it starts a job", lambda members: (members["active"].last_job_at or 0) > reopened_at, traffic=True
+    )
     switches = [(one.kind, one.target) for one in reversed(here.status().switches) if one.target]
-    assert switches[-2:] == [("failover", ["standby"]), ("overflow", ["active"])]
+    assert ("overflow", ["active"]) in switches[switches.index(("failover", ["standby"])) :]
 
 
 def test_chart_values_of_the_plan_run(here: Installed) -> None:

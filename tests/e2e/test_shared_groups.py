@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from e2e.gate_rigs import SharedRig
-from e2e.rig import AWAY, HOME, ONE_STEP, SETTLED
+from e2e.rig import AWAY, HOME, ONE_STEP, SETTLED, Rig
 from e2e.test_verbs import ask, landed, lists
 
 from monitor.model.flow import FlowState
@@ -124,3 +124,16 @@ async def test_unreachable_api_alone_does_not_mark_a_cluster_down(tmp_path: Path
     assert headline(await rig.run(60.0)).attention == "none", "it may be down: it must not be reported as low urgency"
     assert headline(await rig.run(360.0)).attention == "working hours"
     assert "RegionDark" not in rig.codes()
+
+
+async def test_jobs_of_an_unmonitored_scale_set_in_the_group_do_not_hide_a_stall(tmp_path: Path) -> None:
+    clusters = {name: {"context": name, "runner_namespaces": ["arc-runners"]} for name in (HOME, AWAY)}
+    rig = Rig(tmp_path, changes={"clusters": clusters})
+    rig.world.arcs[HOME].install("docs", f"arc-{HOME}", namespace="other-team")
+    rig.world.add_workload("docs", ("api",), interval=10.0, duration=30.0)
+    await rig.run(SETTLED)
+    rig.world.faults.start("runners_outdated", cluster=HOME, scale_set="linux")
+    broken_at = rig.clock.now()
+    status = await rig.run(150.0)
+    assert status.assessment.last_job_at[f"linux@{HOME}"] < broken_at + 30.0
+    assert AWAY in rig.serving()
