@@ -7,12 +7,12 @@ organisation's registration token opens the Actions service. It looks at everyth
 import base64
 import json
 import os
+import secrets
 import ssl
 import sys
 import time
 import urllib.error
 import urllib.request
-import uuid
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -227,7 +227,7 @@ class Controller:
 
     def _roll_out(self, one: Json, listeners: Sequence[Json], runners: Sequence[Json]) -> None:
         """Give a scale set one set of runners and one listener, and replace those of a former specification."""
-        name = self.objects.ephemeral_runner_set_name(one["metadata"]["name"], uuid.uuid4().hex[:5])
+        name = self.objects.ephemeral_runner_set_name(one["metadata"]["name"], _suffix())
         wanted = self.objects.ephemeral_runner_set(one, name)
         template = "ephemeralRunnerSpec"
         present = next((each for each in runners if each["spec"][template] == wanted["spec"][template]), None)
@@ -347,7 +347,7 @@ class Controller:
         # A patch makes runners once: one that has ended is missing until the listener has said how many are wanted now.
         if spec["patchID"] == 0 or spec["patchID"] != max(patches, default=0):
             for _ in range(spec.get("replicas", 0) - len(live)):
-                name = f"{one['metadata']['name']}-runner-{uuid.uuid4().hex[:5]}"
+                name = f"{one['metadata']['name']}-runner-{_suffix()}"
                 self._create("ephemeralrunners", self.objects.ephemeral_runner(one, name))
         if spec["patchID"] == 0:
             idle = [each for each in live if "jobRequestId" not in each.get("status", {})]
@@ -443,6 +443,11 @@ class Controller:
         path = f"/api/v1/namespaces/{about['namespace']}/pods/{about['name']}"
         if not about.get("deletionTimestamp") and self.kubernetes.find(path):
             self.kubernetes.ask("DELETE", path)
+
+
+def _suffix() -> str:
+    """Return what Kubernetes appends for ``generateName``. Its alphabet has no vowels, and no 0, 1 or 3."""
+    return "".join(secrets.choice("bcdfghjklmnpqrstvwxz2456789") for _ in range(5))
 
 
 def _why(pod: Json) -> dict[str, object]:
