@@ -65,7 +65,7 @@ bench: $(VENV)/.with-test  ## run the quick benchmarks and print the results (BE
 chaos: $(VENV)/.with-test  ## inject random failures into two daemons and check the invariants (CHAOS_SEED=1 CHAOS_MINUTES=2 or CHAOS_STORIES=10; CHAOS_STORE=kubernetes)
 	@PYTHONPATH=tests $(BIN)/python -m chaos
 
-harm: $(VENV)/.with-test  ## play 300 random hours with and without the daemon, and report harm (HARM="--seed 7 --hours 50" or "--explain 7:12")
+harm: $(VENV)/.with-test  ## play 300 random hours with and without the daemon, and report harm and untrue statements (HARM="--seed 7 --hours 50" or "--explain 7:12")
 	@PYTHONPATH=tests $(BIN)/python -m harm $(HARM)
 
 soak: $(VENV)/.with-test  ## run 1,000 random failure timelines and check the results (SOAK_SEED=1 SOAK_TIMELINES=1000 SOAK_ONLY=1:17)

@@ -25,6 +25,7 @@ IN_SCENARIOS: Mapping[str, str] = {
     "ArcMonitorSwitchRunning": "P28",
     "ArcMonitorSwitchIncomplete": "P28",
     "ArcMonitorGateNotAsWanted": "A9a",
+    "ArcMonitorJobsStranded": "D1",
 }
 """Ids of scenario files by alert."""
 

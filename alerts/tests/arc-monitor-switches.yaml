@@ -283,6 +283,40 @@ tests:
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m
     alertname: ArcMonitorRerunOverdue
+- name: ArcMonitorJobsStranded
+  interval: 1m
+  input_series:
+  - series: arc_monitor_pool_stranded_jobs{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
+    values: _x4 3x9 2x9 stale
+  alert_rule_test:
+  - eval_time: 5m
+    alertname: ArcMonitorJobsStranded
+  - eval_time: 10m
+    alertname: ArcMonitorJobsStranded
+    exp_alerts:
+    - exp_labels:
+        severity: page
+        pool: linux-x64
+        cluster: east-1
+      exp_annotations:
+        summary: 'Jobs are stranded: linux-x64 in east-1'
+        description: Jobs of linux-x64 that are assigned to east-1 must be re-run (at least 3). List them with arc-monitor stranded.
+        runbook_url: http://localhost:9630/docs/runbooks/jobs-stranded.md
+        dashboard: /d/arc-monitor-switches?var-pool=linux-x64
+  - eval_time: 20m
+    alertname: ArcMonitorJobsStranded
+    exp_alerts:
+    - exp_labels:
+        severity: ticket
+        pool: linux-x64
+        cluster: east-1
+      exp_annotations:
+        summary: 'Jobs are stranded: linux-x64 in east-1'
+        description: Jobs of linux-x64 that are assigned to east-1 must be re-run (at least 2). List them with arc-monitor stranded.
+        runbook_url: http://localhost:9630/docs/runbooks/jobs-stranded.md
+        dashboard: /d/arc-monitor-switches?var-pool=linux-x64
+  - eval_time: 30m
+    alertname: ArcMonitorJobsStranded
 - name: 'ArcMonitorGateNotAsWanted: GateNotAsDesired fires, unless it is outranked or has no reaction'
   interval: 1m
   input_series:

@@ -8,12 +8,13 @@ from collections.abc import Iterable, Mapping
 
 import structlog
 
-from monitor.decide.demand import DemandRecord, readings, with_reading
+from monitor.decide.demand import DemandRecord, with_reading
 from monitor.decide.rescue import PastRescues
 from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
+from monitor.model.flow import UNKNOWN_FLOW
 from monitor.model.github import RunnerGroup
 from monitor.model.ports import ClusterProbe
 from monitor.model.runs import RunsAtWork
@@ -72,6 +73,7 @@ class PoolUsage:
         self.groups: dict[str, Mapping[str, RunnerGroup]] = {}
         self._groups_at: dict[str, float] = {}
         self.rescues = PastRescues()
+        self._installed: dict[str, tuple[str, str]] = {}
         self._observed_at: dict[str, float] = {}
         self._sampled_at: dict[str, float] = {}
         self._sample_due: dict[str, None] = {}
@@ -88,17 +90,21 @@ class PoolUsage:
             self._observed_at[cluster] = seen.at
             members = [member for member in fleet.members_of(cluster) if len(fleet.pools[member.pool].places) > 1]
             busy = 0
-            for member, reading in readings(members, seen, snapshot.github):
+            for member in members:
+                flow = assessment.flows.get(member.name, UNKNOWN_FLOW)
+                if flow.demand is None or flow.installed_as is None:
+                    continue
+                self._installed[member.name] = flow.installed_as
                 state = situation.pools.get(member.pool)
                 self.records[member.name] = with_reading(
                     self.records.get(member.name),
-                    reading,
+                    flow.demand,
                     healthy=assessment.member(member.name).seen is Health.HEALTHY,
                     serves=state is not None and cluster in state.open,
                     started_at=assessment.last_job_at.get(member.name),
                     delays=fleet.delays,
                 )
-                busy += reading.demand.busy
+                busy += flow.demand.busy
             interval = SAMPLE_EVERY * fleet.timing.poll + busy * PER_RUNNER
             if busy and seen.at >= self._sampled_at.get(cluster, 0.0) + interval:
                 self._sample_due[cluster] = None
@@ -122,7 +128,7 @@ class PoolUsage:
     def note_runs(self, fleet: Fleet, cluster: str, runs: RunsAtWork, now: float) -> None:
         """Remember the repositories of the runs that have a job on a cluster's runners."""
         for member in fleet.members_of(cluster):
-            record = self.records.get(member.name)
-            own = record.scale_sets if record else [key for key in runs if key[1] == member.scale_set]
+            installed = self._installed.get(member.name)
+            own = [installed] if installed else [key for key in runs if key[1] == member.scale_set]
             if names := sorted({repository for key in own for repository, _ in runs.get(key, ())}):
                 self.from_runners[member.pool].add(names, now)

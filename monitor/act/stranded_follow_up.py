@@ -211,7 +211,7 @@ class StrandedJobFollowUp:
             *map(_unchecked, sorted(gone)),
             *found.unknown,
         ]
-        needed = conclusive if now >= conclusive else closed_at(intent) - self._fleet.timing.freshness
+        needed = conclusive if now >= conclusive else closed_at(intent, evidence) - self._fleet.timing.freshness
         holders = (evidence.holding(member) for member in members)
         left = replace(
             after_search(intent, jobs, unread, unknown, now),

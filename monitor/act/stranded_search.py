@@ -39,6 +39,7 @@ MOST_PUSHED = 10
 """Where the access list is longer or unknown, so many of the repositories that were pushed to last are searched."""
 
 _NAMED = 5
+_CERTAIN = frozenset({StrandingState.YES, StrandingState.LOST})
 
 
 @dataclass(frozen=True, slots=True)
@@ -211,7 +212,7 @@ class StrandedJobSearch:
             judged = with_runs_at_work(judged, await self._runs_at_work(members, evidence), known)
         stranded = {one.job.id for one in judged if one.stranding.state in LISTED}
         for name in names:
-            certain = (one for one in judged if one.member.name == name and one.stranding.state is StrandingState.YES)
+            certain = (one for one in judged if one.member.name == name and one.stranding.state in _CERTAIN)
             self.usage.stranded[name] = frozenset(one.job.id for one in certain)
         undecided, ghosts = (
             {one.job.id: one for one in judged if one.stranding.state is state and one.job.id not in stranded}

@@ -1,8 +1,10 @@
 """The flow of a member's jobs as evidence, as text, and as the value that reports show."""
 
+from dataclasses import replace
+
 from monitor.assess.runner_facts import assigned_without_runners, busy_runners, idle_despite_jobs, last_worked, tally_of
 from monitor.assess.view import MemberView, View
-from monitor.model.flow import Flow, FlowState
+from monitor.model.flow import Demand, Flow, FlowState
 from monitor.model.github import QueuedJobs
 from monitor.model.service import Service
 from monitor.model.signal import Path
@@ -124,7 +126,24 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         untested=memory.stalled_at > (member.last_job_at or 0.0),
         behind_for=memory.behind_for,
         failing=memory.outcomes.failing(view.now),
+        backlog=flow.backlog,
+        queued=queue.count if queue else 0,
+        queued_at=queue.created or (queue.oldest_at,) if queue and queue.oldest_at is not None else (),
+        demand=_demand(member),
+        installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,
     )
+
+
+def _demand(member: MemberView) -> Demand | None:
+    own = member.scale_set
+    if not member.runner_sets or own is None:
+        return None
+    current, counts = [one for one in member.runner_sets if not one.deleting], member.counts
+    wanted, running = sum(one.desired for one in current), sum(one.running for one in current)
+    lost = sum(len(counts.lost.get(one.name, ())) for one in member.runner_sets) if counts and counts.lost else 0
+    busy = counts.working if counts else None
+    demand = Demand.of(member.at, wanted, running, busy, warm=own.min_runners, limit=own.max_runners)
+    return replace(demand, lost=lost) if lost else demand
 
 
 def _coarse(view: View, member: MemberView) -> FlowState:

@@ -9,8 +9,9 @@ from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
 from monitor.assess.matching import group_of, in_group, same_name
 from monitor.assess.rule import REMOVE_IDLE
 from monitor.assess.runner_causes import cause, main_trouble, short_cause
-from monitor.assess.stranding import Alternative, Demand, Holding
+from monitor.assess.stranding import Alternative, Holding
 from monitor.model.fleet import Fleet, Member, Thresholds
+from monitor.model.flow import Demand, at_limit
 from monitor.model.github import Job, folded
 from monitor.model.job_place import Fault, InstalledScaleSet, JobReading, MemberRecord, Option
 from monitor.model.kubernetes import (
@@ -112,7 +113,7 @@ def _prospect(
         return result(Condition.SHORT if starts_jobs else Condition.FAILED, cause(stuck), stuck)
     if installed.running and installed.busy == 0 and now - active_at >= limits.pending_after and not installed.troubles:
         return result(Condition.IDLE, f"{count(installed.running, 'runner')} idle but not getting jobs")
-    if _at_limit(installed) and installed.running:
+    if installed.running and at_limit(max(installed.running, installed.wanted or 0), limit):
         busy = "" if installed.busy is None else f" ({installed.busy} busy)"
         return result(Condition.FULL, f"the scale set is at its limit of {count(limit or 0, 'runner')}{busy}")
     if slow := next((trouble for trouble in installed.troubles if trouble.reason in _PROGRESS), None):
@@ -139,11 +140,6 @@ def _is_temporary(trouble: RunnerTrouble, limits: Thresholds, now: float) -> boo
         return now - trouble.since < OFFERED_FOR
     starting = trouble.phase == "Pending" and trouble.reason in _STARTING and not trouble.message
     return starting and now - trouble.since < limits.queue_age
-
-
-def _at_limit(installed: InstalledScaleSet) -> bool:
-    limit = installed.scale_set.max_runners
-    return limit is not None and 0 < limit <= max(installed.running, installed.wanted or 0)
 
 
 def _ran_in(reading: JobReading, scale_set: ScaleSet) -> list[Job]:
@@ -194,13 +190,11 @@ def candidates(
 
 
 def _demand(prospect: Prospect, now: float) -> Demand | None:
-    """Return what a scale set asks for. Its listener wants a runner for each assigned job, and ``minRunners`` more."""
     installed = prospect.installed
     if installed.wanted is None:
         return None
-    busy = installed.running if installed.busy is None else installed.busy
-    waiting = max(0, installed.wanted - installed.running, installed.wanted - installed.scale_set.min_runners - busy)
-    return Demand(now, waiting, busy, _at_limit(installed))
+    warm, limit = installed.scale_set.min_runners, installed.scale_set.max_runners
+    return Demand.of(now, installed.wanted, installed.running, installed.busy, warm=warm, limit=limit)
 
 
 def remedy(prospect: Prospect) -> tuple[str, ...]:

@@ -3,29 +3,8 @@
 from dataclasses import dataclass
 
 from monitor.model.fleet import Thresholds
+from monitor.model.flow import Backlog
 from monitor.model.service import Service
-from monitor.model.signal import Path
-
-
-@dataclass(frozen=True, slots=True)
-class Backlog:
-    """Jobs that wait for a scale set. All numbers are lower bounds, and times are seconds.
-
-    Attributes:
-        source: who has shown them: the cluster, as runners that it wants and lacks, or GitHub's list of queued jobs.
-        waited: queue time of the oldest.
-        stalled_since: since when none has started and no pod has made progress; ``stalled_for`` is until the reading.
-        progressing: most of the missing runners are on their way: a node is being added or an image is being pulled.
-        requested: False if the listener works, has room, and asks for no runner for them.
-    """
-
-    source: Path
-    count: int
-    waited: float
-    stalled_since: float
-    stalled_for: float
-    progressing: bool = False
-    requested: bool = True
 
 
 @dataclass(frozen=True, slots=True)

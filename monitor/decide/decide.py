@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from monitor.decide import returns
 from monitor.decide.blocks import SOFT, Case, blocks
-from monitor.decide.manual import remedy
+from monitor.decide.manual import with_remedy
 from monitor.decide.moves import Effect, Move, choose_target, effect_of, last_resort, plan_move, survivors
 from monitor.decide.overflow import PoolLoad
 from monitor.decide.overflow_blocks import can_overflow, relief_decisions
@@ -56,13 +56,7 @@ def decide(
     for name, relief in relief_decisions(fleet, assessment, situation, decisions, now).items():
         decisions[name] = replace(decisions[name], relief=relief)
     decisions |= with_unused(fleet, assessment, situation, decisions)
-    return {
-        name: replace(decision, remedy=remedy(fleet, decision, assessment, situation))
-        if decision.needs_operator
-        else decision
-        for name in fleet.pools
-        for decision in (decisions[name],)
-    }
+    return {name: with_remedy(fleet, decisions[name], assessment, situation) for name in fleet.pools}
 
 
 def phase_of(state: PoolState, decision: Decision) -> Phase:

@@ -377,46 +377,45 @@ def manual_switch(
     return None
 
 
-def remedy(fleet: Fleet, decision: Decision, assessment: Assessment, situation: Situation) -> str:
-    """Return what an operator can do now for a pool whose jobs wait, with its command in backticks.
+def with_remedy(fleet: Fleet, decision: Decision, assessment: Assessment, situation: Situation) -> Decision:
+    """Return the decision with what an operator can do now for a pool whose jobs wait.
 
     The command is the first one whose request would be accepted, planned here as it is then. If there is none, it is
-    the first step of a repair. Empty if the switch begins by itself within minutes, or if the fault is not certain.
+    the first step of a repair. There is none if the switch begins by itself soon, or the fault is not certain.
     """
     codes = {block.code for block in decision.blocks}
     if not decision.needs_operator or not codes <= _OVERRULED | {BlockCode.CORRELATED}:
-        return ""
+        return decision
     if decision.proposal:
         able = listed(decision.target) or "Another cluster"
-        return f"{able} can run the jobs: `arc-monitor approve {decision.proposal}`"
-    pool, state = fleet.pools[decision.pool], state_of(situation, decision.pool)
-    if BlockCode.CORRELATED in codes:
-        return _repair(pool, state, assessment)
-    if found := manual_switch(fleet, decision, assessment, situation):
+        return replace(decision, advice=f"{able} can run the jobs", command=f"arc-monitor approve {decision.proposal}")
+    pool = fleet.pools[decision.pool]
+    if BlockCode.CORRELATED not in codes and (found := manual_switch(fleet, decision, assessment, situation)):
         note = f"{found.drained}. " if found.drained else ""
         there = listed([pool.called(cluster) for cluster in found.there])
-        return f"{note}{there} can run the jobs: `arc-monitor {found.command}`"
-    return _repair(pool, state, assessment)
+        return replace(decision, advice=f"{note}{there} can run the jobs", command=f"arc-monitor {found.command}")
+    cluster, command = _repair(pool, state_of(situation, decision.pool), assessment)
+    return replace(decision, advice=f"Fix {cluster} first", command=command)
 
 
-def joint_remedy(fleet: Fleet, states: Mapping[str, PoolState], decisions: Iterable[Decision]) -> str:
-    """Return the remedy whose command moves the jobs of all these pools; empty if there is none."""
-    found = [decision for decision in decisions if decision.remedy]
+def joint_remedy(fleet: Fleet, states: Mapping[str, PoolState], decisions: Iterable[Decision]) -> Decision | None:
+    """Return a decision whose command moves the jobs of all these pools; None if no command does."""
+    found = [decision for decision in decisions if decision.command]
     if not found:
-        return ""
+        return None
     first, names = found[0], {decision.pool for decision in found}
-    if all(one.remedy == first.remedy or one.pool in first.scope for one in found):
-        return first.remedy
+    if all(one.command == first.command or one.pool in first.scope for one in found):
+        return first
     cluster = first.source[0]
-    alike = all(one.source == first.source and _forces(one.pool) in one.remedy for one in found)
+    alike = all(one.source == first.source and one.command == _forces(one.pool) for one in found)
     there = {name for name, state in states.items() if cluster in state.active}
     if not alike or not there <= names or cluster in fleet.pools:
-        return ""
-    return first.remedy.replace(_forces(first.pool), _forces(cluster))
+        return None
+    return replace(first, command=_forces(cluster))
 
 
 def _forces(name: str) -> str:
-    return f"`arc-monitor failover {quoted(name)}`"
+    return f"arc-monitor failover {quoted(name)}"
 
 
 def _requests(
@@ -440,8 +439,8 @@ def _requests(
         yield failover, partial(forced, fleet, pool, "", assessment, situation, source=source)
 
 
-def _repair(pool: Pool, state: PoolState, assessment: Assessment) -> str:
-    """Return which failed member to repair first: one in a cluster that works, then one that serves the pool."""
+def _repair(pool: Pool, state: PoolState, assessment: Assessment) -> tuple[str, str]:
+    """Return the cluster to repair first, and a command for that: one that works, then one that serves the pool."""
 
     def distance(member: Member) -> tuple[bool, bool, bool]:
         finding, serves = assessment.member(member.name).finding, member.cluster in state.open
@@ -451,5 +450,4 @@ def _repair(pool: Pool, state: PoolState, assessment: Assessment) -> str:
     nearest = min(pool.members, key=distance)
     finding = assessment.member(nearest.name).finding
     commands = (hint for hint in (finding.hints if finding else ()) if is_command(hint))
-    command = next(commands, f"arc-monitor explain {quoted(nearest.name)}")
-    return f"Fix {nearest.cluster} first: `{command}`"
+    return nearest.cluster, next(commands, f"arc-monitor explain {quoted(nearest.name)}")

@@ -18,7 +18,7 @@ from monitor.model.request import Request, RequestState
 from monitor.model.rescue import RescuedRun, RescueStage, runs_of
 from monitor.model.runs import CANT_BE_RERUN, TAG, NewerRun, RunJobs, never_ran
 from monitor.model.settings import RescueSettings
-from monitor.model.switch import StrandedJob
+from monitor.model.switch import ALREADY_STARTED, StrandedJob
 from monitor.model.text import count, full_stop
 from monitor.model.verdict import Health
 
@@ -234,7 +234,7 @@ class _StrandedRun:
         """Return the first rule that the run does not meet, and won't meet just because its other jobs end."""
         run = self._run
         if not self._unstarted:
-            return "it had already started"
+            return ALREADY_STARTED
         if self._blocks_newer:
             return rules.held_job(run)
         if run.superseded:
@@ -317,4 +317,4 @@ class _StrandedRun:
             singly=self._singly and len(self._jobs) == 1,
             cancel_only=self._run.event in CANT_BE_RERUN,
         )
-        return replace(listed, rescue=False, obstacle="it had already started", automatic=False) if lost else listed
+        return replace(listed, rescue=False, obstacle=ALREADY_STARTED, automatic=False) if lost else listed

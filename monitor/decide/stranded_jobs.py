@@ -22,6 +22,9 @@ MOST_LINES = 10
 RETRIED_FOR = 3600.0
 """Seconds after a switch for which repositories that could not be read are tried again."""
 
+LONGEST_INTERVAL = 60.0
+"""Most seconds between two searches, so that a job which was re-run is not reported as stranded for long."""
+
 STORED_EVERY = 60.0
 """Seconds after which the result of a search is stored although it has not changed."""
 
@@ -47,10 +50,10 @@ def shut_members(intent: Intent) -> frozenset[str]:
     return frozenset(name for members in shut for name in members)
 
 
-def closed_at(intent: Intent) -> float:
-    """Return when a switch closed its last gate."""
+def closed_at(intent: Intent, evidence: StrandingEvidence) -> float:
+    """Return when a switch closed its last gate, or when one of its fences was last re-imposed."""
     times = (at for name in shut_members(intent) for at in step_times(intent, StepAction.SHUT, name))
-    return max(times, default=intent.created_at)
+    return max(intent.created_at, *times, *map(evidence.closed_again_at, members_of(intent, evidence)), 0.0)
 
 
 def members_of(intent: Intent, evidence: StrandingEvidence) -> list[Member]:
@@ -62,10 +65,10 @@ def members_of(intent: Intent, evidence: StrandingEvidence) -> list[Member]:
 def assigned_until(intent: Intent, evidence: StrandingEvidence) -> float:
     """Return the last time at which GitHub may have assigned a job to a member that the switch has closed."""
     holders = (evidence.holding(member) for member in members_of(intent, evidence))
-    own = (replace(holder, closed_at=closed_at(intent)) for holder in holders)
+    own = (replace(holder, closed_at=closed_at(intent, evidence)) for holder in holders)
     # A member that is open again asks for runners because of that.
     ends = (replace(holder, assigned_at=None) if holder.serves else holder for holder in own)
-    return max((holder.assigned_until(evidence.delays) for holder in ends), default=closed_at(intent))
+    return max((holder.assigned_until(evidence.delays) for holder in ends), default=closed_at(intent, evidence))
 
 
 def conclusive_at(intent: Intent, evidence: StrandingEvidence) -> float:
@@ -80,21 +83,23 @@ def unsettled(intent: Intent, evidence: StrandingEvidence) -> bool:
     last = intent.stranded
     if last is None or last.standing or last.undecided:
         return True
-    return last.at < conclusive_at(intent, evidence) or (last.partial and last.at < closed_at(intent) + RETRIED_FOR)
+    return last.at < conclusive_at(intent, evidence) or (
+        last.partial and last.at < closed_at(intent, evidence) + RETRIED_FOR
+    )
 
 
 def search_due(intent: Intent, evidence: StrandingEvidence, searched_at: float | None) -> bool:
     """Return whether to search for the jobs of an unsettled switch now.
 
     The first search follows the closing of the gate at once. The interval then grows with the age of the switch, up to
-    ``queue_age``, but stays short while the daemon waits to re-run a job.
+    ``LONGEST_INTERVAL``, but stays short while the daemon waits to re-run a job.
     """
     last, timing = intent.stranded, evidence.fleet.timing
     if last is None and searched_at is None:
         return True
     waits = last is not None and any(job.automatic for job in last.standing)
-    longest = timing.poll if waits else evidence.fleet.thresholds.queue_age
-    interval = min(max((evidence.now - closed_at(intent)) / 20, 2 * timing.cycle), longest)
+    longest = timing.poll if waits else min(LONGEST_INTERVAL, evidence.fleet.thresholds.queue_age)
+    interval = min(max((evidence.now - closed_at(intent, evidence)) / 20, 2 * timing.cycle), longest)
     return evidence.now >= max(searched_at or 0.0, last.at if last else 0.0) + interval
 
 

@@ -7,16 +7,16 @@ from dataclasses import dataclass
 from monitor.assess.jobs import Candidate, locate
 from monitor.assess.stranding import (
     Alternative,
-    Demand,
     Holding,
     QueuePosition,
     Stranding,
     StrandingState,
 )
 from monitor.decide.demand import DemandRecord
+from monitor.decide.restore import RESTORE
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member
-from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.flow import UNKNOWN_FLOW, Demand
 from monitor.model.github import Job, JobRouting
 from monitor.model.runs import RunJobs
 from monitor.model.service import Service
@@ -83,7 +83,7 @@ class StrandingEvidence:
             failed=self.failed(member),
             lost=self._runners_lost(member),
             closed_at=self._closed_at(member),
-            started_at=self.assessment.last_job_at.get(member.name),
+            started_at=self._active_at(member),
             kept_up=max(filter(None, kept_up), default=None),
             assigned_at=record.assigned_at if record else None,
             demand=self._demand(member),
@@ -176,6 +176,18 @@ class StrandingEvidence:
                 if (found := location.verdicts[member.name]).state is not StrandingState.NO:
                     yield Judged(job, run, member, found)
 
+    def closed_again_at(self, member: Member) -> float:
+        """Return when the member's fence was last re-imposed after another process had opened it; else 0.0."""
+        state = self.situation.pools.get(member.pool)
+        fence = state.fence(member.cluster) if state else None
+        return fence.reimposed_at if fence else 0.0
+
+    def _active_at(self, member: Member) -> float | None:
+        """Return when the member last started a job, or began to create the runners that it lacks."""
+        backlog = self.assessment.flows.get(member.name, UNKNOWN_FLOW).backlog
+        started_at = self.assessment.last_job_at.get(member.name)
+        return max(started_at or 0.0, backlog.missing_since) if backlog else started_at
+
     def _intents(self, member: Member) -> list[Intent]:
         return [intent for intent in self.situation.intents if member.pool in intent.pools]
 
@@ -184,6 +196,7 @@ class StrandingEvidence:
         intents = self._intents(member)
         closing = (intent for intent in intents if _was_open(intent, member))
         closed = [at for intent in closing for at in step_times(intent, StepAction.SHUT, member.name)]
+        closed += filter(None, [self.closed_again_at(member)])
         opened = [at for intent in intents for at in step_times(intent, StepAction.OPEN, member.name)]
         return max(closed) if closed and max(closed) >= max(opened, default=0.0) else None
 
@@ -227,7 +240,7 @@ class StrandingEvidence:
 def _was_open(intent: Intent, member: Member) -> bool:
     """Return whether the member got jobs before or during a switch; a closed standby can be drained too."""
     before = next((state for state in intent.states if state.pool == member.pool), None)
-    opened = bool(step_times(intent, StepAction.OPEN, member.name))
+    opened = intent.code == RESTORE or bool(step_times(intent, StepAction.OPEN, member.name))
     return before is None or opened or member.cluster in before.open + before.shed
 
 

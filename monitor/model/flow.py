@@ -18,6 +18,7 @@ from typing import Final
 
 from monitor.model.fleet import Thresholds
 from monitor.model.service import Service
+from monitor.model.signal import Path
 
 
 class FlowState(StrEnum):
@@ -255,6 +256,66 @@ class Outcomes:
 
 
 @dataclass(frozen=True, slots=True)
+class Backlog:
+    """Jobs that wait for a scale set. All numbers are lower bounds, and times are seconds.
+
+    Attributes:
+        source: who has shown them: the cluster, as runners that it wants and lacks, or GitHub's list of queued jobs.
+        waited: queue time of the oldest.
+        stalled_since: since when none has started and no pod has made progress; ``stalled_for`` is until the reading.
+        progressing: most of the missing runners are on their way: a node is being added or an image is being pulled.
+        requested: False if the listener works, has room, and asks for no runner for them.
+        missing: those of them for which the cluster wants a runner. Only these are certainly not another member's.
+        missing_since: since when none of these runners has started or made progress.
+    """
+
+    source: Path
+    count: int
+    waited: float
+    stalled_since: float
+    stalled_for: float
+    progressing: bool = False
+    requested: bool = True
+    missing: int = 0
+    missing_since: float = 0.0
+
+
+def at_limit(wanted: int, limit: int | None) -> bool:
+    """Return whether a listener asks for as many runners as ``maxRunners`` allows."""
+    return limit is not None and wanted >= limit
+
+
+@dataclass(frozen=True, slots=True)
+class Demand:
+    """The runners that a member's cluster wanted at one time.
+
+    Attributes:
+        waiting: most jobs that were assigned to it and had not started.
+        busy: number of runners that had a job.
+        full: whether it wanted as many runners as ``maxRunners`` allows, so that more jobs may be queued at GitHub.
+        wanted: the runners that its listener had asked for.
+        lost: runners that GitHub lists as offline, although they have a job.
+    """
+
+    at: float
+    waiting: int
+    busy: int = 0
+    full: bool = False
+    wanted: int = 0
+    lost: int = 0
+
+    @classmethod
+    def of(cls, at: float, wanted: int, running: int, busy: int | None, *, warm: int, limit: int | None) -> "Demand":
+        """Return the demand. A listener asks for the ``warm`` runners plus one for each job, up to the ``limit``.
+
+        ARC counts a runner as running before it has a job; ``busy`` is another source's count of those with one.
+        """
+        busy = running if busy is None else min(running, busy)
+        waiting = max(0, wanted - running, wanted - warm - busy)
+        return cls(at, waiting, busy, at_limit(wanted, limit), wanted)
+
+
+@dataclass(frozen=True, slots=True)
 class Flow:
     """What comes of a member's jobs.
 
@@ -275,6 +336,10 @@ class Flow:
         failing: its newest jobs have all failed; see ``Outcomes``.
         shared: its runner group has other scale sets, so that ``listed`` counts their jobs too.
         from_listener: ``jobs`` is the listener's count, whose waits begin when a job is assigned.
+        backlog: the jobs that are known to wait for it. ``waiting`` also has those that GitHub may never offer.
+        queued: jobs that GitHub lists and that may be its own; ``queued_at`` as ``QueuedJobs.created``.
+        demand: None if its cluster could not be read.
+        installed_as: namespace and name of its AutoscalingRunnerSet; None likewise, or if there is none.
     """
 
     state: FlowState
@@ -295,6 +360,11 @@ class Flow:
     untested: bool = False
     behind_for: float = 0.0
     failing: bool = False
+    backlog: Backlog | None = None
+    queued: int = 0
+    queued_at: tuple[float, ...] = ()
+    demand: Demand | None = None
+    installed_as: tuple[str, str] | None = None
 
     def ledger(self, now: float) -> Ledger:
         """Return what a later process needs to know; what GitHub lists is kept unless webhooks count the jobs."""

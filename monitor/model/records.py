@@ -7,15 +7,21 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from itertools import accumulate, zip_longest
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 
 from monitor.model.flow import WAITS
+from monitor.model.job_place import JobState
+from monitor.model.service import Service
+from monitor.model.switch import StrandedJob
 from monitor.model.verdict import Severity
 
 SLOT: Final = 300
 """Seconds of the shortest sample."""
+
+DELAYED_AFTER: Final = 60
+"""Seconds in the queue after which a job counts as delayed by an incident."""
 
 KEPT_DAYS: Final = 35
 OBJECTIVE_DAYS: Final = 7
@@ -41,6 +47,8 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
         queued: the most jobs that were queued at once, a lower bound; ``oldest`` is the longest wait among them.
         running: the most jobs that ran at once.
         limit: the highest sum of ``maxRunners`` of the open members.
+        waiting: like ``waits``, the jobs that were still queued at the end, and had already missed the objective.
+        unseen: seconds in which GitHub's queue, the source of its queue times, could not be read.
     """
 
     seconds: int = 0
@@ -55,8 +63,11 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
     succeeded: int | None = None
     failed: int | None = None
     overflow_seconds: int = 0
+    waiting: tuple[int, ...] = ()
+    unseen: int = 0
 
     def __add__(self, more: "Sample") -> "Sample":
+        """Return the sample of this period and the following one."""
         return Sample(
             self.seconds + more.seconds,
             add_waits(self.waits, more.waits),
@@ -70,24 +81,38 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
             add_known(self.succeeded, more.succeeded),
             add_known(self.failed, more.failed),
             self.overflow_seconds + more.overflow_seconds,
+            more.waiting if more.seconds or more.waiting else self.waiting,
+            self.unseen + more.unseen,
         )
 
     @property
-    def jobs(self) -> int:
+    def approximate(self) -> bool:
+        """Whether some queue times are estimated, or jobs were out of sight for minutes."""
+        return self.estimated > 0 or self.unseen >= 120
+
+    @property
+    def started(self) -> int:
         """Number of started jobs whose queue time is known."""
         return sum(self.waits)
+
+    @property
+    def jobs(self) -> int:
+        """Number of jobs that count for the objective: the started ones, and those that have missed it already."""
+        return self.started + sum(self.waiting)
 
     def started_within(self, share: float) -> int | None:
         """Return the seconds within which this share of the jobs started; None without jobs."""
         if not (jobs := self.jobs):
             return None
-        bound = next(
-            bound for bound, begun in zip(WAITS, accumulate(self.waits), strict=False) if begun >= share * jobs
-        )
-        # The last bound is a day, which would hide everything else in a chart.
-        return max(self.oldest, WAITS[-2]) if bound == WAITS[-1] else bound
+        counts = accumulate(add_waits(self.waits, self.waiting))
+        index = next(index for index, begun in enumerate(counts) if begun >= share * jobs)
+        # The upper buckets are wide, so the longest wait that was seen says more than their bounds.
+        if WAITS[index] > _PRECISE_UP_TO and WAITS[index - 1] < self.oldest < WAITS[index]:
+            return self.oldest
+        return max(self.oldest, WAITS[-2]) if WAITS[index] == WAITS[-1] else WAITS[index]
 
 
+_PRECISE_UP_TO: Final = 300
 NO_SAMPLE: Final = Sample()
 
 
@@ -127,13 +152,15 @@ class Trend:
     Attributes:
         hour: the queue times in the newest hour with jobs, which began ``hour_at``.
         hourly: by the start of each hour of the last day, the 95th percentile of its queue time.
-        daily: by the start of each day of the objective, its jobs and those of them that started in time.
+        daily: by the start of each day of the objective, its started jobs and those of them that started in time.
+        estimated_at: the start of the newest sample that is approximate.
     """
 
     hour_at: int = 0
     hour: Sample = NO_SAMPLE
     hourly: Mapping[int, int] = field(default_factory=dict)
     daily: Mapping[int, tuple[int, int]] = field(default_factory=dict)
+    estimated_at: int = 0
 
 
 NO_TREND: Final = Trend()
@@ -165,7 +192,7 @@ class Impact:
     """What an incident did to jobs. All numbers are lower bounds, and times are seconds.
 
     Attributes:
-        delayed: jobs that were held up.
+        delayed: jobs that were queued for more than ``DELAYED_AFTER``.
         job_seconds: the time that jobs spent queued, added up.
         lost: jobs that failed in the affected scale sets or lost their runners; None if none is known and failures are
             not counted.
@@ -227,6 +254,11 @@ class JobIncident:
         """Whether it has ended."""
         return self.state is IncidentState.RESOLVED
 
+    @property
+    def jobs_wait(self) -> bool:
+        """Whether its jobs are held up, or have not been seen to start again."""
+        return self.state in {IncidentState.ONGOING, IncidentState.UNKNOWN}
+
 
 @dataclass(frozen=True, slots=True)
 class Chore:
@@ -246,21 +278,75 @@ class Chore:
     since: float
 
 
+class UnfinishedJob(NamedTuple):
+    """A job that waits for a runner, or has lost it.
+
+    Attributes:
+        state: ``QUEUED``, ``STRANDED`` or ``LOST``.
+        since: when its first attempt was queued, at the latest.
+        found: what the search for stranded jobs knows of it; None for a job without a name.
+    """
+
+    member: str
+    state: JobState
+    since: float
+    found: StrandedJob | None = None
+
+    @property
+    def cluster(self) -> str:
+        """The cluster of its member."""
+        return self.member.rpartition("@")[2]
+
+    @property
+    def needs_operator(self) -> bool:
+        """Whether it is stranded, and the daemon does not re-run it."""
+        return self.state is JobState.STRANDED and not (self.found and self.found.automatic)
+
+
 @dataclass(frozen=True, slots=True)
-class PoolLoad:
-    """The jobs of a pool now, over all its members and with each job counted once. None means unknown.
+class PoolJobs:
+    """The record of a pool's jobs, over all its members and with each job counted once. None means unknown.
 
     Attributes:
         service: the state of its active members, a value of ``service.Service``.
-        queued: a lower bound; ``oldest`` is the longest wait among them.
+        waiting: the queued and the stranded jobs, oldest first. There may be more.
+        queue_known: whether a source would show a queued job.
+        held_up: names of the members whose jobs wait for too long, are stranded or fail; the open ones first.
+        searched: whether the search for stranded jobs has covered everything, so that their number is exact.
+        searching: names of the closed members of which it is too early to say whether they have stranded jobs.
         limit: the sum of ``maxRunners`` of the open members; None if one has no limit.
     """
 
     service: str
-    queued: int | None = None
-    oldest: float | None = None
+    waiting: tuple[UnfinishedJob, ...] = ()
+    lost: tuple[UnfinishedJob, ...] = ()
+    queue_known: bool = False
+    held_up: tuple[str, ...] = ()
+    searched: bool = True
+    searching: frozenset[str] = frozenset()
     running: int | None = None
     limit: int | None = None
+
+    @property
+    def queued(self) -> int | None:
+        """Number of waiting jobs, a lower bound."""
+        return len(self.waiting) if self.waiting or self.queue_known else None
+
+    @property
+    def stranded(self) -> list[UnfinishedJob]:
+        """The waiting jobs that won't start where they are."""
+        return [job for job in self.waiting if job.state is JobState.STRANDED]
+
+    def oldest(self, now: float) -> float | None:
+        """Return the longest wait in seconds."""
+        return now - self.waiting[0].since if self.waiting else None
+
+    def older_than(self, seconds: float, now: float) -> list[UnfinishedJob]:
+        """Return the jobs that have waited for more than so many seconds."""
+        return [job for job in self.waiting if now - job.since > seconds]
+
+
+UNKNOWN_JOBS: Final = PoolJobs(Service.UNKNOWN)
 
 
 @dataclass(frozen=True, slots=True)
@@ -269,14 +355,19 @@ class Records:
 
     Attributes:
         incidents: open ones and those of the last ``KEPT_DAYS``, oldest first.
+        jobs: by pool.
         slot_at: the start of the slot that is not stored yet; ``slot`` has its samples by pool.
         totals: by pool, the finished slots since this process started.
     """
 
     incidents: tuple[JobIncident, ...] = ()
     checklist: tuple[Chore, ...] = ()
-    loads: Mapping[str, PoolLoad] = field(default_factory=dict)
+    jobs: Mapping[str, PoolJobs] = field(default_factory=dict)
     trends: Mapping[str, Trend] = field(default_factory=dict)
     slot_at: int = 0
     slot: Mapping[str, Sample] = field(default_factory=dict)
     totals: Mapping[str, Sample] = field(default_factory=dict)
+
+    def of(self, pool: str) -> PoolJobs:
+        """Return the record of a pool's jobs."""
+        return self.jobs.get(pool, UNKNOWN_JOBS)

@@ -94,10 +94,10 @@ class Notice:
     Attributes:
         labels: identify the alert.
         summary: one line of text.
-        incident: id of its incident; empty for an alert of an older version.
-        group: labels from which the incident's key at the receivers is made.
+        incident: id of its thread; empty for a chore, and for an alert of an older version.
+        group: labels from which the thread's key at the receivers is made.
         thread: its message at Slack, as ``CHANNEL/TS``; empty if there is none that can be changed.
-        escalation: how often its incident has become worse; part of the key at PagerDuty.
+        escalation: how often its thread has become worse; part of the key at PagerDuty.
     """
 
     labels: Mapping[str, str]

@@ -13,6 +13,9 @@ from monitor.model.fleet import GateRef, Order, Pool
 from monitor.model.github import Repository, Variable, Visibility
 from monitor.model.text import count, quoted
 
+ALREADY_STARTED = "it had already started"
+"""The obstacle of a job that has lost its runner. It is stored, so it must not be reworded."""
+
 
 @dataclass(frozen=True, slots=True)
 class StrandedJob:
@@ -50,6 +53,11 @@ class StrandedJob:
     superseded: bool = False
     singly: bool = False
     cancel_only: bool = False
+
+    @property
+    def lost(self) -> bool:
+        """Whether it had started, so that it does not wait for a runner."""
+        return self.status == "in_progress" or self.obstacle == ALREADY_STARTED
 
     @property
     def command(self) -> str:
@@ -435,6 +443,7 @@ class Fence:
         until: when the fence expires, for a drain with an end; None if it does not.
         code: of the finding that led to the switch; empty if there was none.
         failed_return: whether the pool had moved there shortly before, so that only an operator may try that again.
+        reimposed_at: when the gate was last closed again after another process had opened it; 0.0 if never.
     """
 
     cluster: str
@@ -446,6 +455,7 @@ class Fence:
     until: float | None = None
     code: str = ""
     failed_return: bool = False
+    reimposed_at: float = field(default=0.0, compare=False)
 
     def keeps_closed(self, pool: Pool) -> bool:
         """Return whether the member stays closed whatever happens. After the daemon's own failover it is a standby."""
@@ -548,7 +558,7 @@ class PoolState:
 
 
 class IncidentEvent(StrEnum):
-    """What a history entry of an incident says. CHANGED: another cause; EASED: the jobs run, its cause may last."""
+    """What a history entry of an incident says. CHANGED: another cause; EASED: the jobs run; WAITS: a relapse."""
 
     BEGAN = "incident began"
     CHANGED = "incident changed"

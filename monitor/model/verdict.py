@@ -443,8 +443,8 @@ class Decision:
         undoes: id of the recent switch that a failover takes back, as its target failed; empty otherwise.
         loses: members of other pools that would get no more jobs, in all clusters; ``gets`` would get some.
         cut_off: those of ``loses`` whose pool has no other open gate afterwards.
-        remedy: what an operator can do now so that jobs run again, with its command in backticks; empty if nothing is
-            known to help, or if the switch begins by itself within minutes.
+        advice: what an operator can do now so that jobs run again, and ``command`` does it. Both are empty if nothing
+            is known to help, or if the switch begins by itself within minutes.
         relief: the routine switch that the pool needs meanwhile, with a ``Routine`` as its code; None if there is none.
         unused: a cluster that stays closed although jobs wait and it looks usable; ``opens_with`` is the command that
             opens it, without ``arc-monitor``. Both are empty if there is none.
@@ -467,10 +467,16 @@ class Decision:
     gets: tuple[str, ...] = ()
     cut_off: tuple[str, ...] = ()
     undoes: str = ""
-    remedy: str = ""
+    advice: str = ""
+    command: str = ""
     relief: "Decision | None" = None
     unused: str = ""
     opens_with: str = ""
+
+    @property
+    def remedy(self) -> str:
+        """The advice, with its command in backticks."""
+        return f"{self.advice}: `{self.command}`" if self.command else ""
 
     @property
     def wanted(self) -> bool:

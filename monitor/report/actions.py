@@ -9,7 +9,6 @@ import base64
 import binascii
 import hashlib
 import hmac
-import re
 import secrets
 import shlex
 from collections.abc import Callable, Mapping, Sequence
@@ -25,6 +24,7 @@ from monitor.model.ports import Clock
 from monitor.model.request import Verb
 from monitor.model.status import Status
 from monitor.model.text import inline, quoted, span
+from monitor.model.verdict import Decision
 from monitor.report.records.approvals import approvals
 from monitor.report.records.overview import incident_title, open_incidents
 from monitor.report.records.schema import ApprovalDoc
@@ -34,9 +34,6 @@ VALID_FOR = 900.0
 """Seconds; an operator who is woken by a message needs some minutes to open its link."""
 
 MOST_OFFERED = 50
-
-_REMEDY = re.compile(r"`arc-monitor ([^`]+)`$")
-"""The command at the end of a remedy; before it, a remedy may quote an operator's reason."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,10 +86,10 @@ def action_of(command: str) -> Action | None:
     return None
 
 
-def command_in(remedy: str) -> str:
-    """Return the command of a remedy, without the program's name; empty if it can't be confirmed in a browser."""
-    found = _REMEDY.search(remedy)
-    return found[1] if found and action_of(found[1]) else ""
+def confirmable(decision: Decision) -> str:
+    """Return a remedy's command without the program's name; empty if it can't be confirmed in a browser."""
+    program, _, command = decision.command.partition(" ")
+    return command if program == "arc-monitor" and action_of(command) else ""
 
 
 def offered(command: str, pool: str, status: Status) -> OfferedCommand:
@@ -125,13 +122,13 @@ def offers(status: Status) -> tuple[Offer, ...]:
     remedies = [decision for decision in status.decisions.values() if decision.remedy and not decision.proposal]
     joint = joint_remedy(status.fleet, status.pools, remedies)
     found = []
-    pools = {joint: remedies[0].pool} if joint else {decision.remedy: decision.pool for decision in remedies}
-    for text, pool in pools.items():
-        if command := command_in(text):
-            why = text.removesuffix(f": `arc-monitor {command}`")
-            found.append(Offer(why, (offered(command, pool, status),), _impact(status, [pool])))
+    distinct = {decision.remedy: decision for decision in ([joint] if joint else remedies)}
+    for decision in distinct.values():
+        if command := confirmable(decision):
+            commands = (offered(command, decision.pool, status),)
+            found.append(Offer(decision.advice, commands, _impact(status, [decision.pool])))
         else:
-            found.append(Offer(text, ()))
+            found.append(Offer(decision.remedy, ()))
     found += [_approval(status, approval) for approval in approvals(status)]
     found += [
         Offer(

@@ -80,10 +80,11 @@ SWITCH_PROPOSED = "ArcMonitorSwitchProposed"
 SWITCH_INCOMPLETE = "ArcMonitorSwitchIncomplete"
 NEEDS_HUMAN = "ArcMonitorNeedsHuman"
 RERUN_OVERDUE = "ArcMonitorRerunOverdue"
+JOBS_STRANDED = "ArcMonitorJobsStranded"
 STANDBY_NOT_READY = "ArcMonitorStandbyNotReady"
 GATE_NOT_AS_WANTED = "ArcMonitorGateNotAsWanted"
 INCIDENT = "ArcMonitorIncident"
-"""Pushed in place of an outage's alerts if ``alertmanager.incidents`` is on; no rule has this name."""
+"""Stands for an incident without an alert, and for all of them with ``alertmanager.incidents``. No rule has it."""
 
 OF_FINDINGS = {
     alert: tuple(sorted(rule.code for rule in RULES if rule.alert == alert))
@@ -105,6 +106,7 @@ DASHBOARDS = {
     SWITCH_INCOMPLETE: SWITCHES,
     NEEDS_HUMAN: SWITCHES,
     RERUN_OVERDUE: SWITCHES,
+    JOBS_STRANDED: SWITCHES,
 }
 """Grafana's uid of the dashboard for each alert; ``FLEET`` for all others."""
 

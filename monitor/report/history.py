@@ -13,6 +13,7 @@ from monitor.model.flow import NO_LEDGER, FlowState, Ledger, StartTimes
 from monitor.model.status import Service, Status, Stretch, SwitchEnd, SwitchTotals
 from monitor.model.switch import HistoryEntry, Intent, Outcome, PoolState
 from monitor.model.verdict import Assessment, Block, DecisionKind, Finding, Health, Subject, SubjectKind, Verdict
+from monitor.report.alerts import finding_title, title_of
 from monitor.report.wording import health_name
 
 
@@ -83,17 +84,25 @@ def seen(status: Status, before: Seen) -> Seen:
 
 
 def changes(status: Status, before: Seen, now: Seen) -> tuple[HistoryEntry, ...]:
-    """Return an entry for each verdict and each decision that has changed."""
-    entries = []
+    """Return an entry for each verdict and each decision that has changed. Each cause is spelled out once."""
+    entries, described = [], set[str]()
     for subject, held in now.health.items():
         was = before.health.get(subject)
         if held is not (Health.HEALTHY if was is None else was):
-            entries.append(_verdict_entry(status, subject, was))
+            entries.append(_verdict_entry(status, subject, was, described))
     for name, decided in now.decisions.items():
         if before.decisions.get(name, (DecisionKind.NONE, "Steady")) != decided:
             decision = status.decisions[name]
-            entries.append(HistoryEntry(status.at, name, f"decided {decision.kind.word}", decision.sentence))
+            repeats = any(finding.sentence == decision.sentence for finding in _confirmed(status, name))
+            sentence = f"{title_of(decision.code)}." if repeats else decision.sentence
+            entries.append(HistoryEntry(status.at, name, f"decided {decision.kind.word}", sentence))
     return tuple(entries)
+
+
+def _confirmed(status: Status, pool: str) -> list[Finding]:
+    """Return the findings of a pool's unhealthy members, which the history has already."""
+    verdicts = (status.assessment.member(member.name) for member in status.fleet.pools[pool].members)
+    return [verdict.finding for verdict in verdicts if verdict.finding and verdict.health is not Health.HEALTHY]
 
 
 def _findings(verdicts: Mapping[Subject, Verdict]) -> dict[Subject, str]:
@@ -105,12 +114,16 @@ def _findings(verdicts: Mapping[Subject, Verdict]) -> dict[Subject, str]:
     }
 
 
-def _verdict_entry(status: Status, subject: Subject, was: Health | None) -> HistoryEntry:
+def _verdict_entry(status: Status, subject: Subject, was: Health | None, described: set[str]) -> HistoryEntry:
+    """Return the entry for a verdict, and add its finding to those that this cycle has ``described``."""
     verdict = status.assessment.verdicts[subject]
     why = ""
     if verdict.finding and verdict.health is not Health.HEALTHY:
         outranked = f" Also detected: {', '.join(verdict.outranked)}." if verdict.outranked else ""
-        why = f" {verdict.finding.code}: {verdict.finding.sentence}{outranked}"
+        finding = verdict.finding
+        text = f"{finding_title(finding)}." if finding.sentence in described else finding.sentence
+        why = f" {finding.code}: {text}{outranked}"
+        described.add(finding.sentence)
     pool = subject.name.partition("@")[0] if "@" in subject.name else ""
     before = "unknown" if was is None else health_name(was.word)
     return HistoryEntry(status.at, pool, f"{subject} {verdict.health.word}", f"Previously {before}.{why}")

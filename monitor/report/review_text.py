@@ -43,14 +43,15 @@ def _summary(review: ReviewDoc) -> Iterator[str]:
 def _objectives(review: ReviewDoc) -> Iterator[str]:
     yield "## Queue time"
     pools = sorted(review.pools, key=lambda pool: (pool.objective.met is not False, pool.name))
-    yield _table(("Pool", "Jobs", "p95", "Objective", "Achieved"), [_objective_row(pool) for pool in pools])
+    yield _table(("Pool", "Jobs seen", "p95", "Objective", "On time"), [_objective_row(pool) for pool in pools])
+    yield _wrapped("Without webhooks, only the jobs of the sentinel repositories are seen.")
     if any(pool.estimated for pool in pools):
-        yield _wrapped("~ marks estimates. For exact values, set up webhooks or sentinel repositories.")
+        yield _wrapped("~ marks estimates: no source showed the queue for some of the time.")
 
 
 def _objective_row(pool: PoolReviewDoc) -> tuple[str, ...]:
     objective, about = pool.objective, "~" if pool.estimated else ""
-    result = f"{about}{objective.achieved:g}%{'' if objective.met else ' missed'}" if objective.jobs else "-"
+    result = f"{about}{objective.achieved:g}%{'' if objective.met else ' (too low)'}" if objective.jobs else "-"
     p95 = "-" if pool.p95 is None else about + span(pool.p95)
     return prose(pool.name), f"{objective.jobs:,}", p95, f"{objective.percent:g}% in {span(objective.within)}", result
 

@@ -41,7 +41,6 @@ LEGEND = "! = differs from the desired state   ? = no data"
 _ALL = "All pools and next steps: arc-monitor status --all"
 _SMALL = 8
 """Pools that are always all listed."""
-_BEHIND = frozenset({"full", "slow", "stalled", "down"})
 _CHORES = 4
 _LOWEST = 24
 _WIDEST = 500
@@ -62,6 +61,13 @@ _STYLES = {
     "busy": "bold blue",
     "warn": "bold yellow",
     "bad": "bold red",
+}
+_WORDS = {"unknown": "? no data", "open": "overflow"}
+_WORD_STYLES = {
+    **dict.fromkeys(("serving", "ready"), "green"),
+    **dict.fromkeys(("slow", "full", "disabled"), "yellow"),
+    **dict.fromkeys(("down", "stalled", "not ready"), "bold red"),
+    "unknown": "magenta",
 }
 _BY_URGENCY = ("failed", "degraded", "blind", "healthy")
 _HEALTHY = (True, _BY_URGENCY.index("healthy"))
@@ -106,7 +112,7 @@ class _Screen:
     def _shortened(self, pools: Sequence[PoolDoc], width: int, room: int) -> Iterator[Group]:
         """Yield ever shorter screens: first with fewer pools, then with less about each problem."""
         document, incidents = self._document, self._problems.incidents
-        inside = {name for incident in incidents for name in incident.pools}
+        inside = {row.name for row in self._problems.pools if row.incident}
         head = _headline(document, self._stale)
         if incidents and not self._stale:
             head = [
@@ -223,7 +229,7 @@ class _Pools:
         self._jobs = ("", *jobs)
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        head = [Text(name, style="dim") for name in ("Pool", "Health", "Open in", "Standby", "Queue", "Status")]
+        head = [Text(name, style="dim") for name in ("Pool", "State", "Active cluster", "Standby", "Queued", "Status")]
         rows = [head, *self._rows]
         widths = [max(cell.cell_len for cell in column) for column in zip(*rows, strict=True)]
         whole = sum(widths) + len(GAP) * (len(widths) - 1)
@@ -253,16 +259,32 @@ def _worst(pool: PoolDoc) -> VerdictDoc:
 
 
 def _summary(pool: PoolDoc, row: PoolRowDoc | None, document: StatusDocument) -> Sequence[Text]:
-    worst = _worst(pool)
-    health = Text(
-        ("? " if worst.health == "blind" else "") + health_name(worst.health), style=_STYLES.get(worst.health, "")
+    """Return a pool's line, with the words and counts of the status page. An older daemon has no ``row``."""
+    if row is None:
+        health = _health(_worst(pool))
+        return (
+            _cell(pool.name),
+            health,
+            _open_in(pool),
+            _standby(pool),
+            _waiting(pool, document.at),
+            _now(pool, document),
+        )
+    queued = f"{row.queued}, {span(row.oldest)}" if row.queued and row.oldest else str(row.queued)
+    active = _open_in(pool) if any(member.differs for member in pool.members) else _cell(name_list(row.active) or "?")
+    return (
+        _cell(pool.name),
+        _word(row.state),
+        active.append(" (failed over)" if row.failed_over_from else "", style="yellow"),
+        _word(row.standby),
+        _word("unknown") if row.queued is None else Text(queued),
+        _now(pool, document),
     )
-    queue = _waiting(pool, document.at)
-    if row is not None and row.queued is not None:
-        queue = Text(f"{row.queued}, {span(row.oldest)}" if row.queued and row.oldest else str(row.queued))
-        if worst.health == "healthy" and row.queued and row.state in _BEHIND:
-            health = Text(row.state, style="yellow")
-    return _cell(pool.name), health, _open_in(pool), _outcome(pool), queue, _now(pool, document)
+
+
+def _word(value: str) -> Text:
+    """Return the state of a pool or of its standby."""
+    return Text(_WORDS.get(value, value), style=_WORD_STYLES.get(value, ""))
 
 
 def _jobs(pool: PoolDoc) -> str:
@@ -282,21 +304,6 @@ def _open_in(pool: PoolDoc) -> Text:
     if pool.last_resort is not None and pool.last_resort.used:
         text.append(", " if text else "").append("GitHub-hosted", style="yellow")
     return text or Text("! none", style="bold red")
-
-
-_OUTCOMES = {
-    "approval": ("approval", "yellow"),
-    "manual": ("manual", "yellow"),
-    "alone": ("none", "yellow"),
-    "none": ("not ready", "bold red"),
-}
-"""What is shown instead of a standby's state if its readiness alone does not let it take over."""
-
-
-def _outcome(pool: PoolDoc) -> Text:
-    """Return what lets a standby take over, or that none does; its own state if nothing else is needed or known."""
-    word, style = _OUTCOMES.get(pool.takeover.outcome if pool.takeover else "", ("", ""))
-    return Text(word, style=style) if word else _standby(pool)
 
 
 def _forecasts(document: StatusDocument) -> Iterator[Text]:

@@ -269,7 +269,7 @@ def _values(status: Status, before: Mapping[str, Any]) -> Iterator[tuple[str, An
     for name, decision in status.decisions.items():
         key = f"decided/{name}"
         same = key in before and _decision_key(before[key]) == _decision_key(decision)
-        yield key, before[key] if same else replace(decision, evidence=(), hints=(), remedy="")
+        yield key, before[key] if same else replace(decision, evidence=(), hints=(), advice="", command="")
 
 
 def _by_id(intents: tuple[Intent, ...]) -> dict[str, Intent]:

@@ -19,6 +19,11 @@ async def read_situation(
     """
     recent = {intent.id: intent for intent in (*await store.intents(since=now - DAY), *await store.running())}
     stored = await store.pools()
+    # A gate that another process had opened may have stranded jobs, which are kept with the switch of its fence.
+    reimposed = {fence.intent for state in stored.values() for fence in state.fences if fence.reimposed_at > now - DAY}
+    for name in reimposed - recent.keys():
+        if (intent := await store.intent(name)) is not None:
+            recent[name] = intent
     pools = _without_removed_clusters(fleet, stored)
     return Situation(
         pools=pools,

@@ -2,7 +2,7 @@
 
 import asyncio
 import gzip
-from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping
 from importlib.resources import files
 from io import BytesIO
 from typing import Any
@@ -20,14 +20,13 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock, Store
-from monitor.model.switch import HistoryEntry, IncidentEvent, onset_of
+from monitor.model.switch import onset_of
 from monitor.report.actions import PATH as ACT
 from monitor.report.document.schema import HistoryDoc, StatusDocument
 from monitor.report.document.switches import history_doc
 from monitor.report.explain.job_answer import PATH as EXPLAIN
 from monitor.report.explain.job_answer import JobAnswer
 from monitor.report.incident import outage
-from monitor.report.records.schema import ApprovalDoc
 from monitor.web import jobs, records, runbooks
 from monitor.web.actions import Actions
 from monitor.web.auth import AccessControl, AccessRules
@@ -198,14 +197,6 @@ def _html(page: str) -> Response:
     return Response(page, media_type="text/html; charset=utf-8", headers={"Cache-Control": "no-cache"})
 
 
-def _approvals_of(incident: str, history: Sequence[HistoryEntry], published: Published) -> list[ApprovalDoc]:
-    """Return the switches that wait for approval because of an incident; its id is a record's or a notification's."""
-    own = [entry for entry in history if entry.incident == incident]
-    ended = any(entry.what == IncidentEvent.OVER for entry in own)
-    pools = set() if ended else {name for entry in own for name in entry.pools}
-    return [one for one in published.approvals if one.incident == incident or pools.intersection(one.pools)]
-
-
 class _WithCleanup(Response):
     """A response that calls ``leave`` when it ends in any way.
 
@@ -273,7 +264,7 @@ class _Pages:
         text = await asyncio.to_thread(outage, name, history, switches, pools, self.clock.now(), recorded)
         if not text:
             return PlainTextResponse("incident not found; it may have expired from the history\n", 404)
-        waiting = _approvals_of(name, history, published) if published else []
+        waiting = [one for one in published.approvals if one.incident == name] if published else []
         return _html(await asyncio.to_thread(self.shell.incident, name, text, waiting))
 
     async def metrics(self, request: Request) -> Response:

@@ -5,8 +5,9 @@ from dataclasses import replace
 import pytest
 
 from monitor.assess.response import TABLE, Failover, Outlook, markdown, row_for
-from monitor.assess.service import STATES, Backlog, JobFlow, service
+from monitor.assess.service import STATES, JobFlow, service
 from monitor.model.fleet import Overflow, Thresholds
+from monitor.model.flow import Backlog
 from monitor.model.service import Service
 from monitor.model.signal import Path
 from monitor.model.verdict import Severity

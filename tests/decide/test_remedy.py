@@ -104,4 +104,5 @@ def test_one_command_moves_all_pools_that_wait_and_no_other(
     scene = Scene((pool(policy=watched), pool("gpu", watched, groups), *beside)).fail().fail(f"gpu@{EU}")
     scene.started[f"gpu@{EU}"] = NOW - 7200.0
     found = decide(scene.fleet, scene.assessment, scene.with_states(), NOW)
-    assert joint_remedy(scene.fleet, scene.states, found.values()) == expected
+    joint = joint_remedy(scene.fleet, scene.states, found.values())
+    assert (joint.remedy if joint else "") == expected

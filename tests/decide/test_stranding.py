@@ -5,12 +5,13 @@ from dataclasses import replace
 import pytest
 from decide.scene import EU, NOW, US, Scene, hold, intent, verdict
 
-from monitor.assess.stranding import Alternative, Demand, Holding, QueuePosition, StrandingState, stranding
-from monitor.decide.demand import DemandRecord, with_reading
+from monitor.assess.stranding import Alternative, Holding, QueuePosition, StrandingState, stranding
+from monitor.decide.demand import with_reading
 from monitor.decide.rescue import PastRescues, decide_runs
 from monitor.decide.rescue_rules import Routing
 from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.model.fleet import DELAYS, Thresholds, Timing
+from monitor.model.flow import Demand
 from monitor.model.github import Job
 from monitor.model.runs import RunJobs
 from monitor.model.settings import RescueSettings
@@ -99,9 +100,7 @@ def test_old_job_is_judged_by_its_state_and_age(job, holder, other, state) -> No
     ],
 )
 def test_member_keeps_up_only_while_open_and_without_backlog(demand, healthy, serves, started_at, kept_up) -> None:
-    record = with_reading(
-        None, DemandRecord(demand), healthy=healthy, serves=serves, started_at=started_at, delays=DELAYS
-    )
+    record = with_reading(None, demand, healthy=healthy, serves=serves, started_at=started_at, delays=DELAYS)
     assert record.kept_up == kept_up
 
 

@@ -216,7 +216,7 @@ class Rig:
                     self.world.step()
                     await self.daemon.poll(target)
             await self.daemon.follow_up()
-            self.status = await self.daemon.cycle()
+            self.status = await self.cycle()
             if watch is not None:
                 watch(self.status)
             if until is not None and until(self.status):
@@ -227,6 +227,10 @@ class Rig:
         assert self.status is not None
         assert until is None or until(self.status), self.describe()
         return self.status
+
+    async def cycle(self) -> Status:
+        """Run one cycle of the daemon."""
+        return await self.daemon.cycle()
 
     async def look(self) -> None:
         """Poll everything once, a poll's interval later; the cycle that would follow is left to the test."""

@@ -42,7 +42,8 @@ async def test_scenario(name: str, tmp_path: Path) -> None:
     wrong, rig = await play(scenario, tmp_path, LoggedRig, look=output.see)
     assert wrong == [], rig.describe()
     assert violations(output.texts) == []
-    assert (await compare_played(scenario, rig)).harm == []
+    judged = await compare_played(scenario, rig)
+    assert (judged.harm, judged.untrue) == ([], [])
 
 
 def test_every_id_of_the_catalogue_has_a_file_of_its_own() -> None:

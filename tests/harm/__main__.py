@@ -1,4 +1,4 @@
-"""``make harm``: play random hours or scenario files with and without the daemon, and report any harm."""
+"""``make harm``: play random hours or scenario files with and without the daemon, and apply both judges."""
 
 import argparse
 import asyncio
@@ -10,36 +10,45 @@ from pathlib import Path
 
 import structlog
 from e2e.rig import START
+from msgspec import structs
 
 from harm.hours import hour
 from harm.play import Comparison, compare
 from monitor.config.units import parse_duration
-from monitor.demo.scenario import Scenario, named
+from monitor.demo.scenario import Scenario, library, named
 from monitor.model.status import Status
 from monitor.report.document.headline import headline
+
+_RECOMMENDED = "+"
+"""Follows the id of a scenario that is played with the recommended settings."""
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="make harm HARM=", description=__doc__)
-    parser.add_argument("names", nargs="*", help="scenarios by id or path, or hours as SEED:NUMBER")
+    parser.add_argument(
+        "names", nargs="*", help="scenario ids (ID+ for the recommended settings), paths, or SEED:NUMBER"
+    )
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--hours", type=int, default=300, help="number of random hours, if no names are given")
     parser.add_argument("--explain", action="store_true", help="print gates, states and decisions as they change")
+    parser.add_argument("--files", action="store_true", help="play every scenario file with the recommended settings")
     options = parser.parse_args()
-    names = options.names or [f"{options.seed}:{number}" for number in range(options.hours)]
+    files = [f"{name}{_RECOMMENDED}" for name in library() if not named(name).expect.refused] if options.files else []
+    names = options.names or files or [f"{options.seed}:{number}" for number in range(options.hours)]
     _prepare()
     results = []
     with ProcessPoolExecutor(initializer=_prepare) as pool:
         played = map(_explained, names) if options.explain else pool.map(_played, names)
         for name, result in zip(names, played, strict=True):
             results.append(result)
-            if result.harm or options.names:
+            if result.harm or result.untrue or options.names:
                 waits = f"no harm ({result.ours.minutes:.0f} job-minutes, {result.alone.minutes:.0f} without)"
-                print(f"{name}: {'; '.join(result.harm) or waits}", flush=True)
-    harmed = sum(bool(result.harm) for result in results)
+                print(f"{name}: {'; '.join((*result.harm, *result.untrue)) or waits}", flush=True)
+    harmed, untrue = sum(bool(result.harm) for result in results), sum(bool(result.untrue) for result in results)
     ours, alone = sum(result.ours.minutes for result in results), sum(result.alone.minutes for result in results)
     print(f"Harm in {harmed} of {len(results)}. Jobs waited {ours:,.0f} minutes, and {alone:,.0f} without the daemon.")
-    return int(bool(harmed))
+    print(f"Statements that contradict the job log in {untrue} of {len(results)}.")
+    return int(bool(harmed or untrue))
 
 
 def _prepare() -> None:
@@ -49,6 +58,10 @@ def _prepare() -> None:
 
 
 def _scenario(name: str) -> Scenario:
+    if name.endswith(_RECOMMENDED):
+        scenario = named(name.removesuffix(_RECOMMENDED))
+        policy = {"overflow": "on-load", "rescue": "auto"} | scenario.fleet.policy
+        return structs.replace(scenario, fleet=structs.replace(scenario.fleet, policy=policy))
     seed, _, number = name.partition(":")
     return hour(int(seed), int(number)) if seed.isdecimal() and number.isdecimal() else named(name)
 

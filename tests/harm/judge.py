@@ -1,6 +1,8 @@
 """Compare what happened to the same jobs with and without the daemon. It reads only the simulator's job log."""
 
+import math
 from collections import defaultdict
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from monitor.sim.jobs import HELD, Job
@@ -37,6 +39,20 @@ class Totals:
     lost: int
 
 
+@dataclass(frozen=True)
+class Wait:
+    """The time from a job's first attempt until it started or its author withdrew it; infinite if neither happened.
+
+    Attributes:
+        routable: False for a canary, and for a job whose labels no scale set has, which is its author's problem.
+    """
+
+    pool: str
+    since: float
+    until: float
+    routable: bool = True
+
+
 class JobLog:
     """Every attempt of every user's job.
 
@@ -47,6 +63,7 @@ class JobLog:
     def __init__(self, world: World, same_as: "JobLog | None" = None) -> None:
         self._world = world
         self._attempts: dict[tuple[int, str], dict[int, Job]] = defaultdict(dict)
+        self._canaries: dict[int, Job] = {}
         self._planned = same_as.durations if same_as else {}
         self.durations: dict[JobKey, float] = {}
         for job in world.jobs.live():
@@ -54,6 +71,8 @@ class JobLog:
         world.github.watchers.append(self._see)
 
     def _see(self, job: Job) -> None:
+        if job.pinned:
+            self._canaries[job.id] = job
         if job.ghost or job.pinned or job.state in HELD:
             return
         attempts = self._attempts[job.run_id, job.name]
@@ -76,14 +95,30 @@ class JobLog:
             lost=sum(self._lost(last) for *_, last in jobs),
         )
 
+    def waits(self, pools: Sequence[str]) -> list[Wait]:
+        """Return the wait of each job. One that asks for further labels belongs to the first pool."""
+        jobs = [[attempts[number] for number in sorted(attempts)] for attempts in self._attempts.values()]
+        jobs += [[canary] for canary in self._canaries.values()]
+        return [_wait(attempts, pools) for attempts in jobs]
+
     def _waited(self, attempts: list[Job]) -> float:
-        ends = (at for job in attempts for at in (job.started_at, job.withdrawn_at) if at is not None)
-        return min(ends, default=self._world.now) - attempts[0].queued_at
+        return min(_end_of_wait(attempts), self._world.now) - attempts[0].queued_at
 
     def _lost(self, job: Job) -> bool:
         cancelled = job.conclusion == "cancelled" and job.withdrawn_at is None
         by_itself = job.outcome == "cancelled" and job.started_at is not None
         return cancelled and not by_itself and self._world.now - job.completed_at > LOST_AFTER
+
+
+def _end_of_wait(attempts: list[Job]) -> float:
+    ends = (at for job in attempts for at in (job.started_at, job.withdrawn_at) if at is not None)
+    return min(ends, default=math.inf)
+
+
+def _wait(attempts: list[Job], pools: Sequence[str]) -> Wait:
+    job = attempts[0]
+    pool = next((pool for pool in pools if any(label.startswith(pool) for label in job.labels)), pools[0])
+    return Wait(pool, job.queued_at, _end_of_wait(attempts), not job.pinned and "self-hosted" not in job.labels)
 
 
 def harm(ours: Totals, alone: Totals, *, restricted: bool = False) -> list[str]:

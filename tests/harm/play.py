@@ -1,13 +1,17 @@
-"""Play a scenario with and without the daemon, on the same jobs."""
+"""Play a scenario with and without the daemon, on the same jobs, and judge both of its promises."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from e2e.parts import NoForecasts
+from e2e.parts import DirectClient, NoForecasts
 from e2e.play import ScenarioRig, happen, play, run_until
+from e2e.rig import START
+from truth.judge import Happened, contradictions
+from truth.witness import PAGERDUTY, Witness, hidden_periods
 
 from harm.judge import JobLog, Totals, harm
+from monitor.components import Seams
 from monitor.config.units import parse_duration
 from monitor.demo.scenario import Scenario
 from monitor.model.fleet import Order, Overflow
@@ -20,11 +24,26 @@ _RESTRICTING = frozenset({"pause", "drain", "failover", "switchover"})
 
 
 class LoggedRig(ScenarioRig):
-    """A scenario's rig with a log of its jobs."""
+    """A scenario's rig with a log of its jobs, and a witness of what the daemon says."""
 
     def __post_init__(self) -> None:
+        self.witness = Witness(lambda: self.clock.now())  # noqa: PLW0108 - the clock does not exist yet
+        (self.folder / "pagerduty-key").write_text("planted0key")
         super().__post_init__()
         self.log = JobLog(self.world)
+
+    def document(self) -> Mapping[str, object]:
+        return {"notify": {"pagerduty": {"key_file": "pagerduty-key", "url": PAGERDUTY}}, **super().document()}
+
+    def seams(self, door=None) -> Seams:
+        others, pagerduty = super().seams(door), DirectClient(PAGERDUTY, timeout=10.0, app=self.witness.pagerduty)
+        return Seams(others.kube, lambda url, *more: pagerduty if url == PAGERDUTY else others.http(url, *more))
+
+    async def cycle(self) -> Status:
+        status = await super().cycle()
+        await self.daemon._components.notifier.settle()
+        self.witness.see(status)
+        return status
 
 
 class RigWithoutForecasts(LoggedRig):
@@ -36,11 +55,12 @@ class RigWithoutForecasts(LoggedRig):
 
 @dataclass(frozen=True)
 class Comparison:
-    """The totals with the daemon and without it, and the harm that the judge found."""
+    """The totals with the daemon and without it, the harm, and the statements that the job log contradicts."""
 
     ours: Totals
     alone: Totals
     harm: list[str]
+    untrue: list[str]
 
 
 async def compare(scenario: Scenario, folder: Path, look: Callable[[Status], None] | None = None) -> Comparison:
@@ -56,7 +76,15 @@ async def compare_played(
     NoForecasts.given_to(rig.daemon)
     await run_until(rig, rig.clock.now() + AFTERMATH, look)
     ours, alone = rig.log.totals(), await _without_daemon(scenario, rig)
-    return Comparison(ours, alone, harm(ours, alone, restricted=_restricted(scenario, rig)))
+    untrue = contradictions(rig.witness.said, happened(scenario, rig))
+    return Comparison(ours, alone, harm(ours, alone, restricted=_restricted(scenario, rig)), untrue)
+
+
+def happened(scenario: Scenario, rig: LoggedRig) -> Happened:
+    """Return what happened in a scenario that was played."""
+    causes = sum(event.does in {"fault", "ask"} for event in scenario.events)
+    hidden = hidden_periods(scenario, START + parse_duration(scenario.settle))
+    return Happened(rig.log.waits(list(rig.settings.fleet.pools)), max(causes, 1), hidden)
 
 
 async def _without_daemon(scenario: Scenario, played: LoggedRig) -> Totals:

@@ -113,7 +113,7 @@ async def test_the_headline_names_jobs_that_do_not_start_before_any_cause_is_con
     rig = RecordingRig(tmp_path, interval=30, changes=OBSERVE)
     await rig.run(3 * MINUTE)
     rig.world.faults.start("runners_pending", cluster=HOME)
-    await rig.run(5 * MINUTE, lambda status: status.records.loads["linux"].service == "stalled")
+    await rig.run(5 * MINUTE, lambda status: status.records.of("linux").service == "stalled")
     assert document(rig.status).headline.title.startswith(f"Jobs aren't starting: linux in {HOME};")
 
 

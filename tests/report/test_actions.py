@@ -18,7 +18,7 @@ from monitor.model.request import Request, RequestState
 from monitor.model.settings import AlertmanagerAccess, NotifySettings, PagerDutyAccess, SlackAccess, WebhookAccess
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
-from monitor.report.actions import Links, OfferedCommand, action_of, command_in, offers
+from monitor.report.actions import Links, OfferedCommand, action_of, confirmable, offers
 from monitor.report.notify.alert import Alert, AlertUpdate, with_action_link
 from monitor.report.notify.notifier import Notifications
 from monitor.report.notify.slack import message
@@ -72,20 +72,19 @@ def test_no_other_command_is_offered(command: str) -> None:
     assert action_of(command) is None
 
 
-REMEDIES = {
-    "us-east can run the jobs: `arc-monitor failover linux`": "failover linux",
-    "us-east can run the jobs, though bob drained us-east (`arc-monitor failover gpu`): `arc-monitor approve p-1`": (
-        "approve p-1"
-    ),
-    "Repair eu-west first: `kubectl --context eu-west get pods`": "",
-    "Repair eu-west first: `arc-monitor explain linux@eu-west`": "",
-    "": "",
-}
-
-
-@pytest.mark.parametrize("remedy", REMEDIES)
-def test_a_remedy_is_offered_if_its_own_command_can_be_confirmed(remedy: str) -> None:
-    assert command_in(remedy) == REMEDIES[remedy]
+@pytest.mark.parametrize(
+    ("command", "offered"),
+    [
+        ("arc-monitor failover linux", "failover linux"),
+        ("arc-monitor approve p-1", "approve p-1"),
+        ("kubectl --context eu-west get pods", ""),
+        ("arc-monitor explain linux@eu-west", ""),
+        ("", ""),
+    ],
+)
+def test_a_remedy_is_offered_if_its_own_command_can_be_confirmed(command: str, offered: str) -> None:
+    advice = "bob drained us-east (`arc-monitor failover gpu`). us-east can run the jobs"
+    assert confirmable(replace(samples.half_dead().decisions["linux-x64"], advice=advice, command=command)) == offered
 
 
 def test_a_denied_or_expired_proposal_is_not_offered() -> None:

@@ -15,14 +15,14 @@ from monitor.model.status import SwitchEnd, SwitchTotals
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.verdict import Severity
 from monitor.report.actions import OfferedCommand
-from monitor.report.notify.alert import Alert, Incident
+from monitor.report.notify.alert import Alert, Thread
 from monitor.report.notify.collect import alerts_of
 from monitor.report.notify.escalation import Escalations
 
 pytestmark = pytest.mark.anyio
 
-INCIDENT = Incident("i-1", (("alertname", "A"),))
-TICKET = Alert({"alertname": "A", "severity": "ticket"}, {}, NOW, incident=INCIDENT)
+THREAD = Thread("i-1", (("alertname", "A"),))
+TICKET = Alert({"alertname": "A", "severity": "ticket"}, {}, NOW, incident="i-1", thread=THREAD)
 PAGE = replace(TICKET, labels={"alertname": "A", "severity": "page"})
 COMMAND = replace(PAGE, annotations={"remedy": "fail over"}, action=OfferedCommand("failover linux", "linux "))
 REPAIR = replace(PAGE, annotations={"remedy": "repair"})

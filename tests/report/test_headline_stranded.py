@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 from report import samples
+from report.samples.healthy import with_job_record
 
 from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.decide.stranded_jobs import TOO_SOON
@@ -20,7 +21,7 @@ ENDED = replace(JOB, status="completed", obstacle="a user may have cancelled it"
 
 def with_jobs(status, *jobs, **more):
     switch = replace(samples.ended(NOW), kind=SwitchKind.FAILOVER, stranded=LeftBehind(NOW, jobs, **more))
-    return headline(replace(status, switches=(switch,)))
+    return headline(with_job_record(replace(status, switches=(switch,))))
 
 
 @pytest.mark.parametrize(
@@ -68,4 +69,4 @@ def test_outage_of_new_jobs_stays_in_the_title() -> None:
 
 def test_jobs_of_a_pool_that_was_removed_are_not_in_the_headline() -> None:
     switch = replace(samples.ended(NOW), pools=("gone",), stranded=LeftBehind(NOW, (JOB,)))
-    assert headline(replace(samples.all_healthy(), switches=(switch,))).title == "All healthy"
+    assert headline(with_job_record(replace(samples.all_healthy(), switches=(switch,)))).title == "All healthy"

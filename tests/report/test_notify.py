@@ -31,7 +31,7 @@ from monitor.model.verdict import (
     Verdict,
 )
 from monitor.report.alerts import headline, severity_of
-from monitor.report.notify.alert import Alert, AlertUpdate, links, thread_of
+from monitor.report.notify.alert import Alert, AlertUpdate, identity_of, links
 from monitor.report.notify.collect import DAILY, alerts_of, successful_switches
 from monitor.report.notify.delivery import BATCH, EventReceiver, Outbox, secret
 from monitor.report.notify.notifier import Ledger, Receiver
@@ -393,7 +393,7 @@ async def test_a_message_of_a_large_group_is_cut(tmp_path):
 
 
 def test_pools_that_fail_within_two_cycles_come_together():
-    ledger = Ledger(RESEND, thread_of)
+    ledger = Ledger(RESEND, identity_of)
     first, second, later = (failed(f"pool-{number}", "east") for number in range(3))
     assert ledger.update([first], NOW, gather=10.0) == ()
     assert ledger.update([first, second], NOW + 5.0, gather=10.0) == ()
@@ -403,7 +403,7 @@ def test_pools_that_fail_within_two_cycles_come_together():
 
 
 def test_severity_change_does_not_resolve_the_alert():
-    ledger = Ledger(RESEND, thread_of)
+    ledger = Ledger(RESEND, identity_of)
     ticket = failed("pool-0", "east")
     ticket = replace(ticket, labels=ticket.labels | {"severity": "ticket"})
     ledger.update([ticket], NOW)

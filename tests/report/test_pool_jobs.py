@@ -4,12 +4,15 @@ from dataclasses import replace
 
 import pytest
 from report import samples
+from report.samples.healthy import queued
 
 from monitor.model.flow import QUARTER, WINDOW, Flow, FlowState, JobCounts, StartTimes, Tally, waited
+from monitor.model.service import Service
 from monitor.model.switch import Fence, PoolState
 from monitor.report.document.build import packed
 from monitor.report.document.pools import pool_flow_doc
 from monitor.report.history import read_back
+from monitor.report.records.jobs import record_jobs
 
 T = samples.NOW
 HEALTHY = samples.all_healthy(T)
@@ -28,6 +31,17 @@ COUNTED = {
     "jobs": tally(SLOW, replace(QUICK, started=10_000, waits=(2000, 7500, 500))),
     "window": WINDOW,
 }
+
+
+def summary(assessment, state):
+    """Return the pool's flow. Each flow's ``waiting`` jobs lack a runner in its cluster."""
+    flows = {
+        name: replace(flow, **queued(flow.waiting, flow.oldest, Service.STALLED, T)) if flow.waiting else flow
+        for name, flow in assessment.flows.items()
+    }
+    assessment = replace(assessment, flows=flows)
+    jobs = record_jobs({}, HEALTHY.fleet, assessment, {"linux-x64": state})
+    return pool_flow_doc(assessment, HEALTHY.fleet.pools["linux-x64"], jobs["linux-x64"])
 
 
 @pytest.mark.parametrize(
@@ -72,7 +86,7 @@ COUNTED = {
 )
 def test_job_summary_has_only_known_values(flow: dict[str, object], sentence: str) -> None:
     assessment = replace(HEALTHY.assessment, flows={NAME: Flow(FlowState.SERVES, **flow)}, starts={})  # type: ignore[arg-type]
-    made = pool_flow_doc(assessment, HEALTHY.fleet.pools["linux-x64"], PoolState("linux-x64", 1, ("east-1",)))
+    made = summary(assessment, PoolState("linux-x64", 1, ("east-1",)))
     assert made is not None
     assert made.sentence == sentence
 
@@ -88,7 +102,7 @@ def test_job_summary_has_only_known_values(flow: dict[str, object], sentence: st
 def test_runner_startup_time_is_the_fallback_for_queue_time(quarter: int, sentence: str) -> None:
     flows, starts = {NAME: Flow(FlowState.SERVES, waiting=0)}, {NAME: StartTimes(quarter, (30, 20, 50))}
     assessment = replace(HEALTHY.assessment, flows=flows, starts=starts)
-    made = pool_flow_doc(assessment, HEALTHY.fleet.pools["linux-x64"], PoolState("linux-x64", 1, ("east-1",)))
+    made = summary(assessment, PoolState("linux-x64", 1, ("east-1",)))
     assert made is not None
     assert (made.starts, made.sentence) == ("runners", sentence)
 
@@ -96,11 +110,11 @@ def test_runner_startup_time_is_the_fallback_for_queue_time(quarter: int, senten
 def test_jobs_that_a_switch_left_behind_count_once_although_both_members_may_list_them() -> None:
     flows = {
         NAME: Flow(FlowState.STOPPED, 13, 300.0, 0, T - 310.0, SLOW, COUNTED["jobs"]),  # type: ignore[arg-type]
-        "linux-x64@west-1": Flow(FlowState.SERVES, 1, 5.0, 0, None),
+        "linux-x64@west-1": Flow(FlowState.SERVES, 0, None, 0, None, queued=1),
     }
     fence = Fence("east-1", "s-1", T - 20.0, "runners do not start")
     state = PoolState("linux-x64", 2, ("west-1",), fences=(fence,))
-    made = pool_flow_doc(replace(HEALTHY.assessment, flows=flows), HEALTHY.fleet.pools["linux-x64"], state)
+    made = summary(replace(HEALTHY.assessment, flows=flows), state)
     assert made is not None
     assert made.sentence.startswith(
         "Usual queue time: 20s. At least 13 jobs queued, oldest 5m. No job has started in 5m. "

@@ -12,7 +12,7 @@ from report.receivers import NOW, Answer
 from report.test_notify import failed
 
 from monitor.model.settings import SlackAccess, SlackBot
-from monitor.report.notify.alert import Alert, AlertUpdate, Incident, group_of
+from monitor.report.notify.alert import Alert, AlertUpdate, Thread, group_of
 from monitor.report.notify.delivery import EventReceiver
 from monitor.report.notify.slack import Slack, message
 
@@ -53,7 +53,7 @@ def slack(folder: Path, workspace: Workspace) -> EventReceiver:
 
 def in_incident(alert: Alert, severity: str, thread: str = "") -> Alert:
     first = group_of(failed("pool-0", "east").key)
-    return replace(alert, labels={**alert.labels, "severity": severity}, incident=Incident("i-1", first, thread))
+    return replace(alert, labels={**alert.labels, "severity": severity}, thread=Thread("i-1", first, thread))
 
 
 async def push(receiver: EventReceiver, *updates: AlertUpdate) -> None:
@@ -68,7 +68,7 @@ async def test_message_shows_current_state_and_thread_has_updates(tmp_path: Path
     await push(receiver, AlertUpdate(ticket, NOW))
     [(method, first)] = workspace.taken()
     assert (method, first["channel"], "thread_ts" in first) == ("chat.postMessage", "ci-alerts", False)
-    assert receiver.channel.threads == {"i-1": "C1/17.1"}
+    assert receiver.channel.messages == {"i-1": "C1/17.1"}
 
     await push(receiver, AlertUpdate(page, NOW + 60.0))
     [(changed, state), (replied, news)] = workspace.taken()

@@ -8,7 +8,8 @@ from report.samples.fleet import CONNECTION, pool_of
 from report.samples.healthy import with_finding
 
 from monitor.model.fleet import Cluster, Fleet, Mode, Policy
-from monitor.model.records import Cause, Chore, Impact, IncidentState, JobIncident, PoolLoad, Records
+from monitor.model.job_place import JobState
+from monitor.model.records import Cause, Chore, Impact, IncidentState, JobIncident, PoolJobs, Records, UnfinishedJob
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Proposal
@@ -25,14 +26,19 @@ FAILING = Cause("JobsFail", "Jobs are failing", "60% of the jobs in ci-usw2-c fa
 DENIED = "A cluster rejects the credentials"
 
 
+def _jobs(service: Service, queued: int, since: float, running: int, limit: int) -> PoolJobs:
+    waiting = (UnfinishedJob("", JobState.QUEUED, since),) * queued
+    return PoolJobs(service, waiting, queue_known=True, running=running, limit=limit)
+
+
 def loaded(status: Status) -> Status:
     """Return a sample with the records and service states that a daemon derives from its flows."""
     flows = {
         name: replace(flow, service=Service.SERVING if flow.running else Service.IDLE)
         for name, flow in status.assessment.flows.items()
     }
-    loads = {name: PoolLoad(Service.SERVING, 0, None, 1 + sum(name.encode()) % 17, 20) for name in status.fleet.pools}
-    return replace(status, assessment=replace(status.assessment, flows=flows), records=Records(loads=loads))
+    by_pool = {name: _jobs(Service.SERVING, 0, 0.0, 1 + sum(name.encode()) % 17, 20) for name in status.fleet.pools}
+    return replace(status, assessment=replace(status.assessment, flows=flows), records=Records(jobs=by_pool))
 
 
 def with_incident(
@@ -55,10 +61,10 @@ def with_incident(
         Severity.PAGE,
         next_step or f"See the details: `arc-monitor explain {pools[0]}`",
     )
-    loads = {**status.records.loads, **dict.fromkeys(pools, PoolLoad(service, queued, 410.0, 0, 20))}
+    by_pool = {**status.records.jobs, **dict.fromkeys(pools, _jobs(service, queued, status.at - 410.0, 0, 20))}
     flows = dict(status.assessment.flows)
     flows |= {name: replace(flows[name], service=service) for name in (f"{pool}@{cluster}" for pool in pools)}
-    records = replace(status.records, incidents=(*status.records.incidents, incident), loads=loads)
+    records = replace(status.records, incidents=(*status.records.incidents, incident), jobs=by_pool)
     return replace(status, records=records, assessment=replace(status.assessment, flows=flows))
 
 
@@ -83,12 +89,12 @@ def overflowing(now: float) -> Status:
     status = loaded(samples.all_healthy(now))
     state = replace(status.pools["linux-x64"], open=("west-1",), overflow=("west-1",), shed=("east-1",))
     gates = {**status.assessment.gates, "linux-x64@east-1": GateState.SHUT, "linux-x64@west-1": GateState.OPEN}
-    loads = {**status.records.loads, "linux-x64": PoolLoad(Service.FULL, 3, 20.0, 26, 40)}
+    by_pool = {**status.records.jobs, "linux-x64": _jobs(Service.FULL, 3, now - 20.0, 26, 40)}
     return replace(
         status,
         pools={**status.pools, "linux-x64": state},
         assessment=replace(status.assessment, gates=gates),
-        records=replace(status.records, loads=loads),
+        records=replace(status.records, jobs=by_pool),
     )
 
 
@@ -121,13 +127,13 @@ def busy_day(now: float) -> Status:
     decision = replace(status.decisions[pools[0]], kind=DecisionKind.PROPOSE, proposal=proposal.id, scope=pools[1:])
     full = "billing-linux-large"
     state = replace(status.pools[full], open=("ci-euw1-c", "ci-apne1-c"), overflow=("ci-apne1-c",))
-    loads = {**status.records.loads, full: PoolLoad(Service.FULL, 2, 15.0, 27, 40)}
+    by_pool = {**status.records.jobs, full: _jobs(Service.FULL, 2, now - 15.0, 27, 40)}
     status = replace(
         status,
         proposals=(proposal,),
         decisions={**status.decisions, pools[0]: decision},
         pools={**status.pools, full: state},
-        records=replace(status.records, loads=loads),
+        records=replace(status.records, jobs=by_pool),
     )
     standbys = [f"data-{kind}@ci-euw1-a" for kind in KINDS]
     return with_chore(status, "StandbyUntested", "Untested standby", standbys, "Run `arc-monitor drill data-gpu`")

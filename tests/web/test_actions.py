@@ -317,7 +317,10 @@ async def test_the_list_needs_a_token_and_names_what_can_be_done(desk: Desk) -> 
 async def test_the_list_names_a_repair_that_the_page_can_not_make(desk: Desk) -> None:
     status = samples.half_dead()
     decision = replace(
-        status.decisions["linux-x64"], proposal="", remedy="Fix west-1 first: `kubectl --context west-1 get pods`"
+        status.decisions["linux-x64"],
+        proposal="",
+        advice="Fix west-1 first",
+        command="kubectl --context west-1 get pods",
     )
     publish(desk.publisher, replace(status, proposals=(), decisions={"linux-x64": decision}))
     phone = Phone(desk.app, {"Authorization": f"Bearer {TOKEN}"})

@@ -369,6 +369,16 @@ groups:
       description: A workflow run with stranded jobs in {{ $labels.pool }} was cancelled or is being cancelled, and its re-run has not started. List the runs with arc-monitor stranded.
       runbook_url: http://localhost:9630/docs/runbooks/rerun-overdue.md
       dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
+  - alert: ArcMonitorJobsStranded
+    expr: max by (installation, pool, cluster) (arc_monitor_pool_stranded_jobs) > 0
+    for: 2m
+    labels:
+      severity: '{{ if ge $value 3.0 }}page{{ else }}ticket{{ end }}'
+    annotations:
+      summary: 'Jobs are stranded: {{ $labels.pool }} in {{ $labels.cluster }}'
+      description: Jobs of {{ $labels.pool }} that are assigned to {{ $labels.cluster }} must be re-run (at least {{ $value }}). List them with arc-monitor stranded.
+      runbook_url: http://localhost:9630/docs/runbooks/jobs-stranded.md
+      dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
   - alert: ArcMonitorGateNotAsWanted
     expr: subject:arc_monitor_finding:max{code=~"BothOpen|FencedMemberServing|GateNotAsDesired"} > 0
     for: 2m

@@ -5,9 +5,11 @@ from dataclasses import dataclass
 
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
-from monitor.report.notify.alert import Alert, Key, thread_of, unexplained
-from monitor.report.notify.collect import alerts_of
+from monitor.report.alerts import INCIDENT
+from monitor.report.notify.alert import Alert, Key, identity_of, unexplained
+from monitor.report.notify.collect import alerts_of, stand_ins
 from monitor.report.notify.notifier import Ledger
+from monitor.report.notify.threads import Threads, with_incidents
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,17 +41,22 @@ class Pager:
     def __init__(self) -> None:
         self.sent: list[Page] = []
         self._ledger = Ledger(math.inf)
+        self._threads = Threads()
+        self._alerts: list[Alert] = []
         self._open: set[Key] = set()
 
     def see(self, status: Status, now: float) -> list[Page]:
         """Return the pages that this cycle sends."""
-        alerts = alerts_of(status, {}, now)
+        alerts = with_incidents(alerts_of(status, {}, now), status)
         self._ledger.update(alerts, now)
-        active = self._ledger.active.values()
-        self._open &= {thread_of(alert.key) for alert in active}
+        active, spare = self._ledger.active.values(), with_incidents(stand_ins(status, {}), status)
+        paged = {alert.incident for alert in self._alerts if alert.severity is Severity.PAGE}
+        self._alerts = self._threads.attach(unexplained(active, alerts), self._alerts, (), spare, status)
+        self._open &= {identity_of(alert.key) for alert in (*active, *self._alerts)}
         before = len(self.sent)
-        for alert in unexplained(active, alerts):
-            if alert.severity is Severity.PAGE and thread_of(alert.key) not in self._open:
-                self._open.add(thread_of(alert.key))
+        for alert in self._alerts:
+            continues = alert.labels["alertname"] == INCIDENT and alert.incident in paged
+            if alert.severity is Severity.PAGE and identity_of(alert.key) not in self._open and not continues:
+                self._open.add(identity_of(alert.key))
                 self.sent.append(Page(now, alert))
         return self.sent[before:]

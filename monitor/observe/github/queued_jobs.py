@@ -23,6 +23,7 @@ from monitor.observe.clock import by_our_clock
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.budget import HOUR, MONITORING, SENTINELS_AT_LEAST
 from monitor.observe.github.client import PER_PAGE, GitHubClient
+from monitor.observe.github.first_attempts import FirstAttempts
 from monitor.observe.github.schemas import JobShape, JobsShape, RunsShape, is_copy
 
 SAVED = 300.0
@@ -224,6 +225,7 @@ class QueueReader:
         self._clock = clock
         self._spare = ReadBudget(client, clock)
         self._opened: dict[str, _Opened] = {}
+        self._first_attempts = FirstAttempts()
         self._held: tuple[str, ...] = ()
         self._held_at: float | None = None
         self._last: Waiting | None = None
@@ -293,7 +295,9 @@ class QueueReader:
             last = self._opened.get(path, _NOT_OPENED)
             wanted = (self._wanted(one, last.since, now, since, exact=exact) for one in jobs)
             found = {job.id: job for job in wanted if job is not None}
-            begun = frozenset(one.id for one in jobs if self._begun(one, last, now))
+            begun = frozenset(one.id for one in jobs if self._begun(path, one, last, now))
+            for one in (one for one in jobs if one.id in found):
+                self._first_attempts.queued((path, one.name), found[one.id].created_at, now)
             self._opened[path] = _Opened(now, {job.id: job.created_at for job in found.values()}, begun)
             waiting |= found
             self._note_overtaking(path, jobs)
@@ -391,7 +395,7 @@ class QueueReader:
         self._cost += not reply.from_cache
         return reply.data
 
-    def _begun(self, job: JobShape, last: _Opened, now: float) -> bool:
+    def _begun(self, run: str, job: JobShape, last: _Opened, now: float) -> bool:
         """Return whether a runner has taken the job, and count it if that is news."""
         if job.status == "queued" or not job.runner_group_name or job.created_at is None or job.started_at is None:
             return False
@@ -404,6 +408,7 @@ class QueueReader:
         if since is None and started - created < PROMPT:
             since = created
         if job.id not in last.begun and now - started < HELD_FOR and since is not None:
+            since = self._first_attempts.started((run, job.name), since)
             group, counted = job.runner_group_name, JobCounts(waits=waited(started - since))
             self._started[group] = self._started.get(group, JobCounts()) + counted
             if len(names := self._routing.candidates(job.labels).fit) == 1:

@@ -125,6 +125,7 @@ class JobShape(msgspec.Struct, frozen=True):
     html_url: str | None = None
     labels: list[str] = []
     conclusion: str | None = None
+    name: str = ""
 
 
 def is_copy(created_at: datetime | None, started_at: datetime | None) -> bool:
@@ -253,6 +254,7 @@ class WorkflowJobShape(msgspec.Struct, frozen=True):
     runner_id: int | None = None
     runner_group_id: int | None = None
     runner_group_name: str | None = None
+    name: str | None = None
 
 
 class FullNameShape(msgspec.Struct, frozen=True):

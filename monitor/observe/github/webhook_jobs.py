@@ -30,6 +30,7 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.urls import Scope
 from monitor.observe.clock import by_our_clock
 from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.first_attempts import FirstAttempts
 from monitor.observe.github.queued_jobs import PROMPT, QUEUED_AT_MOST, WaitingJob
 from monitor.observe.github.schemas import DeliveryShape, RunShape, WorkflowJobShape, is_copy
 
@@ -151,6 +152,7 @@ class WorkflowJobs:
         self._counted: OrderedDict[int, JobCounts] = OrderedDict()
         self._failed_in: OrderedDict[int, str] = OrderedDict()
         self._by_scale_set: OrderedDict[str, JobCounts] = OrderedDict()
+        self._first_attempts = FirstAttempts()
         self._skew = 0.0
         self._feed = JobFeed()
         self._steady_since = 0.0
@@ -333,7 +335,7 @@ class WorkflowJobs:
                 return
             if rank == _RANKS["completed"] and self._past.get(job.id) != rank:
                 self._note_end(job, repository)
-            self._waiting.pop(job.id, None)
+            self._leave_queue(job, at)
             self._running.pop(job.id, None)
             if rank == _RANKS["in_progress"] and self._routing.candidates(job.labels).fit:
                 self._running[job.id] = repository
@@ -367,6 +369,11 @@ class WorkflowJobs:
             del self._waiting[max(one.job for one in islice(reversed(self._waiting.values()), 2)).id]
             self._dropped_at = at
 
+    def _leave_queue(self, job: WorkflowJobShape, at: float) -> None:
+        """Remove a job from the waiting ones. If it has ended without a runner, a re-run continues its wait."""
+        if (queued := self._waiting.pop(job.id, None)) is not None and not job.runner_id:
+            self._first_attempts.queued(_across_attempts(job), queued.job.created_at, at)
+
     def _hold(self, job_id: int) -> None:
         """Remember that a job was held, so that a delivery which calls it queued may be an old one."""
         self._held.pop(job_id, None)
@@ -392,7 +399,7 @@ class WorkflowJobs:
         """Count a job for the runner group that runs it, by how long it waited if that is known."""
         known = self._waiting.get(job.id)
         since = known.job.created_at if known else None if job.id in self._held else self._ours_at(job.created_at)
-        waits = () if since is None else waited(started - since)
+        waits = () if since is None else waited(started - self._first_attempts.started(_across_attempts(job), since))
         self._count(job, JobCounts(started=1, waits=waits))
 
     def _note_end(self, job: WorkflowJobShape, repository: str) -> None:
@@ -440,6 +447,11 @@ async def _run_ended(client: GitHubClient, repository: str, job: WorkflowJobShap
     except Unauthorised:
         return False
     return run.data.status == "completed"
+
+
+def _across_attempts(job: WorkflowJobShape) -> tuple[int | None, int]:
+    """Return what all attempts of a job share. The name is hashed, because it may be long."""
+    return job.run_id, hash(job.name)
 
 
 def _shorten(kept: OrderedDict[K, V], most: int) -> None:

@@ -137,10 +137,10 @@ def runners_of(one: RunnerSet, page: int = PAGE) -> Query[Runner]:
     return Query(PART, list_reader.RUNNERS, RUNNERS, params, page, MOST_PAGES)
 
 
-def _pods_of(one: RunnerSet) -> Query[Runner]:
+def _pods_of(one: RunnerSet, phase: str = "Pending") -> Query[Runner]:
     params = {
         "labelSelector": f"actions-ephemeral-runner=True,{decode.SCALE_SET_LABEL}={one.scale_set}",
-        "fieldSelector": "status.phase=Pending",
+        "fieldSelector": f"status.phase={phase}",
     }
     return Query(PART, list_reader.PODS, RUNNER_PODS, params, PAGE, MOST_PAGES)
 
@@ -241,7 +241,7 @@ class RunnerTally:
 
 
 def _add_pods(runners: RunnerTally, pods: RunnerTally) -> None:
-    """Replace the pending runners' reasons by those of their pods, or by ``NO_POD``.
+    """Replace the pending runners' reasons by those of their pending pods, or by ``NO_POD``.
 
     New runners get a pod soon. Runners whose pod has failed keep that reason: they have no pod most of the time.
     """
@@ -457,9 +457,18 @@ class RunnerReader:
                     # A pod's status does not say why its network or volumes are not ready.
                     if (stuck := pods.counts.get(("Pending", CREATING))) and now - stuck.since >= SHORT:
                         stuck.message = await events.newest_warning(reader, one.namespace, creating - pulling)
+                tally.waiting -= await _just_started(reader, one, tally.waiting - pods.waiting)
                 _add_pods(tally, pods)
             known.troubles = tuple(tally.troubles(one))
         return tuple(gaps)
+
+
+async def _just_started(reader: Reader, one: RunnerSet, runners: set[str]) -> set[str]:
+    """Return those of these pending runners whose pod runs. ARC updates a runner a moment after its pod has started."""
+    if not runners:
+        return set()
+    running = await reader.fold(_pods_of(one, "Running"), one.namespace, RunnerTally)
+    return set() if isinstance(running, Failure) else runners & running.waiting
 
 
 def _key(one: RunnerSet) -> Key:

@@ -1,16 +1,19 @@
 """The headline: whether jobs are running, where the problem is, and when an operator is needed."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TypeVar
 
 from msgspec import structs
 
 from monitor.assess import RULES
+from monitor.assess.runner_causes import cause, main_trouble
 from monitor.decide.manual import joint_remedy
 from monitor.decide.moves import ABLE, candidates
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.flow import UNKNOWN_FLOW, FlowState
+from monitor.model.job_place import JobState
+from monitor.model.records import IncidentState, JobIncident
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Phase, SwitchKind
@@ -29,9 +32,11 @@ from monitor.model.verdict import (
 )
 from monitor.report.alerts import LOUDNESS
 from monitor.report.document.outlook import progress, stopped_because
+from monitor.report.document.pools import Capacity
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.document.stranded import with_stranded_jobs
 from monitor.report.records.checklist import SOURCE_LOST, SOURCE_LOST_TITLE, UNTESTED, lost_sources
+from monitor.report.records.overview import incident_title, open_incidents
 from monitor.report.wording import hidden_repositories, kind_name, opening_step
 
 T = TypeVar("T")
@@ -57,13 +62,28 @@ _ATTENTION = {"ok": NO_ATTENTION, "busy": NO_ATTENTION, "warn": WORKING_HOURS, "
 
 def headline(status: Status) -> HeadlineDoc:
     """Return the most important message of a cycle, including stranded jobs."""
-    return with_stranded_jobs(_general(status), status)
+    found = with_stranded_jobs(_general(status), status)
+    return structs.replace(found, attention=_attention(found, status))
+
+
+def _attention(found: HeadlineDoc, status: Status) -> str:
+    """Return the urgency. While jobs wait it is at least that of their incident, which the pager has too."""
+    waiting = [incident for incident in _ongoing(status) if incident.impact.queued]
+    if any(incident.severity is Severity.PAGE for incident in waiting):
+        return NOW
+    limit = status.fleet.thresholds.queue_age
+    late = any(status.records.of(name).older_than(limit, status.at) for one in waiting for name in one.open_pools)
+    return WORKING_HOURS if late and found.attention == NO_ATTENTION else found.attention
+
+
+def _ongoing(status: Status) -> list[JobIncident]:
+    return [one for one in open_incidents(status.records.incidents) if one.state is IncidentState.ONGOING]
 
 
 def _general(status: Status) -> HeadlineDoc:
     found = _first(status)
     remedy = _remedy(status)
-    if remedy or any(_queued_until_operator_acts(status, decision) for decision in status.decisions.values()):
+    if remedy:
         found = structs.replace(found, attention=NOW, remedy=remedy)
     unused = next((decision for decision in status.decisions.values() if decision.unused), None)
     if unused is not None:
@@ -86,17 +106,13 @@ def _with_unused(found: HeadlineDoc, decision: Decision) -> HeadlineDoc:
 
 def _remedy(status: Status) -> str:
     """Return what lets the waiting jobs run: one command for all pools if there is one, else that of the first pool."""
-    found = [decision for decision in status.decisions.values() if decision.remedy]
+    found = [decision for decision in status.decisions.values() if decision.command]
     if not found:
         return ""
     first = f"{found[0].pool}: {full_stop(found[0].remedy)}"
     others = f"For {count(len(found) - 1, 'other pool')}, see `arc-monitor status --long`"
-    return joint_remedy(status.fleet, status.pools, found) or f"{first} {others}"
-
-
-def _queued_until_operator_acts(status: Status, decision: Decision) -> bool:
-    """Return whether a pool's jobs will stay queued until an operator acts, even before that is confirmed."""
-    return decision.needs_operator and jobs_of(status, [decision.pool]) == _QUEUING
+    joint = joint_remedy(status.fleet, status.pools, found)
+    return joint.remedy if joint else f"{first} {others}"
 
 
 def _first(status: Status) -> HeadlineDoc:
@@ -111,16 +127,18 @@ def _first(status: Status) -> HeadlineDoc:
         or _fleet_problem(status, verdicts, Health.FAILED, "bad")
         or _automation_stopped(status)
         or _not_starting(status)
+        or _queued(status)
         or _fleet_problem(status, verdicts, Health.DEGRADED, "warn")
         or _no_data(status)
         or _suspects(verdicts)
+        or _rerouted(status)
+        or _queue_unknown(status)
         or _stopped(status)
         or _refused(status)
         or _differs(status)
         or _lost_source(status)
         or _decided(status)
         or _remarks(status)
-        or _shedding(status)
         or _untested(status)
         or _barred(status)
         or _newly_lost_source(status)
@@ -215,7 +233,7 @@ def _recovering(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc | None
     needed = max(one.pool.policy.clear_after for one in failed)
     lasted = f"Jobs can run there again. {_stable_for(status.at - since, needed)}"
     clusters = name_list(_distinct(one.cluster for one in failed))
-    return _shedding(status) or HeadlineDoc("warn", US, f"Recovering: {clusters}", lasted, NO_ATTENTION)
+    return _rerouted(status) or HeadlineDoc("warn", US, f"Recovering: {clusters}", lasted, NO_ATTENTION)
 
 
 def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]) -> HeadlineDoc:
@@ -305,24 +323,62 @@ def _count_of(pool: str, failed: Iterable[_Failed]) -> int:
 
 
 def _not_starting(status: Status) -> HeadlineDoc | None:
-    """Return the headline for members whose queued jobs do not start, before that has lasted long enough to fail."""
-    flows = status.assessment.flows
-    stalled = {
-        name: flow
-        for pool, state in status.pools.items()
-        for cluster in state.open
-        if (flow := flows.get(name := f"{pool}@{cluster}")) and flow.service is Service.STALLED and flow.waiting
-    }
-    if not stalled:
+    """Return the headline for members whose queued jobs start late or not at all, before they count as failed."""
+    opened = {f"{pool}@{cluster}" for pool, state in status.pools.items() for cluster in state.open}
+    flows, records = status.assessment.flows, status.records.jobs.values()
+    queued = [job for record in records for job in record.waiting if job.member in opened]
+    stalled = [job for job in queued if flows[job.member].service is Service.STALLED]
+    late = {job.member for job in queued if status.at - job.since >= status.fleet.thresholds.pending_after}
+    jobs = stalled or [job for job in queued if job.member in late and flows[job.member].service is Service.SLOW]
+    if not jobs:
         return None
-    verdicts = [status.assessment.member(name) for name in stalled]
+    names = _distinct(job.member for job in jobs)
+    verdicts = [status.assessment.member(name) for name in names]
     explained = [verdict for verdict in verdicts if verdict.finding is not None]
     if found := _fleet_problem(status, explained, Health.DEGRADED, "warn") or _suspects(explained):
         return found
-    jobs, oldest = max(one.waiting or 0 for one in stalled.values()), max(one.oldest or 0.0 for one in stalled.values())
-    why = f"At least {count(jobs, 'job')} queued, oldest {span(oldest)}. The cause is still unknown."
-    title = f"Jobs aren't starting: {_places([verdict.subject for verdict in verdicts])}"
+    oldest = status.at - min(job.since for job in jobs)
+    why = f"At least {count(len(jobs), 'job')} queued, oldest {span(oldest)}. "
+    why += _pod_reason(status, names) or "The cause is still unknown."
+    problem = "Jobs aren't starting" if stalled else "Jobs are starting slowly"
+    title = f"{problem}: {_places([verdict.subject for verdict in verdicts])}"
     return HeadlineDoc("warn", US, title, why, NO_ATTENTION)
+
+
+def _pod_reason(status: Status, members: Collection[str]) -> str:
+    """Return the reason that the runner pods of these members give for not starting; empty if there is none."""
+    capacity, own = Capacity(status), (member for member in status.fleet.members if member.name in members)
+    trouble = main_trouble(trouble for member in own for trouble in capacity.troubles(member) or ())
+    return f"Cause: {cause(trouble)}." if trouble else ""
+
+
+def _queued(status: Status) -> HeadlineDoc | None:
+    """Return the headline for an incident whose jobs are queued, although no member has failed or stalled."""
+    limit = status.fleet.thresholds.queue_age / 2
+    late = {
+        name
+        for name, record in status.records.jobs.items()
+        if any(job.state is JobState.QUEUED for job in record.older_than(limit, status.at))
+    }
+    incident = next((one for one in _ongoing(status) if late.intersection(one.open_pools)), None)
+    if incident is None:
+        return None
+    return HeadlineDoc("warn", US, incident_title(incident), incident.cause.sentence or "The cause is still unknown.")
+
+
+def _queue_unknown(status: Status) -> HeadlineDoc | None:
+    """Return the headline for pools that have been at their limit for a while, and whose queue no source shows."""
+    limit, flows = status.fleet.thresholds.queue_age, status.assessment.flows
+    full = [
+        name
+        for name, record in status.records.jobs.items()
+        if record.service == Service.FULL and record.queued is None
+        if any(flows[member.name].behind_for >= limit for member in status.fleet.pools[name].members)
+    ]
+    if not full:
+        return None
+    why = "Jobs may be waiting for a free runner. To see the queue, set sentinel_repositories or enable webhooks."
+    return HeadlineDoc("warn", OBSERVER, f"At the runner limit: {name_list(full)}; queue unknown", why)
 
 
 def _lost_source(status: Status) -> HeadlineDoc | None:
@@ -354,7 +410,7 @@ def _fleet_problem(status: Status, verdicts: Iterable[Verdict], health: Health, 
     first = unhealthy[0]
     if first.finding is None:
         unreachable = health is Health.DEGRADED and _cluster_lost(status) and _no_data(status)
-        return unreachable or _shedding(status) or _awaiting_recovery(status, unhealthy)
+        return unreachable or _rerouted(status) or _awaiting_recovery(status, unhealthy)
     if health is Health.DEGRADED and first.seen is Health.FAILED:
         # A subject that had no data counts as degraded until its failure is confirmed.
         return _suspects(unhealthy)
@@ -409,17 +465,11 @@ def _stable_for(seconds: float, needed: float) -> str:
 
 
 def _earlier_problem(status: Status, unhealthy: Sequence[Verdict]) -> str:
-    """Return the title of the fault that these subjects had, from history; GitHub's explains all others."""
+    """Return the cause of the newest incident since these subjects became unhealthy; empty if no job was affected."""
     since = min(verdict.since for verdict in unhealthy) - status.fleet.thresholds.serving_window
-    github = tuple(f"{Subject(SubjectKind.GITHUB, name)} " for name in status.fleet.connections)
-    ours = tuple(f"{verdict.subject} {verdict.health.word}" for verdict in unhealthy)
-    for subjects in (github, ours):
-        sentences = [
-            entry.sentence for entry in status.history if entry.at >= since and entry.what.startswith(subjects)
-        ]
-        if codes := [code for text in sentences for code in _TITLES if f" {code}: " in text]:
-            return _TITLES[codes[0]]
-    return ""
+    places = {name for verdict in unhealthy for name in verdict.subject.name.split("@")}
+    recent = (one for one in reversed(status.records.incidents) if one.affected_at >= since)
+    return next((one.cause.title for one in recent if places.intersection((*one.pools, *one.clusters))), "")
 
 
 def _code(verdict: Verdict) -> str:
@@ -562,16 +612,29 @@ def _remarks(status: Status) -> HeadlineDoc | None:
     return HeadlineDoc("warn", US, f"{_problem_title(first, same)}; {jobs}", first.sentence)
 
 
-def _shedding(status: Status) -> HeadlineDoc | None:
-    """Return the headline for members that are closed to shed load. They look healthy because they get no jobs."""
-    shed = {name: state.shed for name, state in status.pools.items() if state.shed}
-    if not shed:
+def _rerouted(status: Status) -> HeadlineDoc | None:
+    """Return the headline for members that shed load, or next to which a standby is open.
+
+    They may look healthy only because they get fewer jobs.
+    """
+    states = [state for name, state in status.pools.items() if name in status.fleet.pools]
+    if shedding := [state for state in states if state.shed]:
+        relieved = [f"{state.pool}@{cluster}" for state in shedding for cluster in state.shed]
+        title = f"Closed to shed load: {_places([Subject(SubjectKind.MEMBER, name) for name in relieved])}"
+        outlook = "It reopens automatically, and isn't tested until it runs a job."
+    elif overflowing := [state for state in states if state.overflow]:
+        relieved = [f"{state.pool}@{cluster}" for state in overflowing for cluster in state.active]
+        standbys = name_list(_distinct(cluster for state in overflowing for cluster in state.overflow))
+        title = f"Overflow to {standbys}: {name_list([state.pool for state in overflowing])}"
+        outlook = "The standby closes automatically."
+    else:
         return None
-    closed = [Subject(SubjectKind.MEMBER, f"{pool}@{cluster}") for pool in shed for cluster in shed[pool]]
-    title = f"Closed to shed load: {_places(closed)}{_and(jobs_of(status, shed, ''))}"
-    return HeadlineDoc(
-        "warn", US, title, "It reopens automatically, and isn't tested until it runs a job.", NO_ATTENTION
-    )
+    pools = [state.pool for state in shedding or overflowing]
+    kinds = {SwitchKind.SHED, SwitchKind.OVERFLOW}
+    began = (one for one in reversed(status.switches) if one.kind in kinds and pools[0] in one.pools)
+    why = _pod_reason(status, relieved) or next((full_stop(one.reason) for one in began if one.reason), "")
+    title += _and(jobs_of(status, pools, ""))
+    return HeadlineDoc("warn", US, title, f"{why} {outlook}".strip(), NO_ATTENTION)
 
 
 def _untested(status: Status) -> HeadlineDoc | None:
@@ -597,18 +660,14 @@ def _barred(status: Status) -> HeadlineDoc | None:
 
 def jobs_of(status: Status, pools: Iterable[str], unknown: str = _CAN_RUN) -> str:
     """Return whether jobs of these pools run where they should; ``unknown`` if there are none or no source shows it."""
-    states = {
-        flow.state
-        for name in pools
-        if (state := status.pools.get(name)) is not None
-        for cluster in state.open
-        if (flow := status.assessment.flows.get(f"{name}@{cluster}")) is not None
-    } - {FlowState.IDLE, FlowState.UNKNOWN}
-    if not states:
-        return unknown
-    if states == {FlowState.SERVES}:
-        return _RUNNING
-    return _QUEUING if states == {FlowState.STOPPED} else _SOME_QUEUING
+    held_up = working = False
+    for name in pools:
+        for member in (f"{name}@{cluster}" for cluster in (status.pools[name].open if name in status.pools else ())):
+            held_up |= member in status.records.of(name).held_up
+            working |= status.assessment.flows.get(member, UNKNOWN_FLOW).state in {FlowState.SERVES, FlowState.PARTLY}
+    if held_up:
+        return _SOME_QUEUING if working else _QUEUING
+    return _RUNNING if working else unknown
 
 
 def _healthy_summary(status: Status) -> str:

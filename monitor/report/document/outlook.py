@@ -215,4 +215,6 @@ def _at_rest(status: Status, pool: Pool, decision: Decision | None) -> str:
         return takeover.sentence if takeover and takeover.barred else "No action needed."
     if decision.kind is DecisionKind.HOLD:
         return "Automatic failover is on hold."
-    return "This won't trigger a failover. It needs a manual fix."
+    verdicts = (status.assessment.member(member.name) for member in pool.members)
+    broken = any(verdict.health is not Health.HEALTHY and verdict.seen is not Health.HEALTHY for verdict in verdicts)
+    return "This won't trigger a failover." + (" It needs a manual fix." if broken else "")

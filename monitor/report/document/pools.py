@@ -11,6 +11,7 @@ from monitor.model.fleet import HOSTED, Member, Pool
 from monitor.model.flow import NO_JOBS, QUARTER, UNKNOWN_FLOW, Flow
 from monitor.model.github import RunnerCounts, ServiceStatistics
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerTrouble
+from monitor.model.records import PoolJobs
 from monitor.model.status import Status, Takeover
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, StepAction
 from monitor.model.text import count, span
@@ -39,7 +40,6 @@ from monitor.report.document.schema import (
     VerdictDoc,
 )
 from monitor.report.document.switches import evidence_docs, verdict_doc
-from monitor.report.records.load import queues as pool_queues
 from monitor.report.wording import opening_step
 
 JOBS, RUNNERS = "jobs", "runners"
@@ -71,27 +71,26 @@ def flow_doc(flow: Flow | None, now: float) -> FlowDoc | None:
     )
 
 
-def pool_flow_doc(assessment: Assessment, pool: Pool, state: PoolState | None) -> PoolFlowDoc | None:
+def pool_flow_doc(assessment: Assessment, pool: Pool, jobs: PoolJobs) -> PoolFlowDoc | None:
     """Return a pool's job flow across all clusters, as its jobs may just have moved; None before any assessment."""
     flows = _flows(assessment, pool)
     if not flows:
         return None
     counted = [flow.ended for flow in flows.values() if flow.ended is not None]
-    recent, queues = sum(counted, NO_JOBS), pool_queues(assessment, pool, state)
-    waiting = [flow.waiting for flow in queues]
+    recent = sum(counted, NO_JOBS)
     of, within, usual = start_times(assessment, pool)
     made = PoolFlowDoc(
         starts=of,
         start_within=within,
         usual_within=usual,
-        waiting=None if not waiting or None in waiting else sum(filter(None, waiting)),
-        oldest=max((flow.oldest for flow in queues if flow.oldest is not None), default=None),
+        waiting=jobs.queued,
+        oldest=jobs.oldest(assessment.at),
         started_at=max((flow.started_at for flow in flows.values() if flow.started_at is not None), default=None),
         succeeded=recent.succeeded if counted else None,
         failed=recent.failed if counted else None,
         window=max((flow.window for flow in flows.values() if flow.ended is not None), default=0.0),
     )
-    return structs.replace(made, sentence=" ".join(_flow_sentences(made, assessment.at, is_open=bool(queues))))
+    return structs.replace(made, sentence=" ".join(_flow_sentences(made, assessment.at)))
 
 
 def _flows(assessment: Assessment, pool: Pool) -> dict[str, Flow]:
@@ -129,10 +128,10 @@ def _stalled(flow: PoolFlowDoc, now: float) -> bool:
     return now - flow.started_at >= flow.oldest > (flow.usual_within or flow.start_within or _LONG)
 
 
-def _flow_sentences(flow: PoolFlowDoc, now: float, *, is_open: bool) -> Iterator[str]:
+def _flow_sentences(flow: PoolFlowDoc, now: float) -> Iterator[str]:
     """Yield sentences on the queue time, the queue and failed jobs.
 
-    Unknown values are left out, except the queue length of a pool that ``is_open`` in some cluster.
+    Unknown values are left out, except the queue length.
     """
     stalled = _stalled(flow, now)
     overdue = flow.starts == JOBS and (flow.oldest or 0.0) > max(flow.start_within or 0.0, _OVERDUE)
@@ -147,7 +146,7 @@ def _flow_sentences(flow: PoolFlowDoc, now: float, *, is_open: bool) -> Iterator
         yield f"At least {count(flow.waiting, 'job')} queued{oldest}."
         if stalled and flow.started_at is not None:
             yield f"No job has started in {span(now - flow.started_at)}."
-    elif is_open:
+    else:
         yield "Queue length unknown." if flow.waiting is None else "No jobs queued."
     if flow.succeeded is not None and flow.failed is not None and (ended := flow.succeeded + flow.failed):
         yield f"{flow.failed} of {ended} jobs failed in the last {span(flow.window)}."
@@ -312,7 +311,7 @@ def pool_doc(status: Status, pool: Pool, capacity: Capacity) -> PoolDoc:
         ],
         last_resort=_last_resort(pool, state),
         takeover=takeover_doc(status.takeovers.get(pool.name)),
-        flow=pool_flow_doc(status.assessment, pool, state),
+        flow=pool_flow_doc(status.assessment, pool, status.records.of(pool.name)),
         relief=decision_doc(decision.relief) if decision and decision.relief else None,
     )
 

@@ -1,22 +1,16 @@
-"""Put stranded jobs into the headline: they are an open problem until they have been re-run."""
+"""Put stranded and lost jobs into the headline: they are an open problem until they have been re-run."""
 
 from collections.abc import Sequence
 
 from msgspec import structs
 
-from monitor.decide.rescue_rules import NOT_ALLOWED
-from monitor.decide.stranded_jobs import shut_members, strands, too_soon
+from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status
-from monitor.model.switch import Intent, StrandedJob, SwitchKind
-from monitor.model.text import count, name_list, quoted
+from monitor.model.switch import SwitchKind
+from monitor.model.text import count, name_list
 from monitor.report.document.schema import HeadlineDoc
 from monitor.report.owed_runs import is_overdue
-
-ENDED_SHOWN_FOR = 3600.0
-"""Seconds after it was queued for which an ended job stays in the headline although no command would re-run it.
-
-A user may have cancelled it on purpose, and nothing else would ever resolve it.
-"""
+from monitor.report.records.urgency import rerun_step
 
 
 def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
@@ -30,89 +24,67 @@ def with_stranded_jobs(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
 
 
 def _with_jobs(headline: HeadlineDoc, status: Status, owed: int) -> HeadlineDoc:
-    switches = [intent for intent in status.switches if strands(intent) and status.fleet.pools.keys() & intent.pools]
-    lists = [intent.stranded for intent in switches if intent.stranded]
-    jobs = list({job.id: job for left in lists for job in left.standing if _open(job, status.at)}.values())
-    if not jobs and owed and headline.level == "ok":
+    records = status.records.jobs.values()
+    stranded = [job for record in records for job in record.stranded]
+    if lost := [job for record in records for job in record.lost]:
+        headline = _with_lost(headline, lost)
+    if stranded:
+        return _combined(headline, _of_stranded(stranded, exact=all(record.searched for record in records)))
+    if owed and headline.level == "ok":
         return HeadlineDoc("warn", "us", f"Waiting for {count(owed, 're-run')} to start", "", "none")
-    if not jobs:
-        return _with_pending_search(headline, switches)
-    exact = not any(left.unknown or left.undecided or left.partial for left in lists if left.standing)
-    manual = [job for job in jobs if not job.automatic]
+    return _with_pending_search(headline, status)
+
+
+def _of_stranded(jobs: Sequence[UnfinishedJob], *, exact: bool) -> HeadlineDoc:
+    """Return the headline for stranded jobs. Their incident decides whether they are urgent."""
+    manual = [job for job in jobs if job.needs_operator]
     shown = manual or jobs
-    # Of the jobs beyond the stored ones only the number is known.
-    unlisted = max(left.unlisted for left in lists)
-    number = len(shown) + (unlisted if len(shown) == len(jobs) else 0)
-    exact = exact and (not unlisted or len(shown) == len(jobs))
-    clusters = sorted({job.member.rpartition("@")[2] for job in shown})
-    some = f"{'' if exact else 'at least '}{count(number, 'job')}"
-    if manual:
-        title = f"{some[0].upper()}{some[1:]} {'is' if number == 1 else 'are'} stranded in {name_list(clusters)}"
-        own = HeadlineDoc(
-            "bad", "us", title, _explanation(manual, len(jobs) - len(manual)), "now", _remedy(manual, clusters)
-        )
-    else:
-        sentence = (
-            "Each workflow run is re-run after its other jobs have finished."
-            if any(job.obstacle for job in jobs)
-            else ""
-        )
-        own = HeadlineDoc("warn", "us", f"Re-running {some} stranded in {name_list(clusters)}", sentence, "none")
-    return _combined(headline, own)
+    clusters = name_list(sorted({job.cluster for job in shown}))
+    some = f"{'' if exact else 'at least '}{count(len(shown), 'job')}"
+    if not manual:
+        waits = any(job.found and job.found.obstacle for job in jobs)
+        sentence = "Each workflow run is re-run after its other jobs have finished." if waits else ""
+        return HeadlineDoc("warn", "us", f"Re-running {some} stranded in {clusters}", sentence, "none")
+    verb, needs = ("is", "This job needs") if len(manual) == 1 else ("are", "These jobs need")
+    more = f" arc-monitor is re-running {len(jobs) - len(manual)} more." if len(jobs) > len(manual) else ""
+    title = f"{some[0].upper()}{some[1:]} {verb} stranded in {clusters}"
+    return HeadlineDoc("bad", "us", title, f"{needs} a manual re-run.{more}", "working hours", rerun_step(manual))
 
 
-def _open(job: StrandedJob, now: float) -> bool:
-    """Return whether a stranded job still needs a re-run."""
-    unresolvable = job.status == "completed" and job.obstacle not in {"", NOT_ALLOWED} and not job.automatic
-    return not job.superseded and not (unresolvable and now - job.since > ENDED_SHOWN_FOR)
-
-
-def _explanation(manual: Sequence[StrandedJob], automatic: int) -> str:
-    needs = "This job needs" if len(manual) == 1 else "These jobs need"
-    more = f" arc-monitor is re-running {automatic} more." if automatic else ""
-    return f"{needs} a manual re-run.{more}"
-
-
-def _remedy(jobs: Sequence[StrandedJob], clusters: Sequence[str]) -> str:
-    command = f"arc-monitor stranded {quoted(clusters[0])}" if len(clusters) == 1 else "arc-monitor stranded"
-    obstacles = {job.obstacle for job in jobs}
-    if obstacles == {""}:
-        return f"To re-run the stranded jobs: `{command} --rescue`"
-    if "" in obstacles:
-        return f"To re-run the eligible jobs: `{command} --rescue`. To list the rest: `{command}`"
-    if NOT_ALLOWED in obstacles:
-        return (
-            f"To re-run the stranded jobs, add their repositories to automation.rescue_repositories and run"
-            f" `{command} --rescue`. To get a gh command for each job instead: `{command}`"
-        )
-    return f"To list the stranded jobs and their re-run commands: `{command}`"
+def _with_lost(headline: HeadlineDoc, jobs: Sequence[UnfinishedJob]) -> HeadlineDoc:
+    """Return the headline with the jobs whose runners are gone. GitHub shows them as running for ten minutes."""
+    clusters = name_list(sorted({job.cluster for job in jobs}))
+    lost = f"At least {count(len(jobs), 'job lost its runner', 'jobs lost their runners')} in {clusters}"
+    if headline.level == "ok":
+        sentence = "Jobs that had started are not re-run automatically."
+        return HeadlineDoc("warn", "us", lost, sentence, "working hours", rerun_step(jobs))
+    return structs.replace(headline, sentence=f"{headline.sentence} {lost}.".strip())
 
 
 def _combined(general: HeadlineDoc, own: HeadlineDoc) -> HeadlineDoc:
     """Return one headline with both messages."""
-    urgent = own.attention == "now"
-    if general.level in {"bad", "blind"} or (general.attention == "now" and not urgent):
-        return structs.replace(
-            general,
-            sentence=f"{general.sentence} {own.title}.".strip(),
-            attention="now" if urgent else general.attention,
-            remedy=general.remedy or own.remedy,
-        )
+    attention = max(general.attention, own.attention, key=["none", "working hours", "now"].index)
+    remedy = general.remedy or own.remedy
+    if general.level in {"bad", "blind"} or (general.attention == "now" and own.level != "bad"):
+        sentence = f"{general.sentence} {own.title}.".strip()
+        return structs.replace(general, sentence=sentence, attention=attention, remedy=remedy)
     rest = "" if general.level == "ok" else f"{general.title}. {general.sentence}"
-    return structs.replace(own, sentence=f"{own.sentence} {rest}".strip(), remedy=general.remedy or own.remedy)
+    attention = attention if own.level == "bad" else own.attention
+    return structs.replace(own, sentence=f"{own.sentence} {rest}".strip(), attention=attention, remedy=remedy)
 
 
-def _with_pending_search(headline: HeadlineDoc, switches: Sequence[Intent]) -> HeadlineDoc:
+def _with_pending_search(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
     """Return the headline without stranded jobs, with a note if a failover may have left some undetected."""
-    unsure = [
-        intent
-        for intent in switches
-        if intent.kind is SwitchKind.FAILOVER
-        and (intent.stranded is None or intent.stranded.undecided or too_soon(intent.stranded.unknown))
-    ]
-    if not unsure:
+    unsure = {name for record in status.records.jobs.values() for name in record.searching}
+    failed_over = {
+        f"{name}@{fence.cluster}"
+        for name, state in status.pools.items()
+        for fence in state.fences
+        if fence.kind is SwitchKind.FAILOVER
+    }
+    if not unsure & failed_over:
         return headline
-    clusters = name_list(sorted({name.rpartition("@")[2] for intent in unsure for name in shut_members(intent)}))
+    clusters = name_list(sorted({name.rpartition("@")[2] for name in unsure & failed_over}))
     note = f"Still checking for stranded jobs in {clusters}."
     if headline.level == "ok":
         return HeadlineDoc("warn", "us", "Checking for stranded jobs", f"Jobs may be stranded in {clusters}.", "none")

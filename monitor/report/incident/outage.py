@@ -43,11 +43,12 @@ def outage(
     onset = onset_of(incident)
     if onset is None:
         return ""
-    over = own[-1].at if own and own[-1].what == IncidentEvent.OVER else None
-    if (jobs := _of_jobs(incident, own, onset, over or now, recorded)) is not None:
-        return _measured(jobs, incident, history, switches, pools, now)
+    if (record := next((one for one in recorded if one.id == incident), None)) is not None:
+        return _of_record(record, history, switches, pools, now)
     if not own:
         return ""
+    # The record has expired, or an older version has notified of a fault without one.
+    over = own[-1].at if own[-1].what == IncidentEvent.OVER else None
     affected = () if any(not entry.pool for entry in own) else tuple({name: 0 for one in own for name in one.pools})
     involved = affected or tuple({name: 0 for one in switches for name in one.pools})
     during = [one for one in switches if {*one.pools} & {*involved} and onset <= one.created_at <= (over or now)]
@@ -63,20 +64,8 @@ def outage(
     return "\n\n".join(filter(None, parts)) + "\n"
 
 
-def _of_jobs(
-    incident: str, own: Sequence[HistoryEntry], onset: float, end: float, recorded: Sequence[JobIncident]
-) -> JobIncident | None:
-    """Return the record with this id, or else the worst one of the same pools and time."""
-    pools = {name for entry in own for name in entry.pools}
-    same = [one for one in recorded if one.id == incident] or [
-        one for one in recorded if pools.intersection(one.pools) and one.started_at <= end and one.affected_at >= onset
-    ]
-    return max(same, key=lambda one: one.impact.job_seconds, default=None)
-
-
-def _measured(
+def _of_record(
     jobs: JobIncident,
-    incident: str,
     history: Sequence[HistoryEntry],
     switches: Sequence[Intent],
     pools: Mapping[str, PoolState],
@@ -85,13 +74,13 @@ def _measured(
     """Return the page of an incident that affected jobs; its start and end are theirs."""
     doc, end = incident_doc(jobs), jobs.affected_at if jobs.resolved else now
     during = [one for one in switches if {*one.pools} & {*jobs.pools} and jobs.started_at <= one.created_at <= end]
-    # The notifications' own start and end follow the daemon's verdicts.
-    entries = [entry for entry in history if entry.incident != incident or entry.what in _CAUSES]
+    # The entry of its end is written minutes after the last job was affected.
+    entries = [entry for entry in history if entry.incident != jobs.id or entry.what in _CAUSES]
     found = [
         Milestone(jobs.started_at, Stage.ONSET, "First job affected"),
         *(
             one
-            for one in _milestones(incident, entries, switches, during, jobs.pools, (jobs.started_at, end))
+            for one in _milestones(jobs.id, entries, switches, during, jobs.pools, (jobs.started_at, end))
             if one.stage is not Stage.ONSET and one.at >= jobs.started_at
         ),
     ]

@@ -7,11 +7,13 @@ from enum import StrEnum
 
 from monitor.model.board import Frame
 from monitor.model.fleet import Fleet, Member
+from monitor.model.records import PoolJobs
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, StepAction, SwitchKind, onset_of
 from monitor.model.text import listed, name_list
 from monitor.model.verdict import Evidence, Finding, GateState, Health
 from monitor.replay import ReplayedCycle, replay_frames
 from monitor.report.document.pools import pool_flow_doc
+from monitor.report.records.jobs import record_jobs
 from monitor.report.wording import outcome_name
 
 _VERDICT = re.compile(r"(?:member .+@|cluster |pool |github |observer )(.+) (healthy|degraded|failed|blind)")
@@ -237,45 +239,39 @@ def course(frames: Iterable[Frame], fleet: Fleet, intent: Intent) -> RecordedTim
     samples: list[Sample] = []
     finding: Finding | None = None
     starts: set[tuple[float, str]] = set()
-    before: ReplayedCycle | None = None
-    newest: ReplayedCycle | None = None
+    before = newest = tuple[tuple[float, str, str], ...]()
+    jobs: Mapping[str, PoolJobs] = {}
     for each in replay_frames(frames, fleet):
-        samples.append(_sample(each, members))
+        jobs = record_jobs(jobs, fleet, each.assessment, each.frame.pools)
+        samples.append(_sample(each, members, jobs))
         started = each.assessment.last_job_at
         starts |= {(at, member.name) for member in members if (at := started.get(member.name)) is not None}
-        newest = each
+        newest = tuple(_jobs(each, fleet, intent, jobs))
         if each.frame.at <= intent.created_at:
-            finding, before = _finding(each, intent) or finding, each
+            finding, before = _finding(each, intent) or finding, newest
     return RecordedTimeline(
         tuple(samples),
         tuple(member.name for member in members),
         finding,
         {member.name: fleet.clusters[member.cluster].region for member in members},
         tuple(sorted(starts)),
-        tuple(row for each in (before, newest) if each for row in _jobs(each, fleet, intent)),
+        (*before, *newest),
     )
 
 
-def _jobs(cycle: ReplayedCycle, fleet: Fleet, intent: Intent) -> Iterator[tuple[float, str, str]]:
+def _jobs(
+    cycle: ReplayedCycle, fleet: Fleet, intent: Intent, jobs: Mapping[str, PoolJobs]
+) -> Iterator[tuple[float, str, str]]:
     for name in intent.pools:
-        state = cycle.frame.pools.get(name)
-        flow = pool_flow_doc(cycle.assessment, fleet.pools[name], state) if name in fleet.pools else None
+        flow = pool_flow_doc(cycle.assessment, fleet.pools[name], jobs[name]) if name in fleet.pools else None
         if flow is not None and flow.sentence:
             yield cycle.frame.at, name, flow.sentence
 
 
-def _sample(cycle: ReplayedCycle, members: tuple[Member, ...]) -> Sample:
+def _sample(cycle: ReplayedCycle, members: tuple[Member, ...], jobs: Mapping[str, PoolJobs]) -> Sample:
     assessment, snapshot = cycle.assessment, cycle.frame.snapshot
-    waiting: dict[str, float | None] = {}
-    for member in members:
-        observation = snapshot.github.get(member.gate.connection)
-        queue = observation.queue if observation else None
-        jobs = queue.get(member.scale_set) if queue else None
-        if jobs is None:
-            waiting.setdefault(member.pool, None)
-            continue
-        age = max(0.0, snapshot.at - jobs.oldest_at) if jobs.oldest_at is not None else 0.0
-        waiting[member.pool] = max(age, waiting.get(member.pool) or 0.0)
+    records = {member.pool: jobs[member.pool] for member in members}
+    waiting = {name: None if one.queued is None else one.oldest(assessment.at) or 0.0 for name, one in records.items()}
     return Sample(
         at=snapshot.at,
         health={member.name: assessment.member(member.name).health for member in members},

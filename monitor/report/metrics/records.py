@@ -1,5 +1,7 @@
 """Metrics of the records: queue time and its objective, runner hours, incidents and the checklist."""
 
+from collections import Counter
+
 from monitor.model.fleet import Pool
 from monitor.model.records import NO_SAMPLE
 from monitor.model.status import Status
@@ -14,6 +16,12 @@ STATE = gauge(
     "pool_state", "1 for the pool's current state (down, stalled, slow, full, serving, idle, unknown).", "pool", "state"
 )
 QUEUED = gauge("pool_queued_jobs", "Distinct jobs queued for the pool (a lower bound). Absent if unknown.", "pool")
+STRANDED = gauge(
+    "pool_stranded_jobs",
+    "Stranded jobs that arc-monitor is not re-running (a lower bound). Omitted if zero.",
+    "pool",
+    "cluster",
+)
 RUNNING = gauge("pool_running_jobs", "Jobs running in the pool. Absent if unknown.", "pool")
 LIMIT = gauge("pool_runner_limit", "Sum of maxRunners across the pool's open members. Absent if unlimited.", "pool")
 QUEUE_TIME = gauge(
@@ -27,7 +35,8 @@ WITHIN = gauge("objective_queue_time_seconds", "Queue time objective of the pool
 TARGET = gauge("objective_target_ratio", "Fraction of jobs that should meet the queue time objective.", "pool")
 ACHIEVED = gauge(
     "objective_achieved_ratio",
-    "Fraction of jobs that met the objective in the last 7 days. Absent if no jobs started.",
+    "Fraction of jobs that met the objective in the last 7 days. Jobs that are still queued count once they are late. "
+    "Absent without jobs.",
     "pool",
 )
 JOBS = counter("objective_jobs_total", "Total started jobs with a known or estimated queue time.", "pool")
@@ -75,9 +84,11 @@ def samples(status: Status) -> Samples:
 
 
 def _now(status: Status, pool: Pool) -> Samples:
-    if (load := status.records.loads.get(pool.name)) is not None:
-        yield STATE(pool.name, load.service, value=1)
-        known = ((QUEUED, load.queued), (RUNNING, load.running), (LIMIT, load.limit))
+    if (jobs := status.records.jobs.get(pool.name)) is not None:
+        yield STATE(pool.name, jobs.service, value=1)
+        for cluster, stranded in Counter(job.cluster for job in jobs.waiting if job.needs_operator).items():
+            yield STRANDED(pool.name, cluster, value=stranded)
+        known = ((QUEUED, jobs.queued), (RUNNING, jobs.running), (LIMIT, jobs.limit))
         yield from (metric(pool.name, value=value) for metric, value in known if value is not None)
     trend = current_trend(status.records, pool.name)
     for percentile in (50, 95):
@@ -93,7 +104,7 @@ def _now(status: Status, pool: Pool) -> Samples:
 def _totals(status: Status, pool: Pool) -> Samples:
     records, price = status.records, float(pool.policy.runner_hour_price)
     total = records.totals.get(pool.name, NO_SAMPLE) + records.slot.get(pool.name, NO_SAMPLE)
-    yield JOBS(pool.name, value=total.jobs)
+    yield JOBS(pool.name, value=total.started)
     yield ON_TIME(pool.name, value=total.on_time)
     yield OVERFLOW_TIME(pool.name, value=total.overflow_seconds)
     for usage in total.usage:

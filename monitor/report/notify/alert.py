@@ -34,18 +34,18 @@ _CHANGING = {"code", "reaction", "severity"}
 
 
 @dataclass(frozen=True, slots=True)
-class Incident:
-    """The incident that an alert belongs to.
+class Thread:
+    """The alerts that receivers show together.
 
     Attributes:
-        id: sorts by time; part of the address of its page.
+        id: that of the incident with which it began, or else one of the same form.
         group: what ``group_of`` returned for its first alert; its key at the receivers is made from it.
-        thread: its message at Slack, as ``CHANNEL/TS``; empty if there is none that can be changed.
+        message: its message at Slack, as ``CHANNEL/TS``; empty if there is none that can be changed.
     """
 
     id: str
     group: Key
-    thread: str = ""
+    message: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,9 +58,10 @@ class Alert:
         repeats: seconds after which an active alert is sent again; 0.0 for never.
         ends: whether its end is worth a message; False for an event, such as a finished switch.
         title: what is wrong, without where; empty for an alert that was read back from the store.
-        incident: None for an alert that is no reason for one, and before it was grouped.
+        incident: id of the open incident that it is about; empty if no job is affected.
+        thread: None for a chore or a mere notice, and before it was grouped.
         action: what its link does; None if it has none.
-        escalation: how often its incident has become worse; only counted for PagerDuty.
+        escalation: how often its thread has become worse; only counted for PagerDuty.
     """
 
     labels: Mapping[str, str]
@@ -71,7 +72,8 @@ class Alert:
     repeats: float = 0.0
     ends: bool = True
     title: str = ""
-    incident: Incident | None = None
+    incident: str = ""
+    thread: Thread | None = None
     action: OfferedCommand | None = None
     escalation: int = 0
 
@@ -92,7 +94,7 @@ def _pair(name: str, value: str) -> tuple[str, str]:
     return name, str(value)
 
 
-def thread_of(key: Key) -> Key:
+def identity_of(key: Key) -> Key:
     """Return the part of an alert's key that stays the same when its severity, code or reaction changes."""
     return tuple((name, value) for name, value in key if name not in _CHANGING)
 
@@ -107,9 +109,9 @@ def fault_of(alert: Alert) -> Key:
     return group_of(alert.key)
 
 
-def incident_of(alert: Alert) -> Key:
-    """Return what all alerts of one incident share."""
-    return alert.incident.group if alert.incident else group_of(alert.key)
+def thread_of(alert: Alert) -> Key:
+    """Return what all alerts of one thread share."""
+    return alert.thread.group if alert.thread else group_of(alert.key)
 
 
 def loudest(alerts: Iterable[Alert]) -> Severity:
@@ -172,8 +174,8 @@ def _dashboard(alerts: Sequence[Alert]) -> str:
 
 def place(alert: Alert, page_url: str) -> str:
     """Return the URL of the alert's incident, or of its pool or cluster on the status page; empty without a page."""
-    if page_url and alert.labels.get("incident"):
-        return f"{page_url.rstrip('/')}/incidents/{alert.labels['incident']}"
+    if page_url and alert.incident and "incident" in alert.labels:
+        return f"{page_url.rstrip('/')}/incidents/{alert.incident}"
     for kind in ("pool", "cluster"):
         if page_url and alert.labels.get(kind):
             return f"{page_url}#{kind}/{quote(str(alert.labels[kind]), safe='')}"

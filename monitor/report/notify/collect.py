@@ -1,18 +1,22 @@
 """Derive alerts from the status of a cycle: current faults and the results of switches."""
 
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from monitor.decide.manual import joint_remedy
 from monitor.model.fleet import HOSTED, Fleet
+from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
 from monitor.model.text import count, date, duration, full_stop, inline, is_command, listed, one_line, quoted, reach
 from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
 from monitor.report import owed_runs
-from monitor.report.actions import command_in, offered
+from monitor.report.actions import confirmable, offered
 from monitor.report.alerts import (
     EXPLAINS_OTHERS,
+    INCIDENT,
+    JOBS_STRANDED,
     LASTS,
     LOCAL_PAGE,
     NEEDS_HUMAN,
@@ -35,6 +39,8 @@ from monitor.report.alerts import (
 )
 from monitor.report.metrics.health import FINDING, finding_labels
 from monitor.report.notify.alert import Alert, Key, rfc3339
+from monitor.report.records.overview import impact_sentence, incident_title
+from monitor.report.records.urgency import SEVERAL, rerun_step
 from monitor.report.wording import hidden_repositories, kind_name
 
 SWITCH_DONE = "ArcMonitorSwitchDone"
@@ -44,6 +50,7 @@ SLUGS = {
     SWITCH_PROPOSED: "switch-proposed",
     NEEDS_HUMAN: "needs-human",
     RERUN_OVERDUE: "rerun-overdue",
+    JOBS_STRANDED: "jobs-stranded",
     SWITCH_INCOMPLETE: "switch-incomplete",
 }
 
@@ -130,6 +137,8 @@ def alerts_of(
         *_overdue(status, labels),
     ):
         add(alert, passing=False)
+    for alert in _stranded(status, labels):
+        add(alert, passing=True)
     return tuple(found.values())
 
 
@@ -147,14 +156,15 @@ def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) ->
 
     A command for all pools that leave the cluster comes first, as receivers show the alerts of one fault together.
     """
-    own = next((one for one in decisions if one.remedy), None)
+    own = next((one for one in decisions if one.command), None)
     if own is None:
         return alert
     together = [one for one in status.decisions.values() if one.source == own.source]
-    remedy = one_line(joint_remedy(status.fleet, status.pools, together) or own.remedy)
+    chosen = joint_remedy(status.fleet, status.pools, together) or own
+    remedy = one_line(chosen.remedy)
     description = f"{remedy}\n{alert.annotations['description']}"
     annotations = {**alert.annotations, "remedy": remedy, "description": description}
-    command = command_in(remedy)
+    command = confirmable(chosen)
     return replace(
         alert, annotations=annotations, action=offered(command, own.pool, status) if command else alert.action
     )
@@ -194,6 +204,41 @@ def _overdue(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
         since = min(owed.run.since for owed in runs) + owed_runs.OVERDUE_AFTER
         description = _description(sentence, (), ("arc-monitor stranded",), details)
         yield _alert({**labels, **own}, "Re-run overdue", description, since)
+
+
+def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
+    """Yield an alert for each member with stranded jobs that the daemon is not re-running."""
+    for pool, record in status.records.jobs.items():
+        by_cluster: dict[str, list[UnfinishedJob]] = defaultdict(list)
+        for job in record.waiting:
+            if job.needs_operator:
+                by_cluster[job.cluster].append(job)
+        for cluster, jobs in by_cluster.items():
+            severity = Severity.PAGE if len(jobs) >= SEVERAL else Severity.TICKET
+            own = {"alertname": JOBS_STRANDED, "pool": pool, "cluster": cluster, "severity": severity}
+            step = rerun_step(jobs)
+            sentence = f"At least {count(len(jobs), f'{pool} job')} assigned to {cluster} must be re-run."
+            alert = _alert({**labels, **own}, "Jobs are stranded", f"{inline(sentence)}\n{step}", jobs[0].since)
+            yield replace(alert, annotations={**alert.annotations, "next_step": step})
+
+
+def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", page_url: str = "") -> list[Alert]:
+    """Return a page for each incident whose queued jobs need a person, in case none of its faults pages."""
+    alerts = []
+    for incident in (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued):
+        own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}
+        cause = f"Cause: {incident.cause.title}." if incident.cause.title else "The cause is unknown."
+        lines = (f"{incident_title(incident)}. {cause}", impact_sentence(incident.impact), incident.next_step)
+        places = [{"pool": pool, "cluster": ", ".join(incident.clusters)} for pool in incident.open_pools]
+        annotations = {
+            "summary": one_line(headline("Jobs are queued", places)),
+            "description": "\n".join(map(inline, lines)),
+            "next_step": incident.next_step,
+            "runbook_url": runbook_url("jobs-wait"),
+            "dashboard": grafana_url + dashboard_path(INCIDENT, {}),
+        }
+        alerts.append(_at_page(Alert({**labels, **own}, annotations, incident.started_at), page_url))
+    return alerts
 
 
 def runs_again(alert: Alert, status: Status) -> bool:

@@ -20,7 +20,7 @@ from monitor.model.verdict import Severity
 from monitor.observe.files import read_promptly, read_text
 from monitor.observe.log import clean
 from monitor.report.alerts import LOUDNESS
-from monitor.report.notify.alert import Alert, AlertUpdate, Key, thread_of
+from monitor.report.notify.alert import Alert, AlertUpdate, Key, identity_of
 
 BATCH = 200
 MAX_PENDING = 5000
@@ -247,7 +247,7 @@ class Channel(Protocol):
 
         Args:
             updates: what has begun, changed and ended.
-            begun: alerts that were sent before and have not ended, by ``thread_of`` their key.
+            begun: alerts that were sent before and have not ended, by ``identity_of`` their key.
         """
 
     async def close(self) -> None:
@@ -261,7 +261,7 @@ class EventReceiver:
         self.channel = channel
         self._least = LOUDNESS.index(channel.severity)
         self._begun: dict[Key, AlertUpdate] = {}
-        self._outbox = Outbox(channel.name, self._send, self._message, thread_of)
+        self._outbox = Outbox(channel.name, self._send, self._message, identity_of)
 
     def push(self, updates: Sequence[AlertUpdate], *, sends: bool) -> None:
         """Queue alerts that are new or over, or whose severity has changed."""
@@ -277,7 +277,7 @@ class EventReceiver:
         loud = self._loud(update.alert.severity)
         if self._due_again(update):
             # Without its beginning it is sent like a new one, with its description.
-            del self._begun[thread_of(update.alert.key)]
+            del self._begun[identity_of(update.alert.key)]
             return replace(update, again=False)
         if update.was is None:
             return update if update.over or (loud and not update.again) else None
@@ -286,7 +286,7 @@ class EventReceiver:
         return replace(update, over=True, again=False) if self._loud(update.was) else None
 
     def _due_again(self, update: AlertUpdate) -> bool:
-        begun, after = self._begun.get(thread_of(update.alert.key)), update.alert.repeats
+        begun, after = self._begun.get(identity_of(update.alert.key)), update.alert.repeats
         return begun is not None and update.again and not update.over and 0.0 < after <= update.at - begun.at
 
     def _loud(self, severity: Severity) -> bool:
@@ -317,7 +317,7 @@ class EventReceiver:
 
     async def _send(self, updates: Sequence[AlertUpdate]) -> None:
         # The end of an alert that was not sent is left out.
-        news = [one for one in updates if not one.over or one.again or thread_of(one.alert.key) in self._begun]
+        news = [one for one in updates if not one.over or one.again or identity_of(one.alert.key) in self._begun]
         if news:
             await self.channel.deliver(news, self._begun)
         self._note(news)
@@ -325,6 +325,6 @@ class EventReceiver:
     def _note(self, updates: Sequence[AlertUpdate]) -> None:
         for one in updates:
             if one.over:
-                self._begun.pop(thread_of(one.alert.key), None)
+                self._begun.pop(identity_of(one.alert.key), None)
             else:
-                self._begun[thread_of(one.alert.key)] = one
+                self._begun[identity_of(one.alert.key)] = one

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from monitor.model.status import Notice
 from monitor.model.verdict import Severity
 from monitor.report.alerts import LOUDNESS
-from monitor.report.notify.alert import Alert, AlertUpdate, Key, incident_of, loudest, urgency
+from monitor.report.notify.alert import Alert, AlertUpdate, Key, loudest, thread_of, urgency
 
 SAME_PAGE = 300.0
 """Seconds after a page in which jobs that start to queue are no reason for another one."""
@@ -88,10 +88,10 @@ class Escalations:
         """
         incidents: dict[Key, list[Alert]] = {}
         for alert in active:
-            if alert.incident and alert.ends and LOUDNESS.index(alert.severity) >= self._least:
-                incidents.setdefault(alert.incident.group, []).append(alert)
+            if alert.thread and alert.ends and LOUDNESS.index(alert.severity) >= self._least:
+                incidents.setdefault(alert.thread.group, []).append(alert)
         news = {
-            (incident_of(update.alert), update.alert.severity)
+            (thread_of(update.alert), update.alert.severity)
             for update in updates
             if update.alert.ends and not update.over and (update.was or not update.again)
         }
@@ -101,7 +101,7 @@ class Escalations:
             urgent = [alert for alert in alerts if alert.severity is severity]
             page = self._pages.setdefault(group, _Page(0, severity, now))
             has_news = (group, severity) in news
-            is_queued = any(alert.incident.id in queued for alert in urgent if alert.incident)
+            is_queued = any(alert.incident in queued for alert in urgent)
             if _escalate(page, urgent, now, queued=is_queued, has_news=has_news) and not has_news:
                 triggers.append(AlertUpdate(min(urgent, key=urgency), now))
         numbered = tuple(replace(update, alert=self.numbered(update.alert)) for update in (*updates, *triggers))
@@ -112,7 +112,7 @@ class Escalations:
 
     def numbered(self, alert: Alert) -> Alert:
         """Return the alert with the number of its incident's escalations."""
-        page = self._pages.get(alert.incident.group) if alert.incident else None
+        page = self._pages.get(alert.thread.group) if alert.thread else None
         if page is None or page.escalation <= alert.escalation:
             return alert
         return replace(alert, escalation=page.escalation)

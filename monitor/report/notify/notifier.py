@@ -15,21 +15,21 @@ from monitor.report.alerts import LOUDNESS
 from monitor.report.notify.alert import (
     Alert,
     AlertUpdate,
-    Incident,
     Key,
+    Thread,
     group_of,
-    thread_of,
+    identity_of,
     unexplained,
     with_action_link,
     without_lead,
 )
 from monitor.report.notify.chores import CHECKLIST, ChoreTickets
-from monitor.report.notify.collect import alerts_of, runs_again, successful_switches
+from monitor.report.notify.collect import alerts_of, runs_again, stand_ins, successful_switches
 from monitor.report.notify.delivery import Channel, EventReceiver, OpenHttp
 from monitor.report.notify.escalation import Escalations
-from monitor.report.notify.incidents import Incidents, merged
 from monitor.report.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
 from monitor.report.notify.slack import Slack
+from monitor.report.notify.threads import Threads, merged, with_incidents
 
 
 def _itself(key: Key) -> Key:
@@ -77,7 +77,7 @@ class Ledger:
                 updates.append(AlertUpdate(alert, now))
                 continue
             quieter = LOUDNESS.index(alert.severity) < LOUDNESS.index(known.severity)
-            if quieter and (alert.labels.get("pool", "") in moving or (alert.incident and alert.incident.id in moving)):
+            if quieter and (alert.labels.get("pool", "") in moving or alert.incident in moving):
                 alert = known  # noqa: PLW2901 - unchanged for now
             # A changed start would look like a new alert, so the first one is kept.
             active = self._active[key] = alert if alert.since == known.since else replace(alert, since=known.since)
@@ -135,9 +135,15 @@ class NoticeStore:
         self._opened_at = 0.0
         self._continued: set[Key] = set()
 
+    async def inherited(self, now: float) -> Collection[Alert]:
+        """Return the alerts that an earlier process has sent, and that this one has neither continued nor ended."""
+        with suppress(MonitorError):  # the next cycle tries again
+            await self._open(now)
+        return self._left.values()
+
     def as_known(self, update: AlertUpdate) -> AlertUpdate:
         """Return the update marked as sent before if it is about a chore that an earlier process has sent."""
-        return replace(update, again=True) if thread_of(update.alert.key) in self._continued else update
+        return replace(update, again=True) if identity_of(update.alert.key) in self._continued else update
 
     def stop(self, active: Iterable[Key]) -> None:
         """Stop writing, as another process sends now; ``keep`` later checks whether it has sent ``active``."""
@@ -168,45 +174,45 @@ class NoticeStore:
         self._left = {key: alert for key, alert in self._left.items() if key not in over}
         return (*begun, *(AlertUpdate(alert, now, over=True, again=True) for alert in over.values()))
 
-    async def _write(self, active: Mapping[Key, Alert], now: float, *, delivered: bool) -> None:
+    async def _open(self, now: float) -> Mapping[Key, Alert]:
         if self._written is None:
-            self._written = {thread_of(alert.key): alert for alert in map(_alert, await self._store.notices())}
+            self._written = {identity_of(alert.key): alert for alert in map(_alert, await self._store.notices())}
             self._left, self._opened_at = self._written, now
             self._unsure -= self._written.keys()
-        self._continued &= self._written.keys()
+        return self._written
+
+    async def _write(self, active: Mapping[Key, Alert], now: float, *, delivered: bool) -> None:
+        written = await self._open(now)
+        self._continued &= written.keys()
         self._continued |= {key for key, one in self._left.items() if key in active and CHECKLIST in one.labels}
         self._left = {key: alert for key, alert in self._left.items() if key not in active}
-        wanted = {**({} if delivered else self._written), **self._left, **active}
-        if _incidents(wanted) != _incidents(self._written):
+        wanted = {**({} if delivered else written), **self._left, **active}
+        if _threads(wanted) != _threads(written):
             await self._store.save_notices([_notice(alert) for alert in wanted.values()])
             self._written = wanted
 
 
-def _incidents(alerts: Mapping[Key, Alert]) -> Mapping[Key, tuple[Incident | None, str, int]]:
+def _threads(alerts: Mapping[Key, Alert]) -> Mapping[Key, tuple[Thread | None, str, int]]:
     """Return what the next process needs to know of each alert."""
-    return {key: (alert.incident, alert.labels["severity"], alert.escalation) for key, alert in alerts.items()}
+    return {key: (alert.thread, alert.labels["severity"], alert.escalation) for key, alert in alerts.items()}
 
 
 def _notice(alert: Alert) -> Notice:
-    incident = alert.incident
+    thread = alert.thread
     return Notice(
         alert.labels,
         alert.annotations["summary"],
         alert.since,
-        incident=incident.id if incident else "",
-        group=dict(incident.group) if incident else {},
-        thread=incident.thread if incident else "",
+        incident=thread.id if thread else "",
+        group=dict(thread.group) if thread else {},
+        thread=thread.message if thread else "",
         escalation=alert.escalation,
     )
 
 
 def _alert(notice: Notice) -> Alert:
-    incident = (
-        Incident(notice.incident, tuple(sorted(notice.group.items())), notice.thread) if notice.incident else None
-    )
-    return Alert(
-        notice.labels, {"summary": notice.summary}, notice.since, incident=incident, escalation=notice.escalation
-    )
+    thread = Thread(notice.incident, tuple(sorted(notice.group.items())), notice.thread) if notice.incident else None
+    return Alert(notice.labels, {"summary": notice.summary}, notice.since, thread=thread, escalation=notice.escalation)
 
 
 GATHERED = 2
@@ -249,8 +255,8 @@ class Notifications:
         self._merged = Ledger(RESEND)
         self._peers = peers(settings, http)
         self._direct = direct(settings, http)
-        self._direct_ledger = Ledger(RESEND, thread_of)
-        self._incidents = Incidents(settings.alertmanager.page_url)
+        self._direct_ledger = Ledger(RESEND, identity_of)
+        self._threads = Threads()
         self._chores = ChoreTickets(self._labels)
         pagerduty = settings.notify.pagerduty
         self._escalations = Escalations(pagerduty.severity if pagerduty else Severity.PAGE)
@@ -265,30 +271,30 @@ class Notifications:
         alerts: Sequence[Alert] = alerts_of(status, self._labels, status.at, self._grafana_url, self._page_url)
         if not status.leader:
             alerts = without_lead(alerts)
+        alerts = with_incidents(alerts, status, self._page_url)
         updates = self._ledger.update(alerts, status.at)
-        if sends:
-            await self._incidents.recall(self._store, status)
-        direct = self._by_incident(alerts, status)
+        inherited = await self._notices.inherited(status.at) if sends and self._direct else ()
+        direct = self._by_thread(alerts, with_incidents([*inherited], status), status)
         self._push_to_peers(updates, status.at, sends=sends)
-        if sends:
-            await self._incidents.save(self._store)
-        else:
-            self._incidents.forget()
         if self._direct:
             await self._push_directly(direct, status, sends=sends)
 
-    def _by_incident(self, alerts: Sequence[Alert], status: Status) -> tuple[AlertUpdate, ...]:
-        """Return the updates for receivers that get incidents, without alerts that another one explains."""
+    def _by_thread(
+        self, alerts: Sequence[Alert], inherited: Sequence[Alert], status: Status
+    ) -> tuple[AlertUpdate, ...]:
+        """Return the updates for receivers that get threads, without alerts that another one explains."""
         for receiver in self._direct:
             if isinstance(receiver.channel, Slack):
-                self._incidents.note_threads(receiver.channel.threads)
-        events = successful_switches(status, self._labels, self._page_url) if status.leader else ()
-        loud, faults = (
-            [alert for alert in found if not runs_again(alert, status)] for found in (self._unexplained(alerts), alerts)
+                self._threads.messages = receiver.channel.messages
+        switched = successful_switches(status, self._labels, self._page_url) if status.leader else ()
+        events, spare = (
+            with_incidents(found, status, self._page_url)
+            for found in (switched, stand_ins(status, self._labels, self._grafana_url, self._page_url))
         )
-        loud = self._chores.merged(loud, status)
-        attached = self._incidents.attach([*loud, *events], faults, self._direct_ledger.active, status)
-        moving = {pool for intent in status.running for pool in intent.pools} | self._incidents.waiting
+        loud = self._chores.merged((one for one in self._unexplained(alerts) if not runs_again(one, status)), status)
+        attached = self._threads.attach([*loud, *events], self._direct_ledger.active.values(), inherited, spare, status)
+        moving = {pool for intent in status.running for pool in intent.pools}
+        moving.update(incident.id for incident in status.records.incidents if incident.jobs_wait)
         return self._direct_ledger.update(attached, status.at, moving, GATHERED * status.fleet.timing.cycle)
 
     def _push_to_peers(self, updates: Sequence[AlertUpdate], now: float, *, sends: bool) -> None:
@@ -297,7 +303,6 @@ class Notifications:
             updates = self._merged.update(merged(self._direct_ledger.active.values(), self._labels), now)
         else:
             self._merged = Ledger(RESEND)
-            updates = [self._incidents.linked(one) for one in updates]
         updates = self._linked(updates)
         for peer in self._peers:
             peer.push(updates, sends=sends)
@@ -306,7 +311,7 @@ class Notifications:
         """Queue updates for the other receivers, with what an earlier process did not send."""
         pages = updates
         if sends:
-            pages = await self._escalated(updates, status.at)
+            pages = await self._escalated(updates, status)
             left = await self._left_behind(status, news=bool(pages))
             updates, pages = (tuple(map(self._notices.as_known, found)) for found in (updates, pages))
             updates += left
@@ -317,12 +322,13 @@ class Notifications:
         for receiver in self._direct:
             receiver.push(self._linked(pages if isinstance(receiver.channel, PagerDuty) else updates), sends=sends)
 
-    async def _escalated(self, updates: Sequence[AlertUpdate], now: float) -> tuple[AlertUpdate, ...]:
+    async def _escalated(self, updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
         """Return the updates for PagerDuty, which pages again when an incident becomes worse."""
         if not self._escalations.recalled:
             with suppress(MonitorError):  # the next cycle tries again
-                self._escalations.recall(await self._store.notices(), now)
-        return self._escalations.update(self._direct_ledger.active.values(), updates, self._incidents.waiting, now)
+                self._escalations.recall(await self._store.notices(), status.at)
+        queued = {incident.id for incident in status.records.incidents if incident.impact.queued}
+        return self._escalations.update(self._direct_ledger.active.values(), updates, queued, status.at)
 
     def _linked(self, updates: Sequence[AlertUpdate]) -> tuple[AlertUpdate, ...]:
         """Return the alerts with fresh links to actions, if they are allowed."""
@@ -341,7 +347,7 @@ class Notifications:
         """Return the alerts for receivers without an Alertmanager: not suppressed by others, or sent already."""
         active, known = self._ledger.active, self._direct_ledger.active
         loud = {alert.key: alert for alert in unexplained(active.values(), alerts)}
-        loud |= {key: alert for key, alert in active.items() if thread_of(key) in known}
+        loud |= {key: alert for key, alert in active.items() if identity_of(key) in known}
         return [replace(alert, settles=0.0, lingers=0.0) for alert in loud.values()]
 
     @property

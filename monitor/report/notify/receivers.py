@@ -26,7 +26,7 @@ from monitor.report.notify.alert import (
     AlertUpdate,
     Key,
     fault_of,
-    incident_of,
+    identity_of,
     links,
     place,
     rfc3339,
@@ -115,7 +115,7 @@ class Webhook:
         headers = authorization(self._access.token_file, self._access.basic_auth)
         group = self.group(updates[0].alert)
         alerts = {key: one for key, one in begun.items() if self.group(one.alert) == group}
-        alerts |= {thread_of(one.alert.key): one for one in updates}
+        alerts |= {identity_of(one.alert.key): one for one in updates}
         message = body(group, alerts.values(), self._page_url)
         judge(self.name, await self._http.request("POST", self._path, headers=headers, json=message))
 
@@ -145,7 +145,7 @@ def body(group: Key, updates: Iterable[AlertUpdate], page_url: str) -> dict[str,
                 "startsAt": rfc3339(one.alert.since),
                 "endsAt": rfc3339(one.at) if one.over else _NEVER,
                 "generatorURL": place(one.alert, page_url),
-                "fingerprint": hashlib.sha256(repr(thread_of(one.alert.key)).encode()).hexdigest()[:16],
+                "fingerprint": hashlib.sha256(repr(identity_of(one.alert.key)).encode()).hexdigest()[:16],
             }
             for one in shown
         ],
@@ -167,7 +167,7 @@ class PagerDuty:
 
     name = "pagerduty"
     at_a_time = 0
-    group = staticmethod(incident_of)
+    group = staticmethod(thread_of)
 
     def __init__(self, access: PagerDutyAccess, page_url: str, http: OpenHttp) -> None:
         self.severity = access.severity
@@ -181,17 +181,17 @@ class PagerDuty:
 
     async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
         """Send an event if the incident of these alerts begins, goes on or ends; the end of some is no event."""
-        key, group = secret(self._access.key_file), incident_of(updates[0].alert)
-        if not any(one.alert.ends for one in (*updates, *begun.values()) if incident_of(one.alert) == group):
+        key, group = secret(self._access.key_file), thread_of(updates[0].alert)
+        if not any(one.alert.ends for one in (*updates, *begun.values()) if thread_of(one.alert) == group):
             return  # good news alone would open an incident that nothing ends
-        ended = {thread_of(one.alert.key) for one in updates if one.over}
-        others = (one for thread, one in begun.items() if thread not in ended)
-        over = len(ended) == len(updates) and all(incident_of(one.alert) != group for one in others)
+        ended = {identity_of(one.alert.key) for one in updates if one.over}
+        others = (one for identity, one in begun.items() if identity not in ended)
+        over = len(ended) == len(updates) and all(thread_of(one.alert) != group for one in others)
         sent = [one for one in updates if one.over == over]
         if not sent:
             return
         current = max(one.alert.escalation for one in sent)
-        known = (one.alert.escalation for one in begun.values() if incident_of(one.alert) == group)
+        known = (one.alert.escalation for one in begun.values() if thread_of(one.alert) == group)
         # Without a record, an earlier process may have left the previous page open.
         last = max(known, default=max(current - 1, 0))
         replaced = (number for number in range(min(last, current), max(last, current) + 1) if number != current)
@@ -212,11 +212,11 @@ def event(same: Sequence[AlertUpdate], routing_key: str, page_url: str) -> dict[
     alert = update.alert
     alike = [one.alert for one in same if one.alert.title == alert.title]
     escalation = max(one.alert.escalation for one in same)
-    ours = _envelope(routing_key, "resolve" if update.over else "trigger", incident_of(alert), escalation)
+    ours = _envelope(routing_key, "resolve" if update.over else "trigger", thread_of(alert), escalation)
     if update.over:
         return ours
     labels = dict(alert.labels)
-    remedy = alert.annotations.get("remedy", "").replace("`", "")
+    remedy = (alert.annotations.get("remedy") or alert.annotations.get("next_step", "")).replace("`", "")
     return ours | {
         "client": "arc-monitor",
         **({"client_url": place(alert, page_url)} if page_url else {}),

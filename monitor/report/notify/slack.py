@@ -26,7 +26,7 @@ from monitor.report.notify.alert import (
     AlertUpdate,
     Key,
     group_of,
-    incident_of,
+    identity_of,
     links,
     loudest,
     place,
@@ -65,16 +65,16 @@ class Slack:
     """One incoming webhook, or a bot in one channel.
 
     Attributes:
-        threads: the bot's messages by incident, as ``CHANNEL/TS``.
+        messages: the bot's messages by thread id, as ``CHANNEL/TS``.
     """
 
     name = "slack"
-    group = staticmethod(incident_of)
+    group = staticmethod(thread_of)
 
     def __init__(self, access: SlackAccess, page_url: str, http: OpenHttp) -> None:
         self.severity = access.severity
         self.at_a_time = 0 if access.bot else _AT_A_TIME
-        self.threads: dict[str, str] = {}
+        self.messages: dict[str, str] = {}
         self._access = access
         self._page_url = page_url
         self._open = http
@@ -103,27 +103,27 @@ class Slack:
         self, bot: SlackBot, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate], text: str
     ) -> None:
         """Bring the incident's message up to date and add the news to its thread; the first news are the message."""
-        incident = updates[0].alert.incident
-        thread = (self.threads.get(incident.id) or incident.thread) if incident else ""
+        thread = updates[0].alert.thread
+        first = (self.messages.get(thread.id) or thread.message) if thread else ""
         # The change comes first, as it may be repeated if the reply fails.
-        if not thread or not await self._changed(bot, thread, self._state(updates, begun) or text):
+        if not first or not await self._changed(bot, first, self._state(updates, begun) or text):
             if text:
                 answer = await self._call(bot, "chat.postMessage", {"channel": bot.channel, "text": text, **_PLAIN})
-                if incident:
-                    self.threads[incident.id] = f"{answer.channel}/{answer.ts}"
+                if thread:
+                    self.messages[thread.id] = f"{answer.channel}/{answer.ts}"
             return
         if text:
-            channel, _, ts = thread.partition("/")
-            group = incident_of(updates[0].alert)
-            before = (one.alert for one in begun.values() if incident_of(one.alert) == group)
+            channel, _, ts = first.partition("/")
+            group = thread_of(updates[0].alert)
+            before = (one.alert for one in begun.values() if thread_of(one.alert) == group)
             known = any(one.severity is Severity.PAGE for one in before)
             pages = not known and any(one.alert.severity is Severity.PAGE and not one.over for one in updates)
             reply = {"channel": channel, "thread_ts": ts, "text": text, "reply_broadcast": pages, **_PLAIN}
             await self._call(bot, "chat.postMessage", reply)
 
-    async def _changed(self, bot: SlackBot, thread: str, text: str) -> bool:
+    async def _changed(self, bot: SlackBot, first: str, text: str) -> bool:
         """Change the message of an incident; return False if Slack refuses, as it does for a deleted message."""
-        channel, _, ts = thread.partition("/")
+        channel, _, ts = first.partition("/")
         try:
             if text:
                 # Unlike a post, an edit defaults to ``parse: client``, which turns ``<url|label>`` into plain text.
@@ -135,11 +135,9 @@ class Slack:
 
     def _state(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> str:
         """Return the present text of an incident; empty if none of its alerts is left."""
-        now = {**begun, **{thread_of(one.alert.key): one for one in updates}}
-        group = incident_of(updates[0].alert)
-        left = [
-            one.alert for one in now.values() if not one.over and one.alert.ends and incident_of(one.alert) == group
-        ]
+        now = {**begun, **{identity_of(one.alert.key): one for one in updates}}
+        group = thread_of(updates[0].alert)
+        left = [one.alert for one in now.values() if not one.over and one.alert.ends and thread_of(one.alert) == group]
         return message([AlertUpdate(one, updates[0].at) for one in sorted(left, key=urgency)], self._page_url)
 
     async def _call(self, bot: SlackBot, method: str, body: Mapping[str, object]) -> "_Answer":
@@ -197,18 +195,18 @@ def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> li
 
     Args:
         updates: what has begun, changed and ended.
-        begun: alerts that were sent before, by thread.
+        begun: alerts that were sent before, by identity.
     """
-    ended = {thread_of(one.alert.key) for one in updates if one.over}
-    left = [one.alert for thread, one in begun.items() if thread not in ended and one.alert.ends]
+    ended = {identity_of(one.alert.key) for one in updates if one.over}
+    left = [one.alert for key, one in begun.items() if key not in ended and one.alert.ends]
     left += [one.alert for one in updates if not one.over and one.alert.ends]
-    to_send = [one for one in updates if not one.over or one.alert.incident is None]
+    to_send = [one for one in updates if not one.over or one.alert.thread is None]
     over: dict[str, list[AlertUpdate]] = {}
     for one in updates:
-        if one.over and one.alert.incident is not None and one.alert.ends:
-            over.setdefault(one.alert.incident.id, []).append(one)
-    for incident, ends in over.items():
-        others = sorted((one for one in left if one.incident and one.incident.id == incident), key=urgency)
+        if one.over and one.alert.thread is not None and one.alert.ends:
+            over.setdefault(one.alert.thread.id, []).append(one)
+    for thread, ends in over.items():
+        others = sorted((one for one in left if one.thread and one.thread.id == thread), key=urgency)
         before = loudest(one.alert for one in ends)
         if not others:
             first = min(ends, key=lambda one: urgency(one.alert)).alert
@@ -233,8 +231,8 @@ def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key
     parts: list[str] = []
     left = _LONGEST - len(_MORE.format(len(alike)))
     for number, same in enumerate(alike.values()):
-        incident = same[0].alert.incident
-        topics = {group_of(same[0].alert.key), incident.id if incident else ""} - {""}
+        thread = same[0].alert.thread
+        topics = {group_of(same[0].alert.key), thread.id if thread else ""} - {""}
         new = not topics & explained and not same[0].over and same[0].was is None
         if new:
             explained |= topics

@@ -10,7 +10,7 @@ from monitor.model.status import Status, TakeoverOutcome
 from monitor.model.text import one_line, quoted
 from monitor.model.verdict import Finding, Health, Reaction, Severity, Subject, SubjectKind
 from monitor.report.alerts import LOUDNESS, finding_title, is_chore, severity_of
-from monitor.report.records.harm import first_step
+from monitor.report.records.urgency import first_step
 
 DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
 SOURCE_LOST, UNTESTED = "SourceLost", "StandbyUntested"

@@ -1,25 +1,35 @@
 """Follow incidents from cycle to cycle: the times in which jobs are held up or fail, and what that did to them.
 
+This is the only record of incidents. The status page, notifications, metrics and reports render it.
+
 A pool joins an open incident that has the same cause in the same cluster. It leaves once its jobs have been seen to
 start in time for ``RESOLVED_AFTER`` seconds, and the incident ends with its last pool.
 """
 
 import hashlib
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from monitor.model.flow import WAITS
-from monitor.model.records import KEPT_DAYS, Impact, IncidentState, JobIncident, PoolLoad, add_known
+from monitor.model.records import DELAYED_AFTER, KEPT_DAYS, Impact, IncidentState, JobIncident, PoolJobs, add_known
+from monitor.model.service import Service
 from monitor.model.status import Status
-from monitor.model.switch import IncidentEvent, Intent, incident_id
-from monitor.model.text import DAY
+from monitor.model.switch import HistoryEntry, IncidentEvent, incident_id
+from monitor.model.text import DAY, listed
 from monitor.model.verdict import Severity
-from monitor.report.records.harm import SYMPTOMS, Harm, can_tell, harm_of, next_step, severity
-from monitor.report.records.load import BEHIND
+from monitor.report.records.causes import SYMPTOMS, Harm, harm_of
+from monitor.report.records.jobs import open_clusters
 from monitor.report.records.sampling import Step
+from monitor.report.records.urgency import needs_operator, next_step
 
 RESOLVED_AFTER = 300.0
 """Seconds for which a pool's jobs must start in time. A relapse before that belongs to the same incident."""
+
+SAME_ONSET = 300.0
+"""Seconds within which problems in one cluster must begin to be one outage, while their causes have different names."""
+
+URGENT_AFTER = 20.0
+"""Seconds for which a person must be needed. A standby may be unready for a single reading."""
 
 UNWATCHED = 3600.0
 """Seconds without a running daemon after which jobs that were queued since belong to a new incident."""
@@ -27,8 +37,11 @@ UNWATCHED = 3600.0
 MOST_KEPT = 1000
 MOST_SWITCHES = 20
 
-_LATE = WAITS.index(60) + 1
-"""Jobs from this bucket on, which waited for more than a minute, count as delayed by an incident."""
+_MOST_POOLS = 50
+"""Pools that a history entry names; with more it counts for all pools."""
+
+_DELAYED = WAITS.index(DELAYED_AFTER) + 1
+"""The first bucket of delayed jobs."""
 
 
 class IncidentTracker:
@@ -38,8 +51,8 @@ class IncidentTracker:
         self._resolved: tuple[JobIncident, ...] = ()
         self._open: dict[str, JobIncident] = {}
         self._clear_since: dict[str, float] = {}
-        self._late: dict[str, int] = {}
-        self._queued_seconds: dict[str, float] = {}
+        self._started_late: dict[str, int] = {}
+        self._urgent_since: dict[str, float] = {}
 
     @property
     def incidents(self) -> tuple[JobIncident, ...]:
@@ -52,35 +65,27 @@ class IncidentTracker:
         self._resolved = tuple(incident for incident in known.values() if incident.resolved)
         self._open = {name: incident for name, incident in known.items() if not incident.resolved}
 
-    def update(self, status: Status, loads: Mapping[str, PoolLoad], step: Step) -> None:
-        """Add one cycle."""
-        switches: dict[str, list[Intent]] = {}
-        for switch in status.switches:
-            for name in switch.pools:
-                switches.setdefault(name, []).append(switch)
+    def update(self, status: Status, jobs: Mapping[str, PoolJobs], step: Step) -> list[HistoryEntry]:
+        """Add one cycle, and return the history entries for what began, changed and ended."""
+        before, pools = dict(self._open), status.fleet.pools
         inside = {name: incident.id for incident in self._open.values() for name in incident.open_pools}
-        harms: dict[str, Harm] = {}
-        for name, pool in status.fleet.pools.items():
-            if harm := harm_of(status, pool, loads[name], switches.get(name, ()), lasting=name in inside):
-                harms[name] = harm
+        harms = {name: harm_of(status, pool, jobs[name]) for name, pool in pools.items() if jobs[name].held_up}
         self._clear_since = {
             name: self._clear_since.get(name, status.at)
-            for name in inside.keys() & status.fleet.pools.keys() - harms.keys()
-            if can_tell(status, status.fleet.pools[name], switches.get(name, ()))
+            for name in inside.keys() & pools.keys() - harms.keys()
+            if _can_tell(status, name) and not _may_be_stranded(status, jobs[name])
         }
-        for name, harm in harms.items():
+        for name, harm in sorted(harms.items(), key=lambda item: item[1].cause.code in SYMPTOMS):
             if name not in inside or self._left_unwatched(self._open[inside[name]], harm, status.at):
-                self._join(harm, status)
+                self._join(harm, status, step)
+        entries: list[HistoryEntry] = []
         for incident in tuple(self._open.values()):
-            self._keep(self._advanced(incident, harms, status, step, switches))
-        # Jobs wait for a while before that is an incident.
-        self._queued_seconds = {
-            name: self._queued_seconds.get(name, 0.0) + load.queued * step.seconds
-            for name, load in loads.items()
-            if load.queued and load.service in BEHIND and name not in inside and name not in harms
-        }
+            advanced = self._advanced(incident, harms, jobs, status, step)
+            entries += _history(before.get(incident.id), advanced)
+            self._keep(advanced)
         if self._resolved and status.at - self._resolved[0].affected_at > KEPT_DAYS * DAY:
             self._resolved = self._resolved[1:]
+        return entries
 
     def _left_unwatched(self, incident: JobIncident, harm: Harm, now: float) -> bool:
         """Take a pool out of an incident if its jobs were all queued long after the daemon last saw that."""
@@ -90,40 +95,26 @@ class IncidentTracker:
         self._open[incident.id] = replace(incident, open_pools=others)
         return True
 
-    def _join(self, harm: Harm, status: Status) -> None:
-        name = harm.pool.name
-        incident = next((one for one in self._open.values() if _explains(one, harm, status.at)), None)
+    def _join(self, harm: Harm, status: Status, step: Step) -> None:
+        name, now = harm.pool.name, status.at
+        incident = next((one for one in self._open.values() if _explains(one, harm, now)), None)
         if incident is None:
-            new_id = self._new_id(harm, status)
-            incident = JobIncident(new_id, IncidentState.ONGOING, harm.since, status.at, status.at, (), (), ())
-            incident = replace(incident, clusters=harm.clusters, cause=harm.cause)
-        before = max(min(self._queued_seconds.get(name, 0.0), harm.queued * harm.oldest), harm.oldest)
+            new_id = incident_id(harm.since, hashlib.sha256(f"{name} {now}".encode()).hexdigest()[:4])
+            incident = JobIncident(
+                new_id, IncidentState.ONGOING, harm.since, now, now, (), (), harm.clusters, harm.cause
+            )
+        # Jobs wait for a while before that is an incident.
+        waited = sum(max(0.0, now - step.seconds - job.since) for job in harm.jobs.waiting)
         self._open[incident.id] = replace(
             incident,
             started_at=min(incident.started_at, harm.since),
             pools=_with(incident.pools, [name]),
             open_pools=(*incident.open_pools, name),
-            impact=replace(incident.impact, job_seconds=incident.impact.job_seconds + before),
+            impact=replace(incident.impact, job_seconds=incident.impact.job_seconds + waited),
         )
 
-    def _new_id(self, harm: Harm, status: Status) -> str:
-        """Return the id under which this pool's fault has been notified, so that links lead here; else a new one."""
-        taken = {incident.id for incident in self.incidents}
-        for entry in status.history:
-            if entry.incident and entry.incident not in taken and harm.pool.name in entry.pools:
-                if entry.what != IncidentEvent.OVER and harm.cause.title and harm.cause.title in entry.sentence:
-                    return entry.incident
-                taken.add(entry.incident)
-        mark = hashlib.sha256(f"{harm.pool.name} {status.at}".encode()).hexdigest()[:4]
-        return incident_id(harm.since, mark)
-
     def _advanced(
-        self,
-        incident: JobIncident,
-        harms: Mapping[str, Harm],
-        status: Status,
-        step: Step,
-        switches: Mapping[str, Sequence[Intent]],
+        self, incident: JobIncident, harms: Mapping[str, Harm], jobs: Mapping[str, PoolJobs], status: Status, step: Step
     ) -> JobIncident:
         now = status.at
         pools = tuple(
@@ -132,13 +123,19 @@ class IncidentTracker:
             if name in status.fleet.pools and now - self._clear_since.get(name, now) < RESOLVED_AFTER
         )
         own = [harms[name] for name in pools if name in harms]
-        begun = (one.id for name in pools for one in switches.get(name, ()) if one.created_at >= incident.started_at)
-        incident = replace(incident, open_pools=pools, updated_at=now, impact=self._impact(incident, own, step))
+        begun = (one.id for one in status.switches if one.created_at >= incident.started_at and {*one.pools} & {*pools})
+        incident = replace(
+            incident,
+            open_pools=pools,
+            updated_at=now,
+            impact=self._impact(incident, own, sum(len(jobs[name].lost) for name in pools), step, now),
+            severity=self._severity(incident, own, status),
+        )
         if not own:
             state = _quiet_state(pools, self._clear_since)
             return replace(incident, state=state, next_step=_QUIET_STEPS[state])
-        worst = max(own, key=lambda harm: (harm.cause.code not in {"", *SYMPTOMS}, harm.queued))
-        weak = worst.cause.code in {"", *SYMPTOMS} and incident.cause.code not in {"", *SYMPTOMS}
+        worst = max(own, key=lambda harm: (harm.cause.code not in SYMPTOMS, len(harm.jobs.waiting)))
+        weak = worst.cause.code in SYMPTOMS and incident.cause.code not in SYMPTOMS
         past_peak = worst.cause.code == incident.cause.code and incident.impact.queued < incident.impact.delayed
         return replace(
             incident,
@@ -146,33 +143,41 @@ class IncidentTracker:
             affected_at=now,
             clusters=_with(incident.clusters, () if weak else (name for harm in own for name in harm.clusters)),
             cause=incident.cause if weak or past_peak or not worst.cause.code else worst.cause,
-            severity=Severity.PAGE if incident.severity is Severity.PAGE else severity(status, own),
             next_step=next_step(status, own),
             switches=_with(incident.switches, begun)[:MOST_SWITCHES],
         )
 
-    def _impact(self, incident: JobIncident, harms: Sequence[Harm], step: Step) -> Impact:
-        before, queued = incident.impact, sum(harm.queued for harm in harms)
+    def _severity(self, incident: JobIncident, harms: Sequence[Harm], status: Status) -> Severity:
+        """Return ``PAGE`` once a person has been needed, so that the page does not end while jobs still wait."""
+        if incident.severity is Severity.PAGE or not needs_operator(status, harms):
+            self._urgent_since.pop(incident.id, None)
+            return incident.severity
+        lasted = status.at - self._urgent_since.setdefault(incident.id, status.at)
+        return Severity.PAGE if lasted >= URGENT_AFTER else incident.severity
+
+    def _impact(self, incident: JobIncident, harms: Sequence[Harm], cut_off: int, step: Step, now: float) -> Impact:
+        before, waiting = incident.impact, [job for harm in harms for job in harm.jobs.waiting]
         samples = (step.samples[name] for name in incident.open_pools if name in step.samples)
-        late = self._late.get(incident.id, 0) + sum(sum(one.waits[_LATE:]) for one in samples if not one.estimated)
-        self._late[incident.id] = late
+        late = sum(sum(sample.waits[_DELAYED:]) for sample in samples if not sample.estimated)
+        late = self._started_late[incident.id] = self._started_late.get(incident.id, 0) + late
         lost = before.lost
         for member in (member for harm in harms for member in harm.members):
             lost = add_known(lost, step.failed.get(member.name))
-        if cut_off := sum(harm.lost for harm in harms):
+        if cut_off:
             lost = max(lost or 0, cut_off)
+        waits = [now - job.since for job in waiting]
         return Impact(
-            delayed=max(before.delayed, queued, late),
-            longest_wait=max(before.longest_wait, *(harm.oldest for harm in harms), 0.0),
-            job_seconds=before.job_seconds + queued * step.seconds,
+            delayed=max(before.delayed, late, sum(seconds > DELAYED_AFTER for seconds in waits)),
+            longest_wait=max(before.longest_wait, *waits, 0.0),
+            job_seconds=before.job_seconds + sum(min(seconds, step.seconds) for seconds in waits),
             lost=lost,
-            queued=queued,
-            stranded=sum(harm.stranded for harm in harms),
+            queued=len(waiting),
+            stranded=sum(len(harm.jobs.stranded) for harm in harms),
         )
 
     def _keep(self, incident: JobIncident) -> None:
         if incident.resolved:
-            del self._open[incident.id], self._late[incident.id]
+            del self._open[incident.id], self._started_late[incident.id]
             self._resolved = (*self._resolved[1 - MOST_KEPT :], incident)
         else:
             self._open[incident.id] = incident
@@ -191,16 +196,53 @@ def _quiet_state(pools: Sequence[str], clear: Mapping[str, float]) -> IncidentSt
     return IncidentState.RECOVERING if all(name in clear for name in pools) else IncidentState.UNKNOWN
 
 
+def _can_tell(status: Status, name: str) -> bool:
+    """Return whether enough is known to say that no job of a pool is held up."""
+    assessment, pool = status.assessment, status.fleet.pools[name]
+    opened = open_clusters(assessment, pool, status.pools.get(name))
+    flows = (assessment.flows.get(member.name) for member in pool.members if member.cluster in opened)
+    unclear = any(flow is None or flow.service in {Service.UNKNOWN, Service.DOWN, Service.STALLED} for flow in flows)
+    return bool(opened) and not unclear and not any(name in switch.pools for switch in status.running)
+
+
+def _may_be_stranded(status: Status, jobs: PoolJobs) -> bool:
+    """Return whether a member that was closed, and starts no jobs, may turn out to have some."""
+    return any(status.assessment.flows[name].service in {Service.DOWN, Service.STALLED} for name in jobs.searching)
+
+
 def _explains(incident: JobIncident, harm: Harm, now: float) -> bool:
     """Return whether an open incident has the same cause in the same place."""
-    cause = harm.cause
     if not incident.open_pools or now - incident.updated_at >= UNWATCHED:
         return False
+    same = incident.cause.code == harm.cause.code
     if not harm.clusters:
-        return incident.cause.code == cause.code
-    return harm.clusters[0] in incident.clusters and (
-        incident.cause.code == cause.code or incident.cause.wide or cause.wide
-    )
+        return same
+    if harm.clusters[0] not in incident.clusters:
+        return False
+    vague = harm.cause.wide or not SYMPTOMS.isdisjoint((harm.cause.code, incident.cause.code))
+    return same or incident.cause.wide or (vague and abs(harm.since - incident.started_at) < SAME_ONSET)
+
+
+def _history(before: JobIncident | None, incident: JobIncident) -> Iterator[HistoryEntry]:
+    """Yield the history entries for the changes of one cycle."""
+    names = sorted(incident.pools)
+    pools, what = ", ".join(names if len(names) <= _MOST_POOLS else ()), listed(names[:_MOST_POOLS])
+    cause = incident.cause.title or "Cause unknown"
+    cause += f" in {listed(incident.clusters)}" if incident.clusters else ""
+    events = []
+    if before is None:
+        events.append((IncidentEvent.BEGAN, cause))
+    elif before.cause.code != incident.cause.code:
+        events.append((IncidentEvent.CHANGED, cause))
+    if before is not None and before.state is not incident.state:
+        if incident.state is IncidentState.RESOLVED:
+            events.append((IncidentEvent.OVER, f"{what} jobs are starting on time"))
+        elif incident.state is IncidentState.RECOVERING:
+            events.append((IncidentEvent.EASED, f"{what} jobs are starting again"))
+        elif (before.state, incident.state) == (IncidentState.RECOVERING, IncidentState.ONGOING):
+            events.append((IncidentEvent.WAITS, f"{what} jobs are queuing again"))
+    for event, sentence in events:
+        yield HistoryEntry(incident.updated_at, pools, event, sentence, incident=incident.id)
 
 
 def _with(known: tuple[str, ...], more: Iterable[str]) -> tuple[str, ...]:

@@ -8,16 +8,17 @@ from typing import NamedTuple
 import structlog
 
 from monitor.model.errors import MonitorError
-from monitor.model.ports import Archived
-from monitor.model.records import NO_SAMPLE, NO_TREND, SLOT, Chore, JobIncident, Mark, Records, Sample, Trend
+from monitor.model.ports import Store
+from monitor.model.records import NO_SAMPLE, NO_TREND, SLOT, Chore, JobIncident, Mark, PoolJobs, Records, Sample, Trend
 from monitor.model.status import Status
-from monitor.model.switch import Intent
+from monitor.model.switch import HistoryEntry, Intent
 from monitor.report.records.archive import DAYS, Archive, Part
 from monitor.report.records.checklist import UNTESTED, Checklist
 from monitor.report.records.incidents import IncidentTracker
-from monitor.report.records.load import pool_load, runners_of
+from monitor.report.records.jobs import record_jobs
 from monitor.report.records.sampling import Sampler, Step
 from monitor.report.records.trends import objective_since, with_sample
+from monitor.report.records.usage import runners_of
 
 log = structlog.get_logger(__name__)
 
@@ -30,6 +31,9 @@ FOLLOW_EVERY = 30.0
 MOST_UNSAVED = 12
 """Slots that are kept in memory while the store takes no writes."""
 
+MOST_UNRECORDED = 1000
+"""History entries that are kept likewise."""
+
 
 class _Slot(NamedTuple):
     since: float
@@ -41,9 +45,12 @@ class _Slot(NamedTuple):
 class Keeper:
     """The records of one process. A store that fails never stops them; what it missed is written later."""
 
-    def __init__(self, store: Archived) -> None:
+    def __init__(self, store: Store) -> None:
+        self._store = store
         self._archive = Archive(store)
         self._sampler, self._tracker, self._checklist = Sampler(), IncidentTracker(), Checklist()
+        self._jobs: Mapping[str, PoolJobs] = {}
+        self._entries = deque[HistoryEntry](maxlen=MOST_UNRECORDED)
         self._since: float | None = None
         self._at = 0.0
         self._switches: tuple[Intent, ...] = ()
@@ -64,10 +71,10 @@ class Keeper:
         """Add one cycle and return the records."""
         await self._read(status)
         runners = runners_of(status)
-        loads = {name: pool_load(status, pool, runners) for name, pool in status.fleet.pools.items()}
-        step = self._sampler.step(status, loads, runners)
-        if not status.follows:
-            self._tracker.update(status, loads, step)
+        self._jobs = record_jobs(self._jobs, status.fleet, status.assessment, status.pools, status.switches, runners)
+        step = self._sampler.step(status, self._jobs, runners)
+        entries = () if status.follows else self._tracker.update(status, self._jobs, step)
+        self._entries.extend(entries if status.leader else ())
         self._add(status, step)
         incidents = self._tracker.incidents
         checklist = self._checklist.update(status, incidents)
@@ -75,7 +82,7 @@ class Keeper:
         if status.leader:
             await self._write(status.at)
         since = status.at if self._since is None else self._since
-        return Records(incidents, checklist, loads, self._trends, int(since), self._slot, self._totals)
+        return Records(incidents, checklist, self._jobs, self._trends, int(since), self._slot, self._totals)
 
     async def flush(self) -> None:
         """Write the unfinished slot and the incidents; for the leader before it stops."""
@@ -150,6 +157,9 @@ class Keeper:
             if self._read_at is not None and subjects[0] != subjects[1]:
                 await self._archive.save_chores(self._chores)
                 self._saved_chores = self._chores
+            if self._entries:
+                await self._store.record(*self._entries)
+                self._entries.clear()
             while self._unsaved:
                 await self._archive.add(*self._unsaved[0])
                 self._unsaved.popleft()
@@ -159,8 +169,8 @@ class Keeper:
     def _due(self, incidents: tuple[JobIncident, ...], now: float) -> bool:
         if incidents == self._saved:
             return False
-        ids = [{one.id for one in found if not one.resolved} for found in (incidents, self._saved)]
-        return ids[0] != ids[1] or now - self._saved_at >= SAVE_EVERY
+        urgent = [{one.id: one.severity for one in found if not one.resolved} for found in (incidents, self._saved)]
+        return urgent[0] != urgent[1] or now - self._saved_at >= SAVE_EVERY
 
     def _failed(self, event: str, error: MonitorError, now: float) -> None:
         log.info(event, reason=str(error))

@@ -13,11 +13,10 @@ def objective_seconds(fleet: Fleet, pool: Pool) -> int:
     return max((bound for bound in WAITS if bound <= wanted), default=WAITS[0])
 
 
-def objective_doc(fleet: Fleet, pool: Pool, jobs: int, on_time: int) -> ObjectiveDoc:
+def objective_doc(fleet: Fleet, pool: Pool, jobs: int, on_time: int, *, estimated: bool) -> ObjectiveDoc:
     """Return a pool's objective and result. The percentage is rounded down, so that a miss never looks like a hit."""
     within, percent = objective_seconds(fleet, pool), float(pool.policy.objective_percent)
     if not jobs:
         return ObjectiveDoc(within, percent, 0, None, None)
-    return ObjectiveDoc(
-        within, percent, jobs, math.floor(10_000 * on_time / jobs) / 100, 100 * on_time >= percent * jobs
-    )
+    achieved, met = math.floor(10_000 * on_time / jobs) / 100, 100 * on_time >= percent * jobs
+    return ObjectiveDoc(within, percent, jobs, achieved, met, estimated)

@@ -10,19 +10,18 @@ from monitor.model.records import (
     Impact,
     IncidentState,
     JobIncident,
-    PoolLoad,
     Records,
     Trend,
 )
-from monitor.model.service import Service
 from monitor.model.status import Status
+from monitor.model.switch import SwitchKind
 from monitor.model.text import count, listed, name_list, span
 from monitor.model.verdict import Severity
 from monitor.report.alerts import CODES, runbook_path
 from monitor.report.records.approvals import approvals
+from monitor.report.records.causes import JOBS_FAIL
 from monitor.report.records.checklist import UNTESTED
-from monitor.report.records.harm import JOBS_FAIL
-from monitor.report.records.load import open_clusters
+from monitor.report.records.jobs import open_clusters
 from monitor.report.records.objective import objective_doc
 from monitor.report.records.schema import (
     ApprovalDoc,
@@ -33,9 +32,7 @@ from monitor.report.records.schema import (
     OverviewDoc,
     PoolRowDoc,
 )
-from monitor.report.records.trends import P95, achieved, recent_queue_time, sparkline, with_sample
-
-_NO_LOAD = PoolLoad(Service.UNKNOWN)
+from monitor.report.records.trends import P95, achieved, objective_since, recent_queue_time, sparkline, with_sample
 
 
 def overview(status: Status) -> OverviewDoc:
@@ -105,9 +102,11 @@ def incident_title(incident: JobIncident) -> str:
     ongoing = incident.state is IncidentState.ONGOING
     if incident.cause.code == JOBS_FAIL:
         return f"{pools} jobs {'are failing' if ongoing else 'failed'}{where}"
-    if not impact.delayed or (ongoing and not impact.queued):
-        return f"{pools} jobs can't start{where}" if ongoing else f"{pools} jobs couldn't start{where}"
     jobs = impact.queued if ongoing else impact.delayed
+    if not jobs and impact.lost:
+        return f"At least {count(impact.lost, f'{pools} job')} lost{where}"
+    if not jobs:
+        return f"{pools} jobs can't start{where}" if ongoing else f"{pools} jobs couldn't start{where}"
     state = "delayed" if not ongoing else "stranded" if impact.stranded == jobs else "queued"
     if len(incident.pools) == 1:
         return f"At least {count(jobs, f'{pools} job')} {state}{where}"
@@ -116,13 +115,11 @@ def incident_title(incident: JobIncident) -> str:
 
 def impact_sentence(impact: Impact) -> str:
     """Return what an incident did to jobs."""
-    lost = f" {count(impact.lost, 'job')} lost." if impact.lost else ""
+    lost = f" At least {count(impact.lost, 'job')} lost." if impact.lost else ""
     if not impact.delayed:
-        return f"No queued jobs were seen.{lost}"
-    minutes = count(round(impact.job_seconds / 60), "job-minute")
-    return (
-        f"At least {count(impact.delayed, 'job')} delayed by up to {span(impact.longest_wait)} ({minutes} total).{lost}"
-    )
+        return f"No job was seen queued for over a minute.{lost}"
+    minutes, longest = count(int(impact.job_seconds / 60), "job-minute"), span(impact.longest_wait)
+    return f"At least {count(impact.delayed, 'job')} delayed, by {minutes} or more. Longest wait seen: {longest}.{lost}"
 
 
 def _some(names: Sequence[str]) -> str:
@@ -157,30 +154,32 @@ def current_trend(records: Records, pool: str) -> Trend:
 
 def pool_objective(status: Status, pool: Pool, trend: Trend) -> ObjectiveDoc:
     """Return a pool's objective with what was achieved in the last days."""
-    return objective_doc(status.fleet, pool, *achieved(trend, status.at))
+    estimated = trend.estimated_at >= objective_since(status.at)
+    return objective_doc(status.fleet, pool, *achieved(trend, status.at), estimated=estimated)
 
 
 def _row(status: Status, pool: Pool, incident: str, untested: set[str]) -> PoolRowDoc:
-    state, load = status.pools.get(pool.name), status.records.loads.get(pool.name, _NO_LOAD)
+    state, jobs = status.pools.get(pool.name), status.records.of(pool.name)
     trend = current_trend(status.records, pool.name)
     overflow = state.overflow if state else ()
     active = state.active if state else open_clusters(status.assessment, pool, None)
     standby, clusters = ("open", list(overflow)) if overflow else _standby(status, pool, active, untested)
     return PoolRowDoc(
         name=pool.name,
-        state=load.service,
+        state=jobs.service,
         active=list(active),
         overflow=list(overflow),
         standby=standby,
         standby_clusters=clusters,
-        queued=load.queued,
-        oldest=load.oldest,
-        running=load.running,
-        limit=load.limit,
+        queued=jobs.queued,
+        oldest=jobs.oldest(status.at),
+        running=jobs.running,
+        limit=jobs.limit,
         queue_time=recent_queue_time(trend, P95, status.at),
         sparkline=sparkline(trend, status.at),
         objective=pool_objective(status, pool, trend),
         incident=incident,
+        failed_over_from=[one.cluster for one in (state.fences if state else ()) if one.kind is SwitchKind.FAILOVER],
     )
 
 

@@ -52,10 +52,10 @@ def _pool(fleet: Fleet, pool: Pool, total: Sample) -> PoolReviewDoc:
     return PoolReviewDoc(
         name=pool.name,
         watched_hours=_hours(total.seconds),
-        objective=objective_doc(fleet, pool, total.jobs, total.on_time),
+        objective=objective_doc(fleet, pool, total.jobs, total.on_time, estimated=total.approximate),
         p50=total.started_within(0.5),
         p95=total.started_within(P95),
-        estimated=total.estimated > 0,
+        estimated=total.approximate,
         succeeded=total.succeeded,
         failed=total.failed,
         overflow_hours=_hours(total.overflow_seconds),

@@ -2,20 +2,24 @@
 
 Queue time runs from a job's creation, which only GitHub reports. A listener's histogram starts when the job is
 assigned, so it misses the wait for a free runner. Without GitHub's times, queue time is estimated from the queue.
+Jobs that are still queued count once they have missed the objective.
 """
 
 import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from functools import reduce
 from typing import NamedTuple
 
 from monitor.model.fleet import Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, WAITS, Flow, JobCounts, Tally, waited
-from monitor.model.github import GitHubObservation, scale_set_key
-from monitor.model.records import PoolLoad, Sample, Usage, add_usage, add_waits
+from monitor.model.github import GitHubObservation, QueuedJobs, scale_set_key
+from monitor.model.records import PoolJobs, Sample, Usage, add_usage, add_waits
+from monitor.model.service import Service
 from monitor.model.status import Status
-from monitor.report.records.load import BEHIND, Runners
+from monitor.report.records.jobs import BEHIND
 from monitor.report.records.objective import objective_seconds
+from monitor.report.records.usage import Runners
 
 LISTS_COUNT_FOR = 6 * 3600.0
 """Seconds after a member's last job in a sentinel repository for which only those jobs count, and no estimates."""
@@ -54,8 +58,9 @@ class Sampler:
         self._flows: Mapping[str, Flow] = {}
         self._github: Mapping[str, GitHubObservation] = {}
         self._listed_at: dict[str, float] = {}
+        self._full_since: dict[str, float] = {}
 
-    def step(self, status: Status, loads: Mapping[str, PoolLoad], runners: Mapping[str, Runners]) -> Step:
+    def step(self, status: Status, records: Mapping[str, PoolJobs], runners: Mapping[str, Runners]) -> Step:
         """Return what has happened since the previous call."""
         now, longest = int(status.at), round(LONGEST_STEP * status.fleet.timing.cycle)
         seconds = 0 if self._at is None else max(0, min(now - self._at, longest))
@@ -63,7 +68,7 @@ class Sampler:
         for pool in status.fleet.pools.values():
             jobs = {member.name: self._jobs(status, member) for member in pool.members}
             failed.update({name: own.ended.failed for name, own in jobs.items() if own.ended is not None})
-            samples[pool.name] = _sample(status, pool, loads[pool.name], runners, seconds, jobs.values())
+            samples[pool.name] = _sample(status, pool, records[pool.name], runners, seconds, jobs.values())
         self._at, self._flows, self._github = now, status.assessment.flows, status.snapshot.github
         return Step(seconds, samples, failed)
 
@@ -83,7 +88,19 @@ class Sampler:
             return _Jobs(seen.scale_set_waits[key], estimated=False, ended=ended)
         if status.at - self._listed_at.get(member.name, -math.inf) < LISTS_COUNT_FOR:
             return _Jobs((), estimated=False, ended=ended)
-        return _Jobs(_estimated(status, member, before, flow, ended), estimated=True, ended=ended)
+        waits = _estimated(status, member, before, flow, ended, self._wait(status, member))
+        return _Jobs(waits, estimated=True, ended=ended)
+
+    def _wait(self, status: Status, member: Member) -> float | None:
+        """Return how long the jobs that a member starts now have waited; None if it keeps up.
+
+        If no source shows the queue of a full member, they may have waited for as long as it has been full.
+        """
+        before = self._flows.get(member.name, UNKNOWN_FLOW)
+        if before.service is Service.FULL and before.waiting is None:
+            return status.at - self._full_since.setdefault(member.name, status.at)
+        self._full_since.pop(member.name, None)
+        return before.oldest if before.service in BEHIND else None
 
 
 _NONE = JobCounts()
@@ -97,9 +114,11 @@ def _since(before: Tally, tally: Tally) -> JobCounts:
     return _NONE if min(passed.started, passed.succeeded, passed.failed, *passed.waits) < 0 else passed
 
 
-def _estimated(status: Status, member: Member, before: Flow, flow: Flow, counted: JobCounts | None) -> tuple[int, ...]:
+def _estimated(
+    status: Status, member: Member, before: Flow, flow: Flow, counted: JobCounts | None, wait: float | None
+) -> tuple[int, ...]:
     """Return the queue times of the jobs that have started since ``before``, taking the oldest to start first."""
-    behind = before.service in BEHIND and before.oldest is not None
+    behind = wait is not None
     if counted is not None:
         if counted.waits and not behind:
             return counted.waits
@@ -111,14 +130,14 @@ def _estimated(status: Status, member: Member, before: Flow, flow: Flow, counted
     if not started:
         return ()
     starts = status.assessment.starts.get(member.name)
-    seconds = max((before.oldest or 0.0) if behind else 0.0, starts.quickest if starts else 0.0)
+    seconds = max(wait or 0.0, starts.quickest if starts else 0.0)
     return tuple(started * jobs for jobs in waited(seconds))
 
 
 def _sample(
     status: Status,
     pool: Pool,
-    load: PoolLoad,
+    record: PoolJobs,
     runners: Mapping[str, Runners],
     seconds: int,
     jobs: Collection[_Jobs],
@@ -133,17 +152,42 @@ def _sample(
         for member in pool.members
         if (found := runners.get(member.name)) is not None and found.up
     ]
+    objective, sampled = objective_seconds(status.fleet, pool), not all(own.estimated for own in jobs)
     return Sample(
         seconds=seconds,
         waits=waits,
-        on_time=sum(waits[: WAITS.index(objective_seconds(status.fleet, pool)) + 1]) if waits else 0,
+        on_time=sum(waits[: WAITS.index(objective) + 1]) if waits else 0,
         estimated=sum(sum(own.waits) for own in jobs if own.estimated) if waits else 0,
-        queued=load.queued,
-        oldest=round(load.oldest or 0.0),
-        running=load.running,
-        limit=load.limit,
+        queued=record.queued,
+        oldest=round(record.oldest(status.at) or 0.0),
+        running=record.running,
+        limit=record.limit,
         usage=add_usage(usage),
         succeeded=sum(own.succeeded for own in ended) if ended else None,
         failed=sum(own.failed for own in ended) if ended else None,
         overflow_seconds=seconds if state is not None and state.overflow else 0,
+        waiting=_overdue(status, pool, record, objective, sampled=sampled),
+        unseen=seconds if sampled and _queues(status, pool) is None else 0,
     )
+
+
+def _queues(status: Status, pool: Pool) -> list[QueuedJobs] | None:
+    """Return the jobs that GitHub lists for a pool's scale sets; None if they were not read."""
+    seen = status.snapshot.github.get(pool.connection)
+    if seen is None or seen.queue is None:
+        return None
+    return [seen.queue[name] for name in {member.scale_set for member in pool.members} if name in seen.queue]
+
+
+def _overdue(status: Status, pool: Pool, record: PoolJobs, objective: int, *, sampled: bool) -> tuple[int, ...]:
+    """Return the waits so far of the queued jobs that have missed the objective.
+
+    If the started jobs are ``sampled`` from some repositories, no more count than GitHub shows in those.
+    """
+    overdue = record.older_than(objective, status.at)
+    if overdue and sampled:
+        listed = sum(queue.between(-math.inf, status.at - objective).count for queue in _queues(status, pool) or ())
+        ended = sum(job.found is not None and job.found.status == "completed" for job in overdue)
+        count = min(listed + ended, len(overdue))
+        overdue = [overdue[number * len(overdue) // count] for number in range(count)]
+    return reduce(add_waits, (waited(status.at - job.since) for job in overdue), ())

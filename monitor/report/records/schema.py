@@ -6,6 +6,7 @@ from msgspec import Struct
 class ImpactDoc(Struct, frozen=True):
     """What an incident did to jobs. All numbers are lower bounds; ``sentence`` says them.
 
+    ``jobs_delayed`` were queued for over a minute.
     ``jobs_lost`` failed in the affected scale sets or lost their runners; null if that is unknown. ``queued`` jobs wait
     now, including the ``stranded`` ones, which have to be re-run.
     """
@@ -80,7 +81,7 @@ class ObjectiveDoc(Struct, frozen=True):
     """A pool's objective: ``percent`` of its jobs start ``within`` so many seconds.
 
     ``achieved`` is the percentage of the ``jobs`` with a known queue time that did; it and ``met`` are null without
-    jobs.
+    jobs. Jobs that are still queued count once they are late. ``jobs`` is a lower bound unless it is ``estimated``.
     """
 
     within: float
@@ -88,6 +89,7 @@ class ObjectiveDoc(Struct, frozen=True):
     jobs: int
     achieved: float | None
     met: bool | None
+    estimated: bool = False
 
 
 class PoolRowDoc(Struct, frozen=True):
@@ -98,6 +100,7 @@ class PoolRowDoc(Struct, frozen=True):
     ``none``. ``queued`` and ``oldest`` are lower bounds. ``sparkline`` has the seconds within which 95 % of the jobs
     started in each of the last 24 hours, oldest first; ``queue_time`` is its value for the current or previous hour.
     ``objective`` covers the last 7 days in UTC. ``incident`` is the id of its open incident, or empty.
+    ``failed_over_from`` are the clusters that a failover has closed, for as long as it is in effect.
     """
 
     name: str
@@ -114,6 +117,7 @@ class PoolRowDoc(Struct, frozen=True):
     sparkline: list[int | None]
     objective: ObjectiveDoc
     incident: str
+    failed_over_from: list[str] = []
 
 
 class OverviewDoc(Struct, frozen=True):

@@ -12,17 +12,19 @@ P95 = 0.95
 def with_sample(trend: Trend, at: int, sample: Sample) -> Trend:
     """Return a trend with a sample that began ``at``; samples come in the order of their times."""
     hour_at, day = at - at % HOUR, at - at % DAY
-    if not sample.waits:
+    if not (sample.waits or sample.waiting or sample.approximate or (trend.hour.waiting and sample.seconds)):
         return trend
-    hour = Sample(waits=sample.waits, oldest=sample.oldest) + (trend.hour if trend.hour_at == hour_at else NO_SAMPLE)
+    times = Sample(seconds=sample.seconds, waits=sample.waits, oldest=sample.oldest, waiting=sample.waiting)
+    hour = (trend.hour if trend.hour_at == hour_at else NO_SAMPLE) + times
     jobs, on_time = trend.daily.get(day, (0, 0))
     return Trend(
         hour_at,
         hour,
         {start: value for start, value in trend.hourly.items() if hour_at - start < SPARKLINE * HOUR}
-        | {hour_at: hour.started_within(P95) or 0},
+        | ({} if (p95 := hour.started_within(P95)) is None else {hour_at: p95}),
         {start: value for start, value in trend.daily.items() if day - start < OBJECTIVE_DAYS * DAY}
-        | {day: (jobs + sample.jobs, on_time + sample.on_time)},
+        | {day: (jobs + sample.started, on_time + sample.on_time)},
+        at if sample.approximate else trend.estimated_at,
     )
 
 
@@ -46,4 +48,4 @@ def achieved(trend: Trend, now: float) -> tuple[int, int]:
     """Return the jobs in the period of the objective, and those of them that started in time."""
     since = objective_since(now)
     days = [counts for start, counts in trend.daily.items() if start >= since]
-    return sum(jobs for jobs, _ in days), sum(on_time for _, on_time in days)
+    return sum(jobs for jobs, _ in days) + sum(trend.hour.waiting), sum(on_time for _, on_time in days)

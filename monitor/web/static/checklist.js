@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { badge, card, clusterLink, empty, external, fold, heading, poolPath, quiet, sign, withCode, withCommands } from "./parts.js";
 import { when } from "./time.js";
-import { SEVERITY, capital, listed, term } from "./words.js";
+import { SEVERITY, capital, term } from "./words.js";
 
 const PREVIEWED = 4;
 const SUBJECTS_SHOWN = 6;
@@ -23,7 +23,7 @@ export function checklistPreview(status) {
   return card("Checklist", h("a", { href: "/checklist" }, items.length > PREVIEWED ? `All ${items.length} items` : "Details"),
     h("ul", { class: "rows compact" }, items.slice(0, PREVIEWED).map((item) =>
       h("li", { class: "row", "data-key": item.code }, sign(term(SEVERITY, item.severity)[1]),
-        h("p", { class: "row-text" }, h("a", { class: "row-title", href: "/checklist" }, capital(item.title)), " ", quiet(listed(item.subjects, item.subjects.length > 2 ? 1 : 2))),
+        h("p", { class: "row-text" }, h("a", { class: "row-title", href: "/checklist" }, capital(item.summary))),
         h("p", { class: "row-aside quiet" }, when(item.since))))));
 }
 

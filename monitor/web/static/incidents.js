@@ -17,7 +17,7 @@ export function incidents(status) {
   const { data, error } = resource(`/api/v1/incidents?since=${since}#${open.map((item) => item.id).sort()}`, 60);
   const past = data?.filter((item) => item.state === "resolved");
   return [
-    heading("Incidents", "Periods when jobs were delayed or failed. Actual job counts may be higher.",
+    heading("Incidents", "Periods when jobs were delayed or failed. All figures are lower bounds.",
       h("nav", { class: "segments", "aria-label": "Period" }, Object.entries(PERIODS).map(([key, label]) =>
         h("a", { href: withOptions({ since: key }), "aria-current": key === since ? "true" : null }, label)))),
     data?.length ? totals(data) : null,
@@ -48,7 +48,7 @@ export function openIncidents(status, items) {
         h("p", { class: "quiet cause", title: item.cause }, withCode(item.cause || sentence(item.cause_title))),
         approval ? approvalLine(approval) : nextStep(status, item)),
       h("p", { class: "row-aside" }, h("strong", {}, `Open for ${span(now() - item.started_at)}`),
-        longest ? quiet(`Longest queue time ${span(longest)}`) : null, lost ? quiet(`${count(lost, "job")} failed`) : null));
+        longest ? quiet(`Longest queue time ${span(longest)}`) : null, lost ? quiet(`${count(lost, "job")} lost`) : null));
   }));
 }
 
@@ -65,7 +65,7 @@ export function approvalLine({ id, question, expires_at: expires }) {
 }
 
 function impact({ longest_wait: longest, job_minutes: minutes, jobs_lost: lost }) {
-  return [longest && `Longest queue time ${span(longest)}`, minutes && count(Math.ceil(minutes), "job-minute"), lost && `${count(lost, "job")} failed`].filter(Boolean);
+  return [longest && `Longest queue time ${span(longest)}`, minutes && count(Math.ceil(minutes), "job-minute"), lost && `${count(lost, "job")} lost`].filter(Boolean);
 }
 
 export function pastIncidents(items) {

@@ -53,8 +53,8 @@ function running(item) {
 function stranded(item) {
   const jobs = (item.stranded?.jobs ?? []).filter((job) => job.freed_at === null && !job.superseded);
   if (!jobs.length) return null;
-  const title = `${count(jobs.length, "job")} stranded in ${listed(item.source, 3)}`;
-  return notice(`stranded:${item.id}`, "warn", fold(`stranded/${item.id}`, [strong(title), quiet(jobs.every((job) => job.automatic) ? "arc-monitor will re-run them." : "They must be re-run.")], () => strandedJobs(item.stranded, jobs)));
+  // The incident has their number and the next step.
+  return notice(`stranded:${item.id}`, "idle", fold(`stranded/${item.id}`, strong(`Stranded and lost jobs in ${listed(item.source, 3)}`), () => strandedJobs(item.stranded, jobs)));
 }
 
 function pause(item) {

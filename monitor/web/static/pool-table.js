@@ -13,7 +13,7 @@ const SHOWN = 200;
 const COLUMNS = {
   pool: { title: "Pool", order: (row) => row.name, cell: (row) => [poolLink(row.name), h("span", { class: "narrow quiet" }, listed(row.active, 2))] },
   state: { title: "State", order: urgency, cell: stateCell },
-  active: { title: "Active cluster", order: (row) => row.active.join(), cell: (row) => (row.active.length ? listed(row.active, 2) : missing()) },
+  active: { title: "Active cluster", order: (row) => row.active.join(), cell: activeCell },
   queued: { title: "Queued", descending: true, order: (row) => negative(row.queued), cell: queuedCell },
   running: { title: "Running", descending: true, order: (row) => negative(row.running), cell: runningCell },
   time: { title: "Queue time", hint: "95th percentile for the latest hour, with the 24-hour trend", descending: true, order: (row) => negative(row.queue_time), cell: timeCell },
@@ -105,6 +105,11 @@ function stateCell(row) {
     row.incident ? [" ", h("a", { class: "badge tone-bad", href: `/incidents/${row.incident}` }, "Incident")] : null];
 }
 
+function activeCell(row) {
+  if (!row.active.length) return missing();
+  return [listed(row.active, 2), row.failed_over_from?.length ? [" ", h("span", { title: `From ${listed(row.failed_over_from)}` }, badge(["Failed over", "warn"]))] : null];
+}
+
 function queuedCell(row) {
   if (!row.queued) return row.queued === null ? missing() : quiet(0);
   return [h("strong", {}, row.queued), row.oldest ? [" ", h("span", { class: "quiet oldest", title: "Oldest queued job" }, span(row.oldest))] : null];
@@ -119,9 +124,10 @@ function timeCell(row) {
 }
 
 /** Return the share of jobs that met the objective. */
-export function achieved({ achieved: value, met }) {
+export function achieved({ achieved: value, met, estimated }) {
   if (value === null) return missing("No jobs");
-  return met ? percent(value) : h("span", { class: "state tone-warn", title: "Objective missed" }, percent(value), sign("warn"), h("span", { class: "hidden" }, "objective missed"));
+  const shown = estimated ? h("span", { title: "Estimated" }, `~${percent(value)}`) : percent(value);
+  return met ? shown : h("span", { class: "state tone-warn", title: "Objective missed" }, shown, sign("warn"), h("span", { class: "hidden" }, "objective missed"));
 }
 
 function standbyCell(row) {

@@ -15,8 +15,9 @@ export function overall(status) {
     const queued = incidents.reduce((sum, item) => sum + item.impact.queued, 0);
     const affected = `${pools.filter((row) => row.incident).length} of ${count(pools.length, "pool")} affected.`;
     const tone = incidents.some((item) => item.state === "ongoing") ? "bad" : "warn";
-    const detail = [queued ? `At least ${count(queued, "job")} queued.` : "", affected, ["github", "observer"].includes(whose) ? sentence : ""];
-    return { title: count(incidents.length, "open incident"), tone, detail: detail.join(" ").trim() };
+    const moved = pools.filter((row) => row.failed_over_from?.length).length;
+    const detail = [queued ? `At least ${count(queued, "job")} queued.` : "", affected, moved ? `${count(moved, "pool")} failed over.` : "", ["github", "observer"].includes(whose) ? sentence : ""];
+    return { title: count(incidents.length, "open incident"), tone, detail: detail.filter(Boolean).join(" ") };
   }
   const routine = level === "busy" && status.running.every((item) => ROUTINE.has(item.kind));
   if (level === "ok" || routine) {
@@ -24,7 +25,7 @@ export function overall(status) {
     const overflows = pools.filter((row) => row.overflow.length).length;
     return { title: "No open incidents", tone: "ok", detail: overflows ? `${size} Overflow is active for ${count(overflows, "pool")}.` : size };
   }
-  if (level === "warn" && attention !== "now" && whose === "us") return { title: "No open incidents", tone: "warn", detail: title };
+  if (level === "warn" && attention !== "now" && whose === "us") return { title: "No open incidents", tone: "warn", detail: `${title}. ${sentence}`.trim() };
   return { title, tone: level, detail: sentence };
 }
 

@@ -9,7 +9,7 @@ from report.samples.switches import ended, history
 from monitor import __version__
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.fleet import Fleet, Pool, Serve
-from monitor.model.flow import Flow, FlowState, JobCounts, Tally
+from monitor.model.flow import Backlog, Flow, FlowState, JobCounts, Tally
 from monitor.model.github import (
     GitHubObservation,
     QueuedJobs,
@@ -21,6 +21,7 @@ from monitor.model.github import (
     Visibility,
 )
 from monitor.model.kubernetes import ClusterObservation, Controller, RunnerSet, ScaleSet
+from monitor.model.service import Service as State
 from monitor.model.signal import Answer, Path, Signal
 from monitor.model.status import PollStats, Recorded, Service, Status, Stretch, SwitchTotals
 from monitor.model.switch import PoolState
@@ -37,6 +38,7 @@ from monitor.model.verdict import (
     SubjectKind,
 )
 from monitor.report.history import with_ended
+from monitor.report.records.jobs import record_jobs
 
 
 def all_healthy(at: float = NOW, a_fleet: Fleet | None = None) -> Status:
@@ -48,7 +50,7 @@ def all_healthy(at: float = NOW, a_fleet: Fleet | None = None) -> Status:
         for member in a_fleet.members
     }
     switches = (ended(at),) if "linux-x64" in a_fleet.pools and "east-1" in a_fleet.clusters else ()
-    return Status(
+    status = Status(
         at=at,
         version=__version__,
         fleet=a_fleet,
@@ -77,15 +79,29 @@ def all_healthy(at: float = NOW, a_fleet: Fleet | None = None) -> Status:
         recorded=Recorded(0, at - 5.0),
         last_day={name: _day(at, state) for name, state in states.items()},
     )
+    return with_job_record(status)
+
+
+def with_job_record(status: Status) -> Status:
+    """``status`` with the record of jobs that follows from its flows and switches."""
+    jobs = record_jobs({}, status.fleet, status.assessment, status.pools, status.switches)
+    return replace(status, records=replace(status.records, jobs=jobs))
+
+
+def queued(jobs: int, waited: float, service: State, at: float = NOW) -> dict[str, object]:
+    """The fields of a flow whose cluster lacks runners for so many jobs, which GitHub lists too."""
+    backlog = Backlog(Path.KUBERNETES, jobs, waited, at - waited, waited, missing=jobs)
+    return {"waiting": jobs, "oldest": waited, "service": service, "backlog": backlog, "queued": jobs}
 
 
 def _flow(at: float, gate: GateState) -> Flow:
     if gate is GateState.SHUT:
-        return Flow(FlowState.IDLE, waiting=0, running=0, started_at=at - 5400.0)
+        return Flow(FlowState.IDLE, waiting=0, running=0, started_at=at - 5400.0, service=State.IDLE)
     ended = JobCounts(started=42, succeeded=40, failed=2, failed_seconds=300.0, waits=(2, 8, 26, 6))
     total = JobCounts(started=947, succeeded=910, failed=31, failed_seconds=4300.0, waits=(40, 840, 67))
     jobs = Tally(total, total, ((at - 840.0, total - ended),), int(at) - 86400, total)
-    return Flow(FlowState.SERVES, 2, 14.0, 6, at - 12.0, ended, jobs, window=900.0)
+    flow = Flow(FlowState.SERVES, running=6, started_at=at - 12.0, ended=ended, jobs=jobs, window=900.0)
+    return replace(flow, **queued(2, 14.0, State.SERVING, at))
 
 
 def with_finding(status: Status, found: Finding, *, since: float, outranked: tuple[str, ...] = ()) -> Status:
@@ -101,7 +117,7 @@ def with_finding(status: Status, found: Finding, *, since: float, outranked: tup
         findings=(found,),
         outranked=outranked,
     )
-    return replace(status, assessment=replace(status.assessment, verdicts=verdicts))
+    return with_job_record(replace(status, assessment=replace(status.assessment, verdicts=verdicts)))
 
 
 def _day(at: float, state: PoolState) -> tuple[Stretch, ...]:

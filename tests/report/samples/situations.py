@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from report.samples.fleet import CONNECTION, NOW
-from report.samples.healthy import all_healthy, with_finding
+from report.samples.healthy import all_healthy, queued, with_finding, with_job_record
 from report.samples.parts import finding, runners_pending, verdict
 
 from monitor.model.board import ConfigReading
@@ -11,6 +11,7 @@ from monitor.model.fleet import Mode
 from monitor.model.flow import Flow, FlowState
 from monitor.model.github import ServiceStatus, StatusObservation
 from monitor.model.kubernetes import ClusterObservation
+from monitor.model.service import Service
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
 from monitor.model.status import Status
 from monitor.model.switch import Pause, Proposal
@@ -87,15 +88,13 @@ def starved(at: float = NOW) -> Status:
         for one in east.runner_sets or ()
     )
     clusters = {**status.snapshot.clusters, "east-1": replace(east, runner_sets=sets)}
-    return replace(
-        status,
-        snapshot=replace(status.snapshot, clusters=clusters),
-        assessment=replace(
-            status.assessment,
-            last_job_at={**status.assessment.last_job_at, "linux-x64@east-1": at - 370.0},
-            flows={**status.assessment.flows, "linux-x64@east-1": Flow(FlowState.STOPPED, 14, 350.0, 2, at - 370.0)},
-        ),
+    stalled = Flow(FlowState.STOPPED, running=2, started_at=at - 370.0, **queued(14, 350.0, Service.STALLED, at))
+    assessment = replace(
+        status.assessment,
+        last_job_at={**status.assessment.last_job_at, "linux-x64@east-1": at - 370.0},
+        flows={**status.assessment.flows, "linux-x64@east-1": stalled},
     )
+    return with_job_record(replace(status, snapshot=replace(status.snapshot, clusters=clusters), assessment=assessment))
 
 
 def suspect(at: float = NOW) -> Status:
@@ -144,7 +143,8 @@ def half_dead(at: float = NOW) -> Status:
         evidence=found.evidence,
         hints=found.hints,
         proposal=proposal.id,
-        remedy=f"west-1 can run the jobs: `arc-monitor approve {proposal.id}`",
+        advice="west-1 can run the jobs",
+        command=f"arc-monitor approve {proposal.id}",
     )
     return replace(
         status,
