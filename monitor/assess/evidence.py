@@ -127,7 +127,7 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         behind_for=memory.behind_for,
         failing=memory.outcomes.failing(view.now),
         backlog=flow.backlog,
-        queued=queue.count if queue else 0,
+        queued=queue.count if queue else None,
         queued_at=queue.created or (queue.oldest_at,) if queue and queue.oldest_at is not None else (),
         demand=_demand(member),
         installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,

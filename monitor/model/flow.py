@@ -361,7 +361,7 @@ class Flow:
     behind_for: float = 0.0
     failing: bool = False
     backlog: Backlog | None = None
-    queued: int = 0
+    queued: int | None = None
     queued_at: tuple[float, ...] = ()
     demand: Demand | None = None
     installed_as: tuple[str, str] | None = None

@@ -337,6 +337,12 @@ class PoolJobs:
         """The waiting jobs that won't start where they are."""
         return [job for job in self.waiting if job.state is JobState.STRANDED]
 
+    @property
+    def for_operator(self) -> list[UnfinishedJob]:
+        """The stranded jobs that the daemon does not re-run, and those that its own cancellation has interrupted."""
+        interrupted = (job for job in self.lost if job.found and job.found.status == "completed")
+        return [*(job for job in self.waiting if job.needs_operator), *interrupted]
+
     def oldest(self, now: float) -> float | None:
         """Return the longest wait in seconds."""
         return now - self.waiting[0].since if self.waiting else None

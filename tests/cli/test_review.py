@@ -44,7 +44,14 @@ def with_a_store(tmp_path, monkeypatch):
 
 def test_report_since_reviews_only_that_period(here):
     review = json.loads(here("report", "--since", "7d", "--format", "json").out)
-    assert review["pools"][0]["objective"] == {"within": 60, "percent": 95, "jobs": 10, "achieved": 100, "met": True}
+    assert review["pools"][0]["objective"] == {
+        "within": 60,
+        "percent": 95,
+        "jobs": 10,
+        "achieved": 100,
+        "met": True,
+        "estimated": False,
+    }
     assert review["regions"] == [{"region": "eu", "runner_hours": 4, "idle_hours": 0, "cost": 2, "idle_cost": 0}]
     assert "1 of 1 pool with jobs met the objective." in here("report", "--since", "7d").out
     assert "<table>" in here("report", "--since", "7d", "--format", "html").out

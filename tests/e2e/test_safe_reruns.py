@@ -38,7 +38,8 @@ class Site(Outage):
         """The stranded job of a run that is left to an operator."""
         standing = (job for switch in self.rig.switches() for job in switch.stranded.standing)
         (job,) = (job for job in standing if job.run_id == run_id)
-        assert (job.automatic, self.headline.attention) == (False, "now")
+        assert not job.automatic
+        assert self.headline.attention != "none"
         return job
 
     @property

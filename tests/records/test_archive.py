@@ -160,8 +160,10 @@ async def test_the_review_has_objective_incidents_hours_and_cost_within_80_colum
     text = review_text(await reviewed(store, START + DAY, 7, fleet, [INCIDENT]))
     words = " ".join(text.split())
     assert max(map(len, text.splitlines())) <= 80
-    assert "linux-x64 | 200 | 20s | 99% in 5m | 95% missed" in words
+    assert "linux-x64 | 200 | 20s | 99% in 5m | 95% (too low)" in words
     assert "east | 20.0 | 5.0 | 5.00 | 1.25" in words
     assert "Switches: 1 overflow. Overflow: 0.1 hours." in words
-    assert "At least 12 jobs delayed by up to 27m (200 job-minutes total). 2 jobs lost." in words
+    assert (
+        "At least 12 jobs delayed, by 200 job-minutes or more. Longest wait seen: 27m. At least 2 jobs lost." in words
+    )
     assert "Data covers only 49m of this period." in words

@@ -9,6 +9,7 @@ from report.samples.healthy import queued
 from monitor.model.flow import Demand, Flow, FlowState
 from monitor.model.job_place import JobState
 from monitor.model.records import PoolJobs
+from monitor.model.rescue import OwedRun, RescuedRun, RescueStage
 from monitor.model.service import Service
 from monitor.model.switch import Fence, LeftBehind, PoolState, StrandedJob, SwitchKind
 from monitor.report.records.jobs import MOST_JOBS, record_jobs
@@ -25,10 +26,11 @@ def flow(jobs: int, waited: float = 100.0, service: Service = Service.STALLED, *
     return replace(Flow(FlowState.IDLE, **queued(jobs, waited, service)), **more)
 
 
-def record(flows, state=BOTH_OPEN, found=(), before=None, at=NOW) -> PoolJobs:
+def record(flows, state=BOTH_OPEN, found=(), before=None, at=NOW, owed=()) -> PoolJobs:
     switch = replace(samples.ended(NOW), kind=SwitchKind.FAILOVER, stranded=LeftBehind(NOW, tuple(found)))
     assessment = replace(HEALTHY.assessment, flows=flows, at=at)
-    return record_jobs({POOL: before} if before else {}, HEALTHY.fleet, assessment, {POOL: state}, [switch])[POOL]
+    earlier = {POOL: before} if before else {}
+    return record_jobs(earlier, HEALTHY.fleet, assessment, {POOL: state}, [switch], owed)[POOL]
 
 
 @pytest.mark.parametrize(
@@ -87,3 +89,9 @@ def test_job_that_the_search_can_not_find_is_stranded_without_a_name() -> None:
 def test_job_that_is_stranded_again_has_waited_since_its_first_attempt() -> None:
     attempts = [replace(JOB, freed_at=NOW - 200), replace(JOB, id=2, since=NOW - 190)]
     assert record({}, FAILED_OVER, attempts).oldest(NOW) == 400
+
+
+def test_re_run_that_is_queued_again_counts_once_and_from_its_first_attempt() -> None:
+    run = RescuedRun("acme", "acme/web", 10, RescueStage.RERUNNING, jobs=("build",), members=(EAST,), sent=True)
+    jobs = record({WEST: flow(2, 20.0)}, FAILED_OVER, [replace(JOB, freed_at=NOW)], owed=[OwedRun("r-1", run)])
+    assert (jobs.queued, jobs.oldest(NOW), jobs.held_up) == (2, 400, (EAST,))

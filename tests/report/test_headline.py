@@ -12,9 +12,10 @@ from monitor.decide import decide
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Mode
 from monitor.model.flow import Flow, FlowState
+from monitor.model.records import Cause, IncidentState, JobIncident, PoolJobs, Records
 from monitor.model.service import Relief
 from monitor.model.status import Status
-from monitor.model.switch import Fence, HistoryEntry, Pause
+from monitor.model.switch import Fence, Pause
 from monitor.model.verdict import Health, Reaction, Subject, SubjectKind
 from monitor.report.document.build import document
 from monitor.report.explain import answer, page, text
@@ -131,15 +132,18 @@ def test_remedy_comes_first_while_jobs_are_queued(status: Callable[[], Status], 
     assert lead == remedy
 
 
-def with_verdict(health: Health, seen: Health, *subjects: Subject, history: tuple[HistoryEntry, ...] = ()) -> Status:
-    """Return a healthy fleet in which these subjects have a verdict without a finding."""
+def with_verdict(health: Health, seen: Health, *subjects: Subject, earlier: str = "") -> Status:
+    """Return a healthy fleet in which these subjects have a verdict without a finding, after an incident."""
     status = samples.all_healthy()
     verdicts = dict(status.assessment.verdicts)
     for subject in subjects:
         verdicts[subject] = replace(
             verdicts[subject], health=health, since=samples.NOW - 900.0, seen=seen, seen_since=samples.NOW - 43.0
         )
-    return replace(status, assessment=replace(status.assessment, verdicts=verdicts), history=history)
+    at, pools = samples.NOW - 60.0, ("linux-x64",)
+    incident = JobIncident("i-1", IncidentState.RECOVERING, at - 900.0, at, at, pools, pools, (), Cause(title=earlier))
+    records = replace(status.records, incidents=(incident,) if earlier else ())
+    return replace(status, assessment=replace(status.assessment, verdicts=verdicts), records=records)
 
 
 MEMBERS = tuple(Subject(SubjectKind.MEMBER, f"linux-x64@{cluster}") for cluster in ("east-1", "west-1"))
@@ -159,10 +163,7 @@ STABLE = "Stable for 43s; recovery is confirmed after 5m."
                 Health.DEGRADED,
                 Health.HEALTHY,
                 *MEMBERS,
-                history=(
-                    HistoryEntry(samples.NOW - 900.0, "linux-x64", f"{MEMBERS[0]} degraded", "was healthy: X: y"),
-                    HistoryEntry(samples.NOW - 960.0, "", f"{GITHUB} failed", "was healthy: GitHubUnwell: 503"),
-                ),
+                earlier="GitHub is degraded",
             ),
             "Recovering: east-1, west-1; jobs are running",
             f"Earlier problem: GitHub is degraded. {STABLE}",
@@ -172,11 +173,7 @@ STABLE = "Stable for 43s; recovery is confirmed after 5m."
                 Health.DEGRADED,
                 Health.HEALTHY,
                 MEMBERS[1],
-                history=(
-                    HistoryEntry(
-                        samples.NOW - 900.0, "", f"{MEMBERS[1]} degraded", "Previously healthy. StaleSession: z"
-                    ),
-                ),
+                earlier="Listener has a session conflict",
             ),
             "Recovering: west-1; jobs are running",
             f"Earlier problem: Listener has a session conflict. {STABLE}",
@@ -244,5 +241,6 @@ def test_headline_after_failover_shows_the_health_of_the_source(seen: Health, wh
     found = document(replace(after, assessment=replace(after.assessment, flows=serving))).headline
     assert found.title == "linux-x64 failed over to west-1; jobs are running there"
     stopped = {**after.assessment.flows, "linux-x64@west-1": Flow(FlowState.STOPPED)}
-    found = document(replace(after, assessment=replace(after.assessment, flows=stopped))).headline
+    held_up = Records(jobs={"linux-x64": PoolJobs("stalled", held_up=("linux-x64@west-1",))})
+    found = document(replace(after, assessment=replace(after.assessment, flows=stopped), records=held_up)).headline
     assert (found.title, found.attention) == ("linux-x64 failed over to west-1, but new jobs are queuing there", "now")

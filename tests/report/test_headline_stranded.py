@@ -8,7 +8,7 @@ from report.samples.healthy import with_job_record
 
 from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.decide.stranded_jobs import TOO_SOON
-from monitor.model.switch import LeftBehind, StrandedJob, SwitchKind
+from monitor.model.switch import Fence, LeftBehind, PoolState, StrandedJob, SwitchKind
 from monitor.report.document.headline import headline
 
 NOW = samples.all_healthy().at
@@ -21,21 +21,24 @@ ENDED = replace(JOB, status="completed", obstacle="a user may have cancelled it"
 
 def with_jobs(status, *jobs, **more):
     switch = replace(samples.ended(NOW), kind=SwitchKind.FAILOVER, stranded=LeftBehind(NOW, jobs, **more))
+    if more.get("undecided") or more.get("unknown"):
+        state = PoolState("linux-x64", 8, ("west-1",), (Fence("east-1", switch.id, NOW, ""),))
+        status = replace(status, pools={**status.pools, "linux-x64": state})
     return headline(with_job_record(replace(status, switches=(switch,))))
 
 
 @pytest.mark.parametrize(
     ("jobs", "more", "title", "attention"),
     [
-        ((JOB,), {}, "1 job is stranded in east-1", "now"),
-        ((JOB, SECOND), {"unlisted": 10}, "12 jobs are stranded in east-1", "now"),
-        ((JOB, SECOND), {"undecided": 1}, "At least 2 jobs are stranded in east-1", "now"),
-        ((JOB,), {"unknown": ("jobs of 3 more runs",)}, "At least 1 job is stranded in east-1", "now"),
-        ((JOB, replace(SECOND, automatic=True)), {}, "1 job is stranded in east-1", "now"),
+        ((JOB,), {}, "1 job is stranded in east-1", "working hours"),
+        ((JOB, SECOND), {"unlisted": 10}, "12 jobs are stranded in east-1", "working hours"),
+        ((JOB, SECOND), {"undecided": 1}, "At least 2 jobs are stranded in east-1", "working hours"),
+        ((JOB,), {"unknown": ("jobs of 3 more runs",)}, "At least 1 job is stranded in east-1", "working hours"),
+        ((JOB, replace(SECOND, automatic=True)), {}, "1 job is stranded in east-1", "working hours"),
         ((replace(JOB, automatic=True),), {}, "Re-running 1 job stranded in east-1", "none"),
-        ((ENDED,), {}, "1 job is stranded in east-1", "now"),
+        ((ENDED,), {}, "1 job is stranded in east-1", "working hours"),
         ((replace(ENDED, since=NOW - 7200),), {}, "All healthy", "none"),
-        ((replace(ENDED, since=NOW - 7200, obstacle=""),), {}, "1 job is stranded in east-1", "now"),
+        ((replace(ENDED, since=NOW - 7200, obstacle=""),), {}, "1 job is stranded in east-1", "working hours"),
         ((replace(JOB, freed_at=NOW), replace(SECOND, superseded=True)), {}, "All healthy", "none"),
         ((), {"unknown": (TOO_SOON,)}, "Checking for stranded jobs", "none"),
         ((), {"undecided": 2}, "Checking for stranded jobs", "none"),
@@ -52,7 +55,7 @@ def test_stranded_jobs_replace_the_healthy_headline(jobs, more, title, attention
         ("", "To re-run the stranded jobs: `arc-monitor stranded east-1 --rescue`"),
         (
             NOT_ALLOWED,
-            "add their repositories to automation.rescue_repositories and run `arc-monitor stranded east-1 --rescue`",
+            "not in automation.rescue_repositories. To get a gh command for each: `arc-monitor stranded east-1`",
         ),
         ("it had started", "and their re-run commands: `arc-monitor stranded east-1`"),
     ],

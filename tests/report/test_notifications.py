@@ -1,5 +1,6 @@
 """Which process sends notifications: the leader, a replica with no known leader, and one that takes over."""
 
+import hashlib
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -9,11 +10,11 @@ import pytest
 from report import samples
 from report.receivers import NOW, Peer, at_once, without_patience
 from sim_clock import FakeClock
+from web.fleets import small
 
 from monitor.model.errors import Transient
 from monitor.model.settings import AlertmanagerAccess, NotifySettings, PagerDutyAccess
 from monitor.model.status import Notice, Status
-from monitor.model.switch import IncidentEvent
 from monitor.model.verdict import Severity
 from monitor.report.notify.notifier import Notifications
 from monitor.store.sqlite import SqliteStore
@@ -127,17 +128,31 @@ async def test_incident_survives_a_restart_and_resolves_once(installation: Insta
     assert [one["event_action"] for one in installation.pagerduty.received] == ["trigger", "trigger", "resolve"]
 
 
-async def test_an_incident_has_one_id_for_every_process(installation: Installation) -> None:
-    """A restarted leader, and one that takes over, go on with the incident that they find in the store."""
+async def test_a_thread_has_one_id_for_every_process(installation: Installation) -> None:
+    """A restarted leader, and one that takes over, go on with the thread that they find in the store."""
     await notify(installation.process(), samples.conflict())
+    [first] = await installation.store.notices()
     other = installation.process()
     await notify(other, following(samples.conflict(NOW + 5.0)), samples.conflict(NOW + 60.0))
     await notify(installation.process(), samples.conflict(NOW + 70.0))
-    entries = await installation.store.history()
-    assert [entry.what for entry in entries if entry.incident] == [IncidentEvent.BEGAN]
-    assert len(installation.incidents) == 1
-    [notice] = await installation.store.notices()
-    assert notice.incident == next(entry.incident for entry in entries if entry.incident)
+    [last] = await installation.store.notices()
+    assert (len(installation.incidents), last.incident) == (1, first.incident)
+
+
+async def test_page_and_slack_message_of_an_older_version_continue_with_the_incident(
+    installation: Installation,
+) -> None:
+    """Older versions had an id of their own for notifications, and a key from a fault that may have ended."""
+    status = small(NOW)
+    group = {"alertname": "ArcMonitorListenerCrashLoop", "cluster": "east-1"}
+    labels = group | {"pool": "linux-x64", "severity": "page"}
+    await installation.store.save_notices([Notice(labels, "", NOW - 900.0, "i-1799990000-aaaa", group, "C1/17.1")])
+    await notify(installation.process(), status)
+    key = hashlib.sha256(repr(tuple(sorted(group.items()))).encode()).hexdigest()
+    assert installation.incidents == [key]
+    pages = [notice for notice in await installation.store.notices() if notice.labels["severity"] == "page"]
+    assert len(pages) > 1
+    assert {notice.thread for notice in pages} == {"C1/17.1"}
 
 
 async def test_an_undelivered_end_of_an_alert_is_sent_after_the_next_restart(installation: Installation) -> None:

@@ -36,7 +36,9 @@ COUNTED = {
 def summary(assessment, state):
     """Return the pool's flow. Each flow's ``waiting`` jobs lack a runner in its cluster."""
     flows = {
-        name: replace(flow, **queued(flow.waiting, flow.oldest, Service.STALLED, T)) if flow.waiting else flow
+        name: replace(flow, **queued(flow.waiting, flow.oldest, Service.STALLED, T))
+        if flow.waiting
+        else replace(flow, queued=flow.queued or flow.waiting)
         for name, flow in assessment.flows.items()
     }
     assessment = replace(assessment, flows=flows)

@@ -33,10 +33,10 @@ def test_seven_pools_fit_one_screen_worst_first():
     assert len(lines) <= 24
     assert max(map(len, lines)) <= 80
     first = next(number for number, line in enumerate(lines) if line.startswith("Pool ")) + 2
-    assert lines[first + 1] == "  proposed: RunnersPending"
-    assert lines[first + 2].startswith("  At least 14 jobs queued, oldest 5m")
+    assert lines[first].endswith("proposed: RunnersPending")
+    assert lines[first + 1].startswith("  At least 14 jobs queued, oldest 5m")
     rows = [line.split()[:2] for line in lines[first:] if line.startswith((failed.name, "pool-"))]
-    assert rows == [[failed.name, "unhealthy"], *([pool.name, "healthy"] for pool in pools)]
+    assert rows == [[failed.name, "stalled"], *([pool.name, "healthy"] for pool in pools)]
 
 
 def test_a_narrow_terminal_has_each_decision_beneath_its_pool():

@@ -56,7 +56,7 @@ async def test_full_pool_without_a_sentinel_has_an_unknown_queue(tmp_path: Path)
     objective = overview(await rig.run(23 * MINUTE)).pools[0].objective
     on_time = 100 * sum(seconds <= objective.within for seconds in waits(rig)) / len(waits(rig))
     assert objective.estimated
-    assert objective.achieved == pytest.approx(on_time, abs=15)
+    assert on_time / 2 < objective.achieved <= on_time, "a job may have waited for as long as the pool was full"
 
 
 async def test_jobs_that_died_with_their_runners_are_lost_and_not_queued(tmp_path: Path) -> None:

@@ -83,7 +83,7 @@ def _ongoing(status: Status) -> list[JobIncident]:
 def _general(status: Status) -> HeadlineDoc:
     found = _first(status)
     remedy = _remedy(status)
-    if remedy:
+    if remedy or any(_queued_until_operator_acts(status, decision) for decision in status.decisions.values()):
         found = structs.replace(found, attention=NOW, remedy=remedy)
     unused = next((decision for decision in status.decisions.values() if decision.unused), None)
     if unused is not None:
@@ -113,6 +113,11 @@ def _remedy(status: Status) -> str:
     others = f"For {count(len(found) - 1, 'other pool')}, see `arc-monitor status --long`"
     joint = joint_remedy(status.fleet, status.pools, found)
     return joint.remedy if joint else f"{first} {others}"
+
+
+def _queued_until_operator_acts(status: Status, decision: Decision) -> bool:
+    """Return whether a pool's jobs will stay queued until an operator acts, even before that is confirmed."""
+    return decision.needs_operator and jobs_of(status, [decision.pool]) == _QUEUING
 
 
 def _first(status: Status) -> HeadlineDoc:
@@ -326,7 +331,7 @@ def _not_starting(status: Status) -> HeadlineDoc | None:
     """Return the headline for members whose queued jobs start late or not at all, before they count as failed."""
     opened = {f"{pool}@{cluster}" for pool, state in status.pools.items() for cluster in state.open}
     flows, records = status.assessment.flows, status.records.jobs.values()
-    queued = [job for record in records for job in record.waiting if job.member in opened]
+    queued = [job for record in records for job in record.waiting if job.member in opened and job.member in flows]
     stalled = [job for job in queued if flows[job.member].service is Service.STALLED]
     late = {job.member for job in queued if status.at - job.since >= status.fleet.thresholds.pending_after}
     jobs = stalled or [job for job in queued if job.member in late and flows[job.member].service is Service.SLOW]
@@ -372,7 +377,7 @@ def _queue_unknown(status: Status) -> HeadlineDoc | None:
     full = [
         name
         for name, record in status.records.jobs.items()
-        if record.service == Service.FULL and record.queued is None
+        if record.service == Service.FULL and not record.queue_known
         if any(flows[member.name].behind_for >= limit for member in status.fleet.pools[name].members)
     ]
     if not full:

@@ -55,10 +55,13 @@ def _with_lost(headline: HeadlineDoc, jobs: Sequence[UnfinishedJob]) -> Headline
     """Return the headline with the jobs whose runners are gone. GitHub shows them as running for ten minutes."""
     clusters = name_list(sorted({job.cluster for job in jobs}))
     lost = f"At least {count(len(jobs), 'job lost its runner', 'jobs lost their runners')} in {clusters}"
+    step = rerun_step(jobs)
     if headline.level == "ok":
-        sentence = "Jobs that had started are not re-run automatically."
-        return HeadlineDoc("warn", "us", lost, sentence, "working hours", rerun_step(jobs))
-    return structs.replace(headline, sentence=f"{headline.sentence} {lost}.".strip())
+        return HeadlineDoc(
+            "warn", "us", lost, "Jobs that had started are not re-run automatically.", "working hours", step
+        )
+    attention = "working hours" if headline.attention == "none" else headline.attention
+    return structs.replace(headline, sentence=f"{headline.sentence} {lost}.".strip(), attention=attention)
 
 
 def _combined(general: HeadlineDoc, own: HeadlineDoc) -> HeadlineDoc:
@@ -76,15 +79,11 @@ def _combined(general: HeadlineDoc, own: HeadlineDoc) -> HeadlineDoc:
 def _with_pending_search(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
     """Return the headline without stranded jobs, with a note if a failover may have left some undetected."""
     unsure = {name for record in status.records.jobs.values() for name in record.searching}
-    failed_over = {
-        f"{name}@{fence.cluster}"
-        for name, state in status.pools.items()
-        for fence in state.fences
-        if fence.kind is SwitchKind.FAILOVER
-    }
-    if not unsure & failed_over:
+    fences = ((pool, fence) for pool, state in status.pools.items() for fence in state.fences)
+    failed = unsure & {f"{pool}@{fence.cluster}" for pool, fence in fences if fence.kind is SwitchKind.FAILOVER}
+    if not failed:
         return headline
-    clusters = name_list(sorted({name.rpartition("@")[2] for name in unsure & failed_over}))
+    clusters = name_list(sorted({name.rpartition("@")[2] for name in failed}))
     note = f"Still checking for stranded jobs in {clusters}."
     if headline.level == "ok":
         return HeadlineDoc("warn", "us", "Checking for stranded jobs", f"Jobs may be stranded in {clusters}.", "none")

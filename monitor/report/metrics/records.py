@@ -86,7 +86,7 @@ def samples(status: Status) -> Samples:
 def _now(status: Status, pool: Pool) -> Samples:
     if (jobs := status.records.jobs.get(pool.name)) is not None:
         yield STATE(pool.name, jobs.service, value=1)
-        for cluster, stranded in Counter(job.cluster for job in jobs.waiting if job.needs_operator).items():
+        for cluster, stranded in Counter(job.cluster for job in jobs.for_operator).items():
             yield STRANDED(pool.name, cluster, value=stranded)
         known = ((QUEUED, jobs.queued), (RUNNING, jobs.running), (LIMIT, jobs.limit))
         yield from (metric(pool.name, value=value) for metric, value in known if value is not None)

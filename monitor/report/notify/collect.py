@@ -210,9 +210,8 @@ def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
     """Yield an alert for each member with stranded jobs that the daemon is not re-running."""
     for pool, record in status.records.jobs.items():
         by_cluster: dict[str, list[UnfinishedJob]] = defaultdict(list)
-        for job in record.waiting:
-            if job.needs_operator:
-                by_cluster[job.cluster].append(job)
+        for job in record.for_operator:
+            by_cluster[job.cluster].append(job)
         for cluster, jobs in by_cluster.items():
             severity = Severity.PAGE if len(jobs) >= SEVERAL else Severity.TICKET
             own = {"alertname": JOBS_STRANDED, "pool": pool, "cluster": cluster, "severity": severity}
@@ -224,6 +223,8 @@ def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
 
 def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", page_url: str = "") -> list[Alert]:
     """Return a page for each incident whose queued jobs need a person, in case none of its faults pages."""
+    if status.assessment.observer.health is Health.BLIND:
+        return []  # that has a page of its own, which inhibits all others
     alerts = []
     for incident in (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued):
         own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}

@@ -90,12 +90,16 @@ class Threads:
             stand_ins: a page for each incident that needs a person. It is sent if no fault of the incident pages.
             status: result of the cycle.
         """
-        of_fault = {fault_of(alert): alert.thread for alert in (*inherited, *sent) if alert.thread and alert.ends}
+        of_fault = {fault_of(alert): alert.thread for alert in (*sent, *inherited) if alert.thread and alert.ends}
         known = {incident.id for incident in status.records.incidents if not incident.resolved}
         self._of_incident = {name: thread for name, thread in self._of_incident.items() if name in known}
-        for alert in sorted((*sent, *inherited), key=urgency):
+        for alert in sorted(sent, key=urgency):
             if alert.incident in known and alert.thread:
                 self._of_incident.setdefault(alert.incident, alert.thread)
+        # As a follower, this process may have chosen other threads than the leader.
+        for alert in sorted(inherited, key=urgency, reverse=True):
+            if alert.incident in known and alert.thread:
+                self._of_incident[alert.incident] = alert.thread
         ordered = sorted(
             alerts, key=lambda alert: (not alert.incident, fault_of(alert) not in of_fault, urgency(alert))
         )

@@ -1,8 +1,8 @@
 """Keep the record of each pool's unfinished jobs. Incidents, alerts, the headline and the reports all read it.
 
-A job comes from one of three sources. The cluster lacks a runner for it, GitHub lists it as queued, or the search after
-a switch has found it stranded or lost. Only the last kind has a name, and is stored. The others are rebuilt from the
-readings, and keep their age from cycle to cycle on the assumption that the oldest job starts first.
+Jobs that the search after a switch has found stranded or lost, and those that are owed a re-run, have a name and are
+stored. Of the others it is only known that a cluster lacks their runners, or that GitHub lists them as queued. They are
+rebuilt from the readings, and keep their age from cycle to cycle on the assumption that the oldest job starts first.
 """
 
 from collections import Counter, defaultdict
@@ -16,6 +16,7 @@ from monitor.model.fleet import Fleet, Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, Flow, FlowState
 from monitor.model.job_place import JobState
 from monitor.model.records import UNKNOWN_JOBS, PoolJobs, UnfinishedJob
+from monitor.model.rescue import OwedRun, RescuedRun
 from monitor.model.service import Service
 from monitor.model.switch import Intent, LeftBehind, PoolState, StrandedJob
 from monitor.model.verdict import Assessment, GateState
@@ -58,12 +59,22 @@ def open_clusters(assessment: Assessment, pool: Pool, state: PoolState | None) -
     return tuple(member.cluster for member in pool.members if assessment.gates.get(member.name) is GateState.OPEN)
 
 
+def shows_queue(flow: Flow) -> bool:
+    """Return whether a source would show a member's queued jobs. The cluster sees only those within its limit."""
+    if flow.queued is not None:
+        return True
+    return (
+        flow.service in _KEEPS_UP if flow.demand is None else not flow.demand.full and flow.service is not Service.DOWN
+    )
+
+
 def record_jobs(
     before: Mapping[str, PoolJobs],
     fleet: Fleet,
     assessment: Assessment,
     states: Mapping[str, PoolState],
     switches: Iterable[Intent] = (),
+    owed: Iterable[OwedRun] = (),
     runners: Mapping[str, Runners] | None = None,
 ) -> dict[str, PoolJobs]:
     """Return the record of each pool after another cycle.
@@ -74,17 +85,21 @@ def record_jobs(
         assessment: of this cycle.
         states: the desired state by pool.
         switches: those of the last day, oldest first.
+        owed: the runs that were cancelled for a re-run which has not started.
         runners: the result of ``runners_of``.
     """
     stranding: dict[str, list[Intent]] = defaultdict(list)
     for switch in filter(strands, switches):
         for name in switch.pools:
             stranding[name].append(switch)
+    reruns: dict[str, list[RescuedRun]] = defaultdict(list)
+    for debt in owed:
+        reruns[next(iter(debt.run.pools), "")].append(debt.run)
     records = {}
     for name, pool in fleet.pools.items():
         state = states.get(name)
         sources = _Sources(fleet, pool, assessment, state, open_clusters(assessment, pool, state), stranding[name])
-        records[name] = sources.record(before.get(name, UNKNOWN_JOBS), runners or {})
+        records[name] = sources.record(before.get(name, UNKNOWN_JOBS), reruns[name], runners or {})
     return records
 
 
@@ -99,11 +114,14 @@ class _Sources:
     open: tuple[str, ...]
     switches: Sequence[Intent]
 
-    def record(self, before: PoolJobs, runners: Mapping[str, Runners]) -> PoolJobs:
+    def record(self, before: PoolJobs, reruns: Sequence[RescuedRun], runners: Mapping[str, Runners]) -> PoolJobs:
         opened = [member for member in self.pool.members if member.cluster in self.open]
         named = self._named() if self.switches else []
         stranded = [job for job in named if job.state is JobState.STRANDED]
-        waiting = sorted([*stranded, *self._unnamed(stranded, before)], key=lambda job: job.since)
+        queued = sorted(self._unnamed(stranded, before), key=_since)
+        again = list(self._being_rerun(reruns, named)) if reruns else []
+        # The re-runs are among the jobs without a name, as far as GitHub has assigned them.
+        waiting = sorted([*stranded, *again, *queued[len(again) :]], key=_since)
         lost = [job for job in named if job.state is JobState.LOST]
         flows = [self._flow(member) for member in opened]
         counts = (_busy(self._flow(member), runners.get(member.name)) for member in self.pool.members)
@@ -114,7 +132,7 @@ class _Sources:
             service=min((flow.service for flow in flows), key=_WORST_FIRST.index, default=Service.UNKNOWN),
             waiting=tuple(waiting),
             lost=tuple(lost),
-            queue_known=any(flow.waiting is not None or flow.service in _KEEPS_UP for flow in flows),
+            queue_known=any(map(shows_queue, flows)),
             held_up=tuple(one.name for one in members if self._held_up(one, waiting, before)),
             searched=all(job.found for job in waiting if job.state is JobState.STRANDED)
             and not any(left.unknown or left.undecided or left.partial for left in self._searches() if left.standing),
@@ -137,12 +155,22 @@ class _Sources:
         names = {member.name for member in self.pool.members}
         return list({job.id: job for left in self._searches() for job in left.jobs if job.member in names}.values())
 
+    def _first_attempts(self) -> dict[tuple[int, str], float]:
+        """Return when each job that a search has found was first queued, by run and name."""
+        newest_first = sorted(self._found(), key=lambda job: -job.since)
+        return {(job.run_id, job.name): job.since for job in newest_first}
+
+    def _being_rerun(self, runs: Iterable[RescuedRun], named: Iterable[UnfinishedJob]) -> Iterator[UnfinishedJob]:
+        """Yield the jobs that were cancelled on a member, and whose new attempt has not started anywhere."""
+        first = self._first_attempts()
+        listed = {(job.found.run_id, job.found.name) for job in named if job.found}
+        for run in runs:
+            for name in (name for name in run.owed if (run.id, name) not in listed):
+                yield UnfinishedJob(min(run.members), JobState.QUEUED, first.get((run.id, name), run.since))
+
     def _named(self) -> list[UnfinishedJob]:
         """Return the stranded and the lost jobs. One that was re-run and is stranded again keeps its first time."""
-        found, now = self._found(), self.assessment.at
-        first: dict[tuple[int, str], float] = {}
-        for job in found:
-            first[job.run_id, job.name] = min(job.since, first.get((job.run_id, job.name), job.since))
+        found, first, now = self._found(), self._first_attempts(), self.assessment.at
         jobs = [
             UnfinishedJob(
                 job.member, JobState.LOST if job.lost else JobState.STRANDED, first[job.run_id, job.name], job
@@ -210,7 +238,7 @@ class _Sources:
         if flow.backlog is None or (flow.service is Service.DOWN and member.cluster not in self.open):
             return 0  # without a listener and a controller, the number of runners is never corrected
         if flow.service in _KEEPS_UP:
-            return min(flow.backlog.missing, flow.queued)  # ARC also lacks the runner of a job that has just ended
+            return min(flow.backlog.missing, flow.queued or 0)  # ARC also lacks the runner of a job that has just ended
         freed = (job.freed_at for job in self._found() if job.member == member.name and job.freed_at)
         cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)
         return max(0, flow.backlog.missing - cancelled - (flow.demand.lost if flow.demand else 0))
@@ -219,8 +247,8 @@ class _Sources:
         """Return the jobs that GitHub lists for a member. Some will never run, so they count only if it is behind."""
         flow = self._flow(member)
         if member.cluster in self.open:
-            return flow.queued if flow.service in BEHIND or flow.state in _HARMED else 0
-        return flow.queued if flow.service in _STOPPED and member.name in self._searching() else 0
+            return flow.queued or 0 if flow.service in BEHIND or flow.state in _HARMED else 0
+        return flow.queued or 0 if flow.service in _STOPPED and member.name in self._searching() else 0
 
     def _ages(self, member: Member, count: int, listed: Sequence[float], before: PoolJobs) -> list[float]:
         """Return since when each of a member's ``count`` jobs has waited at the latest, oldest first."""
@@ -249,6 +277,10 @@ class _Sources:
         return any(job.state is JobState.STRANDED or self.assessment.at - job.since >= patience for job in own)
 
 
+def _since(job: UnfinishedJob) -> float:
+    return job.since
+
+
 def _needs_rerun(job: StrandedJob, now: float) -> bool:
     unresolvable = job.status == "completed" and job.obstacle not in {"", NOT_ALLOWED} and not job.automatic
     return job.freed_at is None and not job.superseded and not (unresolvable and now - job.since > ENDED_KEPT_FOR)
@@ -257,7 +289,7 @@ def _needs_rerun(job: StrandedJob, now: float) -> bool:
 def _queue_times(flow: Flow, count: int) -> list[float]:
     """Return since when each of the jobs that GitHub lists has waited at the latest. Only some times are kept."""
     times, count = flow.queued_at, min(count, MOST_JOBS)
-    if not times:
+    if not times or not flow.queued:
         return []
     step = -(-flow.queued // len(times))
     return [times[index] for number in range(count) if (index := -(-number // step)) < len(times)]

@@ -71,7 +71,9 @@ class Keeper:
         """Add one cycle and return the records."""
         await self._read(status)
         runners = runners_of(status)
-        self._jobs = record_jobs(self._jobs, status.fleet, status.assessment, status.pools, status.switches, runners)
+        self._jobs = record_jobs(
+            self._jobs, status.fleet, status.assessment, status.pools, status.switches, status.owed, runners
+        )
         step = self._sampler.step(status, self._jobs, runners)
         entries = () if status.follows else self._tracker.update(status, self._jobs, step)
         self._entries.extend(entries if status.leader else ())

@@ -15,9 +15,8 @@ from monitor.model.fleet import Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, WAITS, Flow, JobCounts, Tally, waited
 from monitor.model.github import GitHubObservation, QueuedJobs, scale_set_key
 from monitor.model.records import PoolJobs, Sample, Usage, add_usage, add_waits
-from monitor.model.service import Service
 from monitor.model.status import Status
-from monitor.report.records.jobs import BEHIND
+from monitor.report.records.jobs import BEHIND, shows_queue
 from monitor.report.records.objective import objective_seconds
 from monitor.report.records.usage import Runners
 
@@ -97,7 +96,7 @@ class Sampler:
         If no source shows the queue of a full member, they may have waited for as long as it has been full.
         """
         before = self._flows.get(member.name, UNKNOWN_FLOW)
-        if before.service is Service.FULL and before.waiting is None:
+        if before.demand is not None and before.demand.full and not shows_queue(before):
             return status.at - self._full_since.setdefault(member.name, status.at)
         self._full_since.pop(member.name, None)
         return before.oldest if before.service in BEHIND else None
