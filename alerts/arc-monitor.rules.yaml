@@ -480,14 +480,17 @@ groups:
           runbook_url: http://localhost:9630/docs/runbooks/rerun-overdue.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorJobsStranded
-        expr: max by (installation, pool, cluster) (arc_monitor_pool_stranded_jobs) > 0
+        expr: >-
+          0 * (max by (installation, pool, cluster) (arc_monitor_pool_stranded_jobs) > 0)
+          + on (installation, cluster) group_left
+          sum by (installation, cluster) (max by (installation, pool, cluster) (arc_monitor_pool_stranded_jobs))
         for: 2m
         labels:
           severity: '{{ if ge $value 3.0 }}page{{ else }}ticket{{ end }}'
         annotations:
           summary: 'Jobs are stranded: {{ $labels.pool }} in {{ $labels.cluster }}'
           description: >-
-            Jobs of {{ $labels.pool }} that are assigned to {{ $labels.cluster }} must be re-run (at least {{ $value }}). List them with arc-monitor stranded.
+            Jobs of {{ $labels.pool }} that are assigned to {{ $labels.cluster }} must be re-run (at least {{ $value }} in that cluster). List them with arc-monitor stranded.
           runbook_url: http://localhost:9630/docs/runbooks/jobs-stranded.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorGateNotAsWanted

@@ -110,7 +110,8 @@ For more than one daemon, see [Several installations](installations.md).
 
 Alerts for findings inherit the finding's severity. An outage is only a ticket while an automatic failover is waiting
 for confirmation. You are paged if the failover is blocked or fails. You are also paged if jobs may have been queued
-for `queue_age` while neither GitHub nor their cluster could be read.
+for `queue_age` while neither GitHub nor their cluster could be read, and if three or more jobs are
+[stranded](runbooks/jobs-stranded.md).
 
 ## Links
 
@@ -131,9 +132,10 @@ sed -i 's|http://localhost:9630|https://arc-monitor.example|' alerts/arc-monitor
 
 Do the same in `dashboards/*.json`. While the daemon is down, `arc-monitor explain ArcMonitorDown` prints a runbook.
 
-Set `alertmanager.page_url` to link every message to its incident page, `/incidents/ID`, which shows the timeline and
-the next steps. Alertmanager and webhook alerts carry this link in the `incident` annotation. The page stays available
-for as long as the history is kept, and `arc-monitor report ID` prints the same information.
+Set `alertmanager.page_url` to link every message about an [incident](history.md#incidents) to its page,
+`/incidents/ID`, which shows the timeline and the next steps. Alertmanager and webhook alerts carry this link in the
+`incident` annotation. The page stays available for as long as the history is kept, and `arc-monitor report ID` prints
+the same information. A fault that affects no job is not an incident, and has no such page.
 
 ## Grouping and timing
 
@@ -148,8 +150,8 @@ for as long as the history is kept, and `arc-monitor report ID` prints the same 
 - With several replicas, only the leader's alerts are used. If the leader is missing or unknown, all replicas alert.
   A follower without reliable data raises its own ticket, `ArcMonitorFollowerBlind`, which inhibits nothing.
 
-With `alertmanager.incidents: true`, arc-monitor also pushes one `ArcMonitorIncident` alert per incident. It has an
-`incident` label, the incident's severity and the text of its most urgent finding. A change of severity resolves the
+With `alertmanager.incidents: true`, arc-monitor also pushes one `ArcMonitorIncident` alert per incident or lasting
+fault. It has an `incident` label, and the severity and text of the most urgent alert. A change of severity resolves the
 alert and starts a new one. The example configuration inhibits the individual alerts while it is firing.
 
 ## Slack, PagerDuty and webhooks
@@ -158,7 +160,9 @@ If you don't use Alertmanager, configure receivers under `notify`. The leader no
 incident starts, changes or ends. Webhooks get one message per alert. See the
 [example messages](../tests/alerting/messages) for a failover, a session conflict and a GitHub incident.
 
-- An outage is one incident, even if its cause changes. It is resolved when jobs are running again.
+- An outage is one incident, even if its cause changes. It is not resolved while its jobs are queued or stranded.
+- If jobs have been queued for 9 minutes, [an operator can help](history.md#incidents) and no other alert pages,
+  `ArcMonitorIncident` does.
 - With `notify.slack.bot`, each incident has one Slack message that is kept up to date. Updates go in its thread,
   and escalations also appear in the channel. Messages are shortened to 4,000 bytes so that Slack doesn't split them.
 - Failed deliveries are retried every cycle and never delay monitoring.

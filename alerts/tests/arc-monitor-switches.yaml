@@ -287,11 +287,13 @@ tests:
   interval: 1m
   input_series:
   - series: arc_monitor_pool_stranded_jobs{pool="linux-x64",cluster="east-1",job="arc-monitor",instance="a:9630"}
-    values: _x4 3x9 2x9 stale
+    values: _x4 2x19 stale
+  - series: arc_monitor_pool_stranded_jobs{pool="gpu",cluster="east-1",job="arc-monitor",instance="a:9630"}
+    values: _x8 1x5 0x9 stale
   alert_rule_test:
   - eval_time: 5m
     alertname: ArcMonitorJobsStranded
-  - eval_time: 10m
+  - eval_time: 12m
     alertname: ArcMonitorJobsStranded
     exp_alerts:
     - exp_labels:
@@ -300,9 +302,18 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: 'Jobs are stranded: linux-x64 in east-1'
-        description: Jobs of linux-x64 that are assigned to east-1 must be re-run (at least 3). List them with arc-monitor stranded.
+        description: Jobs of linux-x64 that are assigned to east-1 must be re-run (at least 3 in that cluster). List them with arc-monitor stranded.
         runbook_url: http://localhost:9630/docs/runbooks/jobs-stranded.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
+    - exp_labels:
+        severity: page
+        pool: gpu
+        cluster: east-1
+      exp_annotations:
+        summary: 'Jobs are stranded: gpu in east-1'
+        description: Jobs of gpu that are assigned to east-1 must be re-run (at least 3 in that cluster). List them with arc-monitor stranded.
+        runbook_url: http://localhost:9630/docs/runbooks/jobs-stranded.md
+        dashboard: /d/arc-monitor-switches?var-pool=gpu
   - eval_time: 20m
     alertname: ArcMonitorJobsStranded
     exp_alerts:
@@ -312,7 +323,7 @@ tests:
         cluster: east-1
       exp_annotations:
         summary: 'Jobs are stranded: linux-x64 in east-1'
-        description: Jobs of linux-x64 that are assigned to east-1 must be re-run (at least 2). List them with arc-monitor stranded.
+        description: Jobs of linux-x64 that are assigned to east-1 must be re-run (at least 2 in that cluster). List them with arc-monitor stranded.
         runbook_url: http://localhost:9630/docs/runbooks/jobs-stranded.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m

@@ -54,10 +54,11 @@ def test_the_rules_fire_for_switches(theatre: Theatre) -> None:
 
 
 def test_successful_switch_does_not_page(theatre: Theatre) -> None:
-    """From the beginning to the failback at most one page: the member that failed, where its switch was held up."""
+    """Only the failed member may page, if its switch was held up, and its stranded jobs, which this story leaves."""
     start, end = theatre.moments["Normal operation"][0], theatre.moments["Planned failback"][1]
     fired = theatre.prometheus.between('ALERTS{alertstate="firing", severity="page"}', start, end)
-    assert {one["metric"]["alertname"] for one in fired} <= {"ArcMonitorDown", "ArcMonitorMemberFailed"}
+    allowed = {"ArcMonitorDown", "ArcMonitorMemberFailed", "ArcMonitorJobsStranded"}
+    assert {one["metric"]["alertname"] for one in fired} <= allowed
     names = {name for name, _ in theatre.notified("/both/page")}
     assert "ArcMonitorSwitchBlocked" not in names
 

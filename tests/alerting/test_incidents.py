@@ -1,6 +1,6 @@
 """Five outages, each played by the whole daemon with its own notifier: what a person gets is one incident.
 
-Its messages lead to one page, which shows the stages from the first symptom on and also works after the end.
+If jobs are affected, its messages lead to one page, which shows the stages from the first symptom on and also works after the end.
 """
 
 import re
@@ -124,12 +124,18 @@ async def github(rig: NotifyingRig) -> None:
 
 
 async def standby_dark(rig: NotifyingRig) -> None:
-    """The standby can't be reached when the serving region fails; once it is back, the jobs move there."""
+    """The standby can't be reached when the serving region fails; once it is back, the jobs move there.
+
+    The stranded jobs run when their region is repaired.
+    """
     rig.world.faults.start("region_dark", cluster=AWAY)
     await rig.run(10 * MINUTE)
     rig.world.faults.start("runners_pending", cluster=HOME)
     await rig.run(15 * MINUTE)
     rig.world.faults.clear("region_dark", cluster=AWAY)
+    await rig.run(10 * MINUTE)
+    assert "resolve" not in [event["event_action"] for _, event in rig.inbox.pagerduty]
+    rig.world.faults.clear_all()
     await rig.run(10 * MINUTE)
 
 
@@ -139,7 +145,7 @@ class Outage:
 
     Attributes:
         says: parts of the messages, in their order.
-        stages: those on the page, in their order.
+        stages: those on the page, in their order; none if no job is affected, so that there is no page.
         pages: whether it may page the on-call engineer.
     """
 
@@ -156,7 +162,8 @@ OUTAGES = {
         (
             "failed over from eu-west to us-east; jobs are running there",
             "Cluster is down: eu-west",
-            "Resolved: Cluster is down",
+            "Jobs are stranded: gpu and linux in eu-west",
+            "Resolved: Jobs are stranded",
         ),
         (*SWITCHED, "Repair", "Failback"),
     ),
@@ -166,14 +173,16 @@ OUTAGES = {
             "jobs are running there",
             "arc-monitor stranded eu-west",
             "(pods can't be scheduled)",
-            "Resolved: Runners aren't starting",
+            "Jobs are stranded: gpu and linux in eu-west",
+            "Resolved: Jobs are stranded",
         ),
-        (*SWITCHED, "End", "Repair"),
+        (*SWITCHED, "Repair", "End"),
+        pages=True,
     ),
     "duplicate": Outage(
         duplicate,
         ("installed twice: linux in eu-west", "Outside peak hours", "`helm ", "Resolved: The same scale set"),
-        ("Onset", "Detection", "End"),
+        (),
     ),
     "GitHub": Outage(github, ("GitHub is degraded", "Resolved: GitHub is degraded"), ("Onset", "Detection", "End")),
     "standby dark, then the other fails": Outage(
@@ -183,6 +192,7 @@ OUTAGES = {
             "Needs attention now",
             "Fix eu-west first: `kubectl",
             "jobs are running there",
+            "Resolved: ",
         ),
         SWITCHED,
         pages=True,
@@ -201,19 +211,19 @@ async def test_outage_is_one_incident_until_resolved(name: str, tmp_path: Path) 
     assert in_order(outage.says, messages), messages
     assert ("needs attention now" in messages.lower()) == outage.pages
     incidents = set(re.findall(rf"<{PAGE}/incidents/([^|>]+)\|Incident>", messages))
-    assert len(incidents) == 1, messages
-    [incident] = incidents
-    text = await page_of(rig, incident)
-    assert in_order([f"<td>{stage}</td>" for stage in outage.stages], text), text
+    assert incidents == {incident.id for incident in rig.status.records.incidents}
+    assert len(incidents) == bool(outage.stages), messages
+    for incident in incidents:
+        text = await page_of(rig, incident)
+        assert in_order([f"<td>{stage}</td>" for stage in outage.stages], text), text
 
     pushed = [(at, one) for at, one in rig.inbox.alertmanager if one["labels"]["alertname"] == INCIDENT]
-    assert {(one["labels"]["incident"], one["generatorURL"]) for _, one in pushed} == {
-        (incident, f"{PAGE}/incidents/{incident}")
-    }
+    assert len({one["labels"]["incident"] for _, one in pushed}) == 1
+    assert {one["generatorURL"] for _, one in pushed} - {PAGE} == {f"{PAGE}/incidents/{one}" for one in incidents}
     assert {at for at, one in rig.inbox.alertmanager if one["labels"]["severity"] != "info"} == {at for at, _ in pushed}
     assert {one["labels"]["severity"] for _, one in pushed} == {"ticket", *(["page"] if outage.pages else [])}
     over = {one["labels"]["severity"]: datetime.fromisoformat(one["endsAt"]).timestamp() <= at for at, one in pushed}
-    assert over == {severity: severity == "page" or "Resolved: " in outage.says[-1] for severity in over}
+    assert all(over.values())
 
     events = [event["event_action"] for _, event in rig.inbox.pagerduty]
     assert bool(events) == outage.pages

@@ -179,7 +179,7 @@ async def test_missing_permission_hands_the_jobs_to_the_operator(tmp_path: Path,
     outage.strand()
     await outage.fail_over()
     await outage.rig.run(900)
-    assert (len(refused), outage.headline.attention) == (MOST_TRIES, "now")
+    assert (len(refused), outage.headline.attention) == (MOST_TRIES, "working hours")
     (job,) = outage.rig.switches()[-1].stranded.standing
     assert job.why.endswith("The automatic re-run failed. 403 Resource not accessible by integration.")
 
@@ -205,7 +205,7 @@ async def test_limits_leave_the_other_jobs_in_the_headline(tmp_path: Path, autom
     await outage.rig.run(240)
     assert {job.repository.name for job in jobs if outage.writes(job)} == re_run
     assert re.fullmatch(f"{3 - len(re_run)} jobs? (is|are) stranded in eu-west", outage.headline.title)
-    assert outage.headline.attention == "now"
+    assert outage.headline.attention == ("working hours" if re_run else "now"), "three jobs are urgent"
 
 
 @pytest.mark.full
@@ -219,7 +219,7 @@ async def test_nothing_is_cancelled_while_re_runs_are_blocked(tmp_path: Path, br
     else:
         (tmp_path / "STOP").write_text("hands off")
     await outage.rig.run(390)
-    assert (outage.writes(), outage.headline.attention) == ([], "now")
+    assert (outage.writes(), outage.headline.attention) == ([], "working hours")
     (tmp_path / "STOP").unlink(missing_ok=True)
     await outage.rig.run(180)
     assert outage.ran_away(job)
@@ -232,7 +232,7 @@ async def test_command_in_the_headline_re_runs_the_jobs(tmp_path: Path) -> None:
     await outage.fail_over()
     seen = []
     await outage.rig.run(1200, watch=lambda status: seen.append(headline(status)))
-    assert not [one for one in seen if one.level == "ok" or one.attention == "working hours"]
+    assert not [one for one in seen if one.level == "ok"]
     assert "At least 2 jobs are stranded in eu-west" in {one.title for one in seen}
     assert outage.headline.remedy == f"To re-run the stranded jobs: `arc-monitor stranded {HOME} --rescue`"
     assert (await ask(outage.rig, Verb.STRANDED, HOME, rescue="true")).code == "ok"

@@ -71,9 +71,10 @@ async def test_a_chore_neither_joins_nor_prolongs_githubs_outage_and_is_not_reso
     assert "/incidents/" not in chore
     assert [text for text in rig.slack if "Resolved: GitHub" in text]
     history = await rig.store.history(limit=1000)
-    github, standby = (one for one in reversed(history) if one.what == IncidentEvent.BEGAN)
-    assert ("GitHub" in github.sentence, AWAY in standby.sentence) == (True, True)
-    assert github.incident != standby.incident
+    [began] = (one for one in history if one.what == IncidentEvent.BEGAN)
+    assert "GitHub" in began.sentence
+    [standby] = [text for text in rig.slack if f"Cluster is unreachable: {AWAY}" in text]
+    assert "/incidents/" not in standby, "it delays no job"
 
 
 REGIONS = {region: tuple(f"ci-{region}-{zone}" for zone in "abc") for region in ("use1", "usw2", "euw1", "apne1")}

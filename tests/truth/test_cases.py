@@ -7,7 +7,8 @@ from e2e.rig import AWAY, HOME
 from harm.play import RigWithoutForecasts
 
 from monitor.demo.scenario.schema import FleetPart
-from monitor.model.records import NO_SAMPLE
+from monitor.model.flow import waited
+from monitor.model.records import NO_SAMPLE, Sample
 from monitor.model.request import Request, Verb
 from monitor.report.alerts import JOBS_STRANDED
 from monitor.report.document.headline import headline
@@ -119,6 +120,20 @@ async def test_jobs_that_still_wait_count_against_the_objective(tmp_path: Path) 
     assert row.objective.achieved < 50
     assert row.queue_time == pytest.approx(11 * MINUTE, abs=MINUTE)
     assert untrue(rig) == []
+
+
+@pytest.mark.parametrize(("wait", "oldest", "p95"), [(100, 100, 120), (1320, 1320, 1320), (1320, 0, 3600)])
+def test_percentile_in_a_wide_bucket_is_capped_by_the_longest_wait(wait: int, oldest: int, p95: int) -> None:
+    assert Sample(waits=waited(wait), oldest=oldest).started_within(0.95) == p95
+
+
+async def test_history_spells_out_a_cause_once(tmp_path: Path) -> None:
+    rig = await settled(tmp_path, pools=["linux", "gpu"], policy={"mode": "observe"})
+    rig.world.faults.start("region_dark", cluster=HOME)
+    await rig.run(4 * MINUTE)
+    causes = [entry.sentence.partition("RegionDark: ")[2] for entry in await rig.store.history()]
+    assert sum(HOME in cause for cause in causes) == 2, "the cluster, as suspected and as confirmed"
+    assert causes.count("Cluster is down.") == 4, "its two members"
 
 
 async def test_page_and_incident_survive_a_restart(tmp_path: Path) -> None:

@@ -245,7 +245,7 @@ def test_stranded_jobs_are_on_the_overview_until_they_are_freed(browser: Browser
     behind = samples.left_behind(now)
     site.show(replace(healthy(now), switches=(replace(samples.ended(now), stranded=behind),)))
     page = visit(browser, site)
-    page.get_by_role("region", name="Notices").get_by_text("1 job stranded").click()
+    page.get_by_role("region", name="Notices").get_by_text("Stranded and lost jobs").click()
     expect(page.get_by_text("gh api -X POST repos/acme/web/actions/runs/900/force-cancel")).to_be_visible()
     behind = replace(behind, jobs=tuple(replace(job, freed_at=now) for job in behind.jobs))
     site.show(replace(healthy(), switches=(replace(samples.ended(now), stranded=behind),)))

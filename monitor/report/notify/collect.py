@@ -1,6 +1,6 @@
 """Derive alerts from the status of a cycle: current faults and the results of switches."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
@@ -40,7 +40,7 @@ from monitor.report.alerts import (
 from monitor.report.metrics.health import FINDING, finding_labels
 from monitor.report.notify.alert import Alert, Key, rfc3339
 from monitor.report.records.overview import impact_sentence, incident_title
-from monitor.report.records.urgency import SEVERAL, rerun_step
+from monitor.report.records.urgency import LATE, SEVERAL, rerun_step
 from monitor.report.wording import hidden_repositories, kind_name
 
 SWITCH_DONE = "ArcMonitorSwitchDone"
@@ -207,13 +207,14 @@ def _overdue(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
 
 
 def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
-    """Yield an alert for each member with stranded jobs that the daemon is not re-running."""
+    """Yield an alert for each member with stranded jobs that the daemon is not re-running; urgency is by cluster."""
+    in_cluster = Counter(job.cluster for record in status.records.jobs.values() for job in record.for_operator)
     for pool, record in status.records.jobs.items():
         by_cluster: dict[str, list[UnfinishedJob]] = defaultdict(list)
         for job in record.for_operator:
             by_cluster[job.cluster].append(job)
         for cluster, jobs in by_cluster.items():
-            severity = Severity.PAGE if len(jobs) >= SEVERAL else Severity.TICKET
+            severity = Severity.PAGE if in_cluster[cluster] >= SEVERAL else Severity.TICKET
             own = {"alertname": JOBS_STRANDED, "pool": pool, "cluster": cluster, "severity": severity}
             step = rerun_step(jobs)
             sentence = f"At least {count(len(jobs), f'{pool} job')} assigned to {cluster} must be re-run."
@@ -222,18 +223,19 @@ def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
 
 
 def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", page_url: str = "") -> list[Alert]:
-    """Return a page for each incident whose queued jobs need a person, in case none of its faults pages."""
+    """Return a page for each incident whose jobs have been queued for too long, in case none of its alerts pages."""
     if status.assessment.observer.health is Health.BLIND:
         return []  # that has a page of its own, which inhibits all others
     alerts = []
-    for incident in (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued):
+    urgent = (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued)
+    for incident in (one for one in urgent if one.impact.longest_wait >= LATE):
         own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}
         cause = f"Cause: {incident.cause.title}." if incident.cause.title else "The cause is unknown."
-        lines = (f"{incident_title(incident)}. {cause}", impact_sentence(incident.impact), incident.next_step)
+        lines = (f"{incident_title(incident)}. {cause}", impact_sentence(incident.impact))
         places = [{"pool": pool, "cluster": ", ".join(incident.clusters)} for pool in incident.open_pools]
         annotations = {
             "summary": one_line(headline("Jobs are queued", places)),
-            "description": "\n".join(map(inline, lines)),
+            "description": "\n".join((*map(inline, lines), incident.next_step)),
             "next_step": incident.next_step,
             "runbook_url": runbook_url("jobs-wait"),
             "dashboard": grafana_url + dashboard_path(INCIDENT, {}),

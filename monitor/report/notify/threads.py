@@ -160,13 +160,14 @@ def merged(alerts: Iterable[Alert], labels: Mapping[str, str]) -> list[Alert]:
     for alert in active:
         if alert.thread is not None:
             found.setdefault(alert.incident or incidents.get(alert.thread.id, alert.thread.id), []).append(alert)
-    for name, same in found.items():
+    for same in found.values():
         first = min(same, key=urgency)
         if first.severity is Severity.INFO:
             alone += same
             continue
         summary = summary_of([first, *(one for one in same if one.title == first.title and one is not first)])
-        own = {"alertname": INCIDENT, "incident": name, "severity": first.severity}
+        oldest = min(one.thread.id for one in same if one.thread)
+        own = {"alertname": INCIDENT, "incident": oldest, "severity": first.severity}
         since = min(one.since for one in same)
         annotations = {**first.annotations, "summary": summary}
         alone.append(replace(first, labels={**labels, **own}, annotations=annotations, since=since))

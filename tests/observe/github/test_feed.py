@@ -11,7 +11,7 @@ from observe.github.deliveries import Json, delivery, job, started
 from observe.github.scripted import GROUPS, START, Bench, TestClock, bench, group, groups, pool, reply, tagged
 
 from monitor.model.fleet import Timing
-from monitor.model.flow import JobCounts
+from monitor.model.flow import JobCounts, waited
 from monitor.model.github import JobRouting, QueuedJobs
 from monitor.model.settings import GitHubAccess
 from monitor.model.signal import UnknownCause
@@ -94,6 +94,18 @@ def test_jobs_are_counted_by_how_long_they_waited_and_how_they_ended() -> None:
     assert seen.jobs.value({2: "eu"}).ended == {
         "eu": JobCounts(started=4, succeeded=1, failed=2, failed_seconds=24.0, waits=(0, 0, 4)),
     }
+
+
+@pytest.mark.parametrize(("rerun_after", "wait"), [(30, 435), (600, 5)])
+def test_prompt_re_run_of_a_queued_job_is_timed_from_its_first_attempt(rerun_after: int, wait: int) -> None:
+    seen, same = Feed(), {"run_id": 7, "name": "build"}
+    seen.deliver("queued", job(1, "queued", START) | same)
+    seen.clock.at += 400
+    seen.deliver("completed", job(1, "completed", START, conclusion="cancelled", runner_id=0) | same)
+    queued_at = seen.clock.at + rerun_after
+    seen.clock.at = queued_at + 5
+    seen.deliver("in_progress", started(2, queued_at, seen.clock.at) | same)
+    assert seen.jobs.value({2: "eu"}).ended["eu"].waits == waited(wait)
 
 
 def test_a_cancelled_job_started_nowhere() -> None:

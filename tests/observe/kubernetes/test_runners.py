@@ -263,6 +263,13 @@ async def test_pending_runners_without_pods_have_their_own_reason() -> None:
     assert reported(await world.after(SHORT)) == {("Pending", NO_POD): 4, ("Pending", "Unschedulable"): 1}
 
 
+async def test_runner_whose_pod_has_just_started_is_not_missing_its_pod() -> None:
+    world = World(counters())
+    pods = {"status.phase=Pending": unschedulable("a"), "status.phase=Running": pod("b")}
+    world.cluster.replies[RUNNER_PODS] = lambda params: listing("PodList", pods[params["fieldSelector"]])
+    assert reported(await world.after(SHORT)) == {("Pending", "Unschedulable"): 1}
+
+
 async def test_new_runners_without_pods_are_no_trouble() -> None:
     world = World(counters())
     now = datetime.fromtimestamp(world.clock.at, UTC).isoformat()
