@@ -240,10 +240,9 @@ def _access_note(access: GitHubAccess, login: GhToken, why: str) -> str:
     if isinstance(login, EnvironmentToken):
         return f"The token in your environment can't list the runners of {access.url.url}: {why}."
     scope = "manage_runners:enterprise" if access.url.scope is Scope.ENTERPRISE else "admin:org"
-    command = "login" if ": 401 " in why else f"refresh --scopes {scope}"
     return (
-        f"Your gh login can't list the runners of {access.url.url}: {why}. To grant access: gh auth {command}"
-        f" --hostname {access.url.host}"
+        f"Your gh login can't list the runners of {access.url.url}: {why}. To grant access: gh auth login"
+        f" --hostname {access.url.host} --scopes {scope}"
     )
 
 

@@ -154,6 +154,7 @@ class Takeover:
         remedy: the command or change that alters the answer, as a sentence; empty if it needs none.
         barred: whether this is less than the pool's mode promises, until an operator alters it.
         failover_after: seconds until the automatic failover, which follows an overflow; None if there is none.
+        command: the one in ``remedy``, without ``arc-monitor``; empty if there is none.
     """
 
     fails: str
@@ -164,6 +165,7 @@ class Takeover:
     remedy: str = ""
     barred: bool = False
     failover_after: float | None = None
+    command: str = ""
 
     @property
     def sentence(self) -> str:

@@ -103,6 +103,11 @@ class LeftBehind:
         """Those that are still stranded."""
         return tuple(job for job in self.jobs if job.freed_at is None)
 
+    @property
+    def complete(self) -> bool:
+        """Whether the search has covered everything, so that there are no other stranded jobs."""
+        return not (self.unknown or self.undecided or self.partial)
+
 
 def cancel_line(repository: str, run_id: int) -> str:
     """Return a shell command that force-cancels a run; ``repository`` is as for ``free_line``.

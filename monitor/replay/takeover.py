@@ -97,14 +97,13 @@ def with_findings(present: Present, found: Mapping[str, Takeover]) -> Assessment
         verdicts = (verdict, *members)
         if any(finding.code == STANDBY_NOT_READY.code for one in verdicts for finding in one.findings):
             continue
-        _, command, *_ = f"{takeover.remedy}`arc-monitor explain {quoted(name)}`".split("`")
         finding = STANDBY_NOT_READY.finding(
             name,
             takeover.sentence,
             (),
             health=Health.HEALTHY,
             names={"pool": name},
-            hints=(command,),
+            hints=(f"arc-monitor {takeover.command or f'explain {quoted(name)}'}",),
             kind=SubjectKind.POOL,
         )
         added[verdict.subject] = replace(verdict, findings=(*verdict.findings, finding))
@@ -493,7 +492,9 @@ def _without_failover(present: Present, part: Fleet, pool: Pool, failure: Imagin
         what = f"there will be no automatic failover{why}"
         remedy = f"You can fail over to {_called(pool, found.there)} with `arc-monitor {found.command}`."
         outcome = TakeoverOutcome.MANUAL if chosen else TakeoverOutcome.NONE
-        return Takeover(failure.name, outcome, what, found.there, remedy=remedy, barred=not chosen)
+        return Takeover(
+            failure.name, outcome, what, found.there, remedy=remedy, barred=not chosen, command=found.command
+        )
     if main.code is BlockCode.KILL_SWITCH:
         return Takeover(failure.name, TakeoverOutcome.MANUAL, f"{_IMPOSSIBLE}. {_reason(main)}")
     if remedy := change(part, decision):
@@ -522,8 +523,11 @@ def _after_approval(part: Fleet, pool: Pool, failure: Imagined, decision: Decisi
 
 def _no_takeover(failure: Imagined, why: str, broken: str, remedy: str = "") -> Takeover:
     """Return that no cluster takes over; ``broken`` is what to repair, if that is the remedy."""
-    remedy = remedy or f"Run `arc-monitor explain {quoted(broken)}` to see what to fix."
-    return Takeover(failure.name, TakeoverOutcome.NONE, f"{_IMPOSSIBLE}. {why}", remedy=remedy, barred=True)
+    command = "" if remedy else f"explain {quoted(broken)}"
+    remedy = remedy or f"Run `arc-monitor {command}` to see what to fix."
+    return Takeover(
+        failure.name, TakeoverOutcome.NONE, f"{_IMPOSSIBLE}. {why}", remedy=remedy, barred=True, command=command
+    )
 
 
 def _reason(block: Block) -> str:

@@ -1,6 +1,7 @@
 """Five outages, each played by the whole daemon with its own notifier: what a person gets is one incident.
 
-If jobs are affected, its messages lead to one page, which shows the stages from the first symptom on and also works after the end.
+If jobs are affected, its messages lead to one page, which shows the stages from the first symptom on and also
+works after the end.
 """
 
 import re

@@ -10,9 +10,8 @@ from pathlib import Path
 
 import structlog
 from e2e.rig import START
-from msgspec import structs
 
-from harm.hours import hour
+from harm.hours import hour, with_recommended
 from harm.play import Comparison, compare
 from monitor.config.units import parse_duration
 from monitor.demo.scenario import Scenario, library, named
@@ -59,9 +58,7 @@ def _prepare() -> None:
 
 def _scenario(name: str) -> Scenario:
     if name.endswith(_RECOMMENDED):
-        scenario = named(name.removesuffix(_RECOMMENDED))
-        policy = {"overflow": "on-load", "rescue": "auto"} | scenario.fleet.policy
-        return structs.replace(scenario, fleet=structs.replace(scenario.fleet, policy=policy))
+        return with_recommended(named(name.removesuffix(_RECOMMENDED)))
     seed, _, number = name.partition(":")
     return hour(int(seed), int(number)) if seed.isdecimal() and number.isdecimal() else named(name)
 

@@ -18,6 +18,12 @@ _STANDBY = {"policy": {"overflow": "on-load", "rescue": "auto"}}
 _ACTIVE_ACTIVE = {"policy": {"serve": "all", "rescue": "auto"}, "layout": "active-active"}
 
 
+def with_recommended(scenario: Scenario) -> Scenario:
+    """Return a scenario with the recommended settings, as far as it has none of its own."""
+    fleet = msgspec.structs.replace(scenario.fleet, policy=_STANDBY["policy"] | scenario.fleet.policy)
+    return msgspec.structs.replace(scenario, fleet=fleet)
+
+
 def hour(seed: int, number: int) -> Scenario:
     """Return one hour of a seed; every third is active/active. It has no expectations of its own."""
     random, timeline, at = Random(f"{seed}:{number}"), [], 0  # noqa: S311 - hours must repeat

@@ -26,8 +26,9 @@ def flow(jobs: int, waited: float = 100.0, service: Service = Service.STALLED, *
     return replace(Flow(FlowState.IDLE, **queued(jobs, waited, service)), **more)
 
 
-def record(flows, state=BOTH_OPEN, found=(), before=None, at=NOW, owed=()) -> PoolJobs:
-    switch = replace(samples.ended(NOW), kind=SwitchKind.FAILOVER, stranded=LeftBehind(NOW, tuple(found)))
+def record(flows, state=BOTH_OPEN, found=(), before=None, at=NOW, owed=(), partial=True) -> PoolJobs:
+    left = LeftBehind(NOW, tuple(found), partial=partial)
+    switch = replace(samples.ended(NOW), kind=SwitchKind.FAILOVER, stranded=left)
     assessment = replace(HEALTHY.assessment, flows=flows, at=at)
     earlier = {POOL: before} if before else {}
     return record_jobs(earlier, HEALTHY.fleet, assessment, {POOL: state}, [switch], owed)[POOL]
@@ -84,6 +85,10 @@ def test_job_that_the_search_can_not_find_is_stranded_without_a_name() -> None:
     jobs = record({EAST: flow(1, 400.0)}, FAILED_OVER)
     assert [(job.state, job.found, job.needs_operator) for job in jobs.waiting] == [(JobState.STRANDED, None, True)]
     assert (jobs.held_up, jobs.searched) == ((EAST,), False)
+
+
+def test_complete_search_overrules_the_demand_of_a_closed_member() -> None:
+    assert record({EAST: flow(5, 400.0)}, FAILED_OVER, partial=False).waiting == ()
 
 
 def test_job_that_is_stranded_again_has_waited_since_its_first_attempt() -> None:

@@ -4,8 +4,10 @@ from pathlib import Path
 
 import pytest
 from e2e.rig import AWAY, HOME
-from harm.play import RigWithoutForecasts
+from harm.hours import with_recommended
+from harm.play import RigWithoutForecasts, compare
 
+from monitor.demo.scenario import named
 from monitor.demo.scenario.schema import FleetPart
 from monitor.model.flow import waited
 from monitor.model.records import NO_SAMPLE, Sample
@@ -145,6 +147,11 @@ async def test_page_and_incident_survive_a_restart(tmp_path: Path) -> None:
     assert [incident.id for incident in after.incidents] == [incident.id for incident in before.incidents]
     assert [job.since for job in after.of("linux").stranded] == [job.since for job in before.of("linux").stranded]
     assert [page.resolved_at > rig.clock.now() for page in rig.witness.said.pages] == [True]
+
+
+@pytest.mark.full
+async def test_one_listed_job_is_enough_when_a_reopened_member_stalls_again(tmp_path: Path) -> None:
+    assert (await compare(with_recommended(named("E5")), tmp_path)).untrue == []
 
 
 async def test_jobs_behind_a_fence_that_was_imposed_again_are_re_run(tmp_path: Path) -> None:

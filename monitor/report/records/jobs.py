@@ -33,7 +33,7 @@ A user may have cancelled it on purpose, and nothing else would ever resolve it.
 """
 
 RUNNER_REMOVED_WITHIN = 90.0
-"""Seconds for which ARC may go on asking for the runner of a cancelled job."""
+"""Seconds for which ARC may go on asking for the runner of a job that has left the queue."""
 
 BEHIND = frozenset({Service.FULL, Service.SLOW, Service.STALLED, Service.DOWN})
 """States in which jobs do not start within the usual time."""
@@ -98,8 +98,9 @@ def record_jobs(
     records = {}
     for name, pool in fleet.pools.items():
         state = states.get(name)
-        sources = _Sources(fleet, pool, assessment, state, open_clusters(assessment, pool, state), stranding[name])
-        records[name] = sources.record(before.get(name, UNKNOWN_JOBS), reruns[name], runners or {})
+        opened = open_clusters(assessment, pool, state)
+        sources = _Sources(fleet, pool, assessment, state, opened, stranding[name], runners or {})
+        records[name] = sources.record(before.get(name, UNKNOWN_JOBS), reruns[name])
     return records
 
 
@@ -113,8 +114,9 @@ class _Sources:
     state: PoolState | None
     open: tuple[str, ...]
     switches: Sequence[Intent]
+    runners: Mapping[str, Runners]
 
-    def record(self, before: PoolJobs, reruns: Sequence[RescuedRun], runners: Mapping[str, Runners]) -> PoolJobs:
+    def record(self, before: PoolJobs, reruns: Sequence[RescuedRun]) -> PoolJobs:
         opened = [member for member in self.pool.members if member.cluster in self.open]
         named = self._named() if self.switches else []
         stranded = [job for job in named if job.state is JobState.STRANDED]
@@ -124,7 +126,7 @@ class _Sources:
         waiting = sorted([*stranded, *again, *queued[len(again) :]], key=_since)
         lost = [job for job in named if job.state is JobState.LOST]
         flows = [self._flow(member) for member in opened]
-        counts = (_busy(self._flow(member), runners.get(member.name)) for member in self.pool.members)
+        counts = (_busy(self._flow(member), self.runners.get(member.name)) for member in self.pool.members)
         busy = [count for count in counts if count is not None]
         limits = [flow.limit for flow in flows if flow.limit is not None]
         members = dict.fromkeys((*opened, *self.pool.members)) if waiting else opened
@@ -135,7 +137,7 @@ class _Sources:
             queue_known=any(map(shows_queue, flows)),
             held_up=tuple(one.name for one in members if self._held_up(one, waiting, before)),
             searched=all(job.found for job in waiting if job.state is JobState.STRANDED)
-            and not any(left.unknown or left.undecided or left.partial for left in self._searches() if left.standing),
+            and all(left.complete for left in self._searches() if left.standing),
             searching=self._searching() if self.switches else frozenset(),
             running=sum(busy) if busy else None,
             limit=sum(limits) if limits and len(limits) == len(flows) else None,
@@ -235,13 +237,21 @@ class _Sources:
     def _missing(self, member: Member) -> int:
         """Return the jobs for which a member's cluster lacks a runner, without those that are lost or cancelled."""
         flow, now = self._flow(member), self.assessment.at
-        if flow.backlog is None or (flow.service is Service.DOWN and member.cluster not in self.open):
-            return 0  # without a listener and a controller, the number of runners is never corrected
+        if flow.backlog is None or (member.cluster not in self.open and self._demand_is_outdated(member)):
+            return 0
         if flow.service in _KEEPS_UP:
             return min(flow.backlog.missing, flow.queued or 0)  # ARC also lacks the runner of a job that has just ended
         freed = (job.freed_at for job in self._found() if job.member == member.name and job.freed_at)
         cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)
         return max(0, flow.backlog.missing - cancelled - (flow.demand.lost if flow.demand else 0))
+
+    def _demand_is_outdated(self, member: Member) -> bool:
+        """Return whether a closed member is down, has an idle runner, or has no jobs other than the named ones."""
+        runners = self.runners.get(member.name)
+        if self._flow(member).service is Service.DOWN or (runners is not None and runners.idle):
+            return True
+        left = next((one.stranded for one in reversed(self.switches) if member.name in shut_members(one)), None)
+        return left is not None and left.complete
 
     def _listed(self, member: Member) -> int:
         """Return the jobs that GitHub lists for a member. Some will never run, so they count only if it is behind."""
