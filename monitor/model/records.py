@@ -197,6 +197,7 @@ class Impact:
         lost: jobs that failed in the affected scale sets or lost their runners; None if none is known and failures are
             not counted.
         queued: jobs that are queued now, including the ``stranded`` ones.
+        queued_in: their clusters. A backlog can move away from the cause.
     """
 
     delayed: int = 0
@@ -205,6 +206,7 @@ class Impact:
     lost: int | None = None
     queued: int = 0
     stranded: int = 0
+    queued_in: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -154,6 +154,14 @@ async def test_one_listed_job_is_enough_when_a_reopened_member_stalls_again(tmp_
     assert (await compare(with_recommended(named("E5")), tmp_path)).untrue == []
 
 
+@pytest.mark.full
+async def test_incident_lasts_while_its_backlog_grows_and_names_where_the_jobs_are(tmp_path: Path) -> None:
+    seen = []
+    assert (await compare(with_recommended(named("O4")), tmp_path, seen.append)).untrue == []
+    [incident] = overview(seen[-1]).incidents
+    assert (incident.clusters, incident.title.endswith(f"queued in {HOME}")) == ([AWAY], True)
+
+
 async def test_jobs_behind_a_fence_that_was_imposed_again_are_re_run(tmp_path: Path) -> None:
     rig = await settled(tmp_path, jobs_every="5s", policy={"rescue": "auto"})
     rig.world.faults.start("runners_pending", cluster=HOME)

@@ -18,7 +18,7 @@ from monitor.model.switch import HistoryEntry, IncidentEvent, incident_id
 from monitor.model.text import DAY, listed
 from monitor.model.verdict import Severity
 from monitor.report.records.causes import SYMPTOMS, Harm, harm_of
-from monitor.report.records.jobs import open_clusters
+from monitor.report.records.jobs import BEHIND, open_clusters
 from monitor.report.records.sampling import Step
 from monitor.report.records.urgency import needs_operator, next_step
 
@@ -71,7 +71,7 @@ class IncidentTracker:
         inside = {name: incident.id for incident in self._open.values() for name in incident.open_pools}
         harms = {name: harm_of(status, pool, jobs[name]) for name, pool in pools.items() if jobs[name].held_up}
         self._clear_since = {
-            name: self._clear_since.get(name, status.at)
+            name: status.at if _still_delayed(jobs[name], status.at) else self._clear_since.get(name, status.at)
             for name in inside.keys() & pools.keys() - harms.keys()
             if _can_tell(status, name) and not _may_be_stranded(status, jobs[name])
         }
@@ -173,6 +173,7 @@ class IncidentTracker:
             lost=lost,
             queued=len(waiting),
             stranded=sum(len(harm.jobs.stranded) for harm in harms),
+            queued_in=tuple(sorted({job.cluster for job in waiting})),
         )
 
     def _keep(self, incident: JobIncident) -> None:
@@ -203,6 +204,11 @@ def _can_tell(status: Status, name: str) -> bool:
     flows = (assessment.flows.get(member.name) for member in pool.members if member.cluster in opened)
     unclear = any(flow is None or flow.service in {Service.UNKNOWN, Service.DOWN, Service.STALLED} for flow in flows)
     return bool(opened) and not unclear and not any(name in switch.pools for switch in status.running)
+
+
+def _still_delayed(jobs: PoolJobs, now: float) -> bool:
+    """Return whether a pool has a backlog that is too small for a new incident, and too large to end one."""
+    return jobs.service in BEHIND and (jobs.oldest(now) or 0.0) > DELAYED_AFTER
 
 
 def _may_be_stranded(status: Status, jobs: PoolJobs) -> bool:

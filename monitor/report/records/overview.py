@@ -108,6 +108,8 @@ def incident_title(incident: JobIncident) -> str:
     if not jobs:
         return f"{pools} jobs can't start{where}" if ongoing else f"{pools} jobs couldn't start{where}"
     state = "delayed" if not ongoing else "stranded" if impact.stranded == jobs else "queued"
+    if ongoing and where and impact.queued_in and not {*impact.queued_in} & {*incident.clusters}:
+        where = f" in {_some(impact.queued_in)}"
     if len(incident.pools) == 1:
         return f"At least {count(jobs, f'{pools} job')} {state}{where}"
     return f"At least {count(jobs, 'job')} {state}{where} ({pools})"
