@@ -13,7 +13,7 @@ from monitor.model.records import Cause, Chore, Impact, IncidentState, JobIncide
 from monitor.model.service import Service
 from monitor.model.status import Status
 from monitor.model.switch import Proposal
-from monitor.model.verdict import DecisionKind, GateState, Health, Severity, Subject, SubjectKind
+from monitor.model.verdict import DecisionKind, Finding, GateState, Health, Severity, Subject, SubjectKind
 
 CLUSTERS = [f"ci-{region}-{letter}" for region in ("use1", "usw2", "euw1", "apne1") for letter in "abc"]
 TEAMS = ("payments", "search", "mobile", "data", "infra", "web", "ml", "identity", "billing", "growth", "ops", "qa")
@@ -68,6 +68,11 @@ def with_incident(
     return replace(status, records=records, assessment=replace(status.assessment, flows=flows))
 
 
+def _with_finding(status: Status, found: Finding, *, since: float) -> Status:
+    """Return the status with a finding, and with the jobs that it had."""
+    return replace(with_finding(status, found, since=since), records=status.records)
+
+
 def with_chore(status: Status, code: str, title: str, subjects: Sequence[str], next_step: str) -> Status:
     """Return the status with one more line on its checklist."""
     chore = Chore(code, title, Severity.TICKET, tuple(subjects), f"Seen in {subjects[0]}.", next_step, status.at - 900)
@@ -119,7 +124,7 @@ def busy_day(now: float) -> Status:
     status = with_incident(status, pools, PENDING, Service.STALLED, 7)
     for pool in pools:
         subject = Subject(SubjectKind.MEMBER, f"{pool}@ci-use1-b")
-        status = with_finding(
+        status = _with_finding(
             status, samples.finding(PENDING.code, subject, now, health=Health.FAILED), since=now - 400
         )
     source, target = ("ci-use1-b",), ("ci-usw2-b",)
@@ -153,5 +158,5 @@ def large(now: float) -> Status:
     broken += [(SubjectKind.MEMBER, f"search-{kind}@ci-use1-b", PENDING) for kind in KINDS]
     for kind, name, cause in broken:
         found = samples.finding(cause.code, Subject(kind, name), now, health=Health.FAILED, sentence=cause.sentence)
-        status = with_finding(status, found, since=now - 400)
+        status = _with_finding(status, found, since=now - 400)
     return _untested(with_chore(status, "ClusterAccessDenied", DENIED, ["ci-apne1-c"], "Renew the kubeconfig."))
