@@ -232,26 +232,26 @@ class _Sources:
             own = max(0, counts[member.name])
             taken = min(misplaced, own) if self._flow(member).service in _STOPPED else 0
             counts[member.name], misplaced = own - taken, misplaced - taken
-        return counts
+        return {member.name: 0 if self._has_no_others(member) else counts[member.name] for member in members}
 
     def _missing(self, member: Member) -> int:
         """Return the jobs for which a member's cluster lacks a runner, without those that are lost or cancelled."""
         flow, now = self._flow(member), self.assessment.at
-        if flow.backlog is None or (member.cluster not in self.open and self._demand_is_outdated(member)):
-            return 0
+        if flow.backlog is None or (flow.service is Service.DOWN and member.cluster not in self.open):
+            return 0  # without a listener and a controller, the number of runners is never corrected
         if flow.service in _KEEPS_UP:
             return min(flow.backlog.missing, flow.queued or 0)  # ARC also lacks the runner of a job that has just ended
         freed = (job.freed_at for job in self._found() if job.member == member.name and job.freed_at)
         cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)
         return max(0, flow.backlog.missing - cancelled - (flow.demand.lost if flow.demand else 0))
 
-    def _demand_is_outdated(self, member: Member) -> bool:
-        """Return whether a closed member is down, has an idle runner, or has no jobs other than the named ones."""
+    def _has_no_others(self, member: Member) -> bool:
+        """Return whether an idle runner or a complete search shows that a closed member's demand is outdated."""
+        if member.cluster in self.open:
+            return False
         runners = self.runners.get(member.name)
-        if self._flow(member).service is Service.DOWN or (runners is not None and runners.idle):
-            return True
         left = next((one.stranded for one in reversed(self.switches) if member.name in shut_members(one)), None)
-        return left is not None and left.complete
+        return (runners is not None and runners.idle > 0) or (left is not None and left.complete)
 
     def _listed(self, member: Member) -> int:
         """Return the jobs that GitHub lists for a member. Some will never run, so they count only if it is behind."""
