@@ -188,7 +188,7 @@ class _Sources:
         return jobs
 
     def _searching(self) -> frozenset[str]:
-        """Return the closed members of which it is not known yet whether they have stranded jobs."""
+        """Return the closed members that may still turn out to have stranded jobs."""
         unsure = (
             switch
             for switch in self.switches

@@ -22,7 +22,7 @@ LATE = 540.0
 
 
 def needs_operator(status: Status, harms: Sequence[Harm]) -> bool:
-    """Return whether jobs wait or fail, and a person can help. Nobody can while GitHub is down."""
+    """Return whether jobs wait or fail, and an operator can help, which excludes a GitHub outage."""
     ours = [harm for harm in harms if status.assessment.github(harm.pool.connection).health is not Health.FAILED]
     stranded = sum(job.needs_operator for harm in ours for job in harm.jobs.waiting)
     # A pool at its own limit is worth a ticket.
