@@ -20,6 +20,7 @@ from monitor.model.ports import ClusterProbe
 from monitor.model.runs import RunsAtWork
 from monitor.model.verdict import Assessment, Health
 from monitor.observe.concurrency import gather_all
+from monitor.observe.tracing import scope
 
 log = structlog.get_logger(__name__)
 
@@ -120,10 +121,11 @@ class PoolUsage:
         await gather_all(self._sample(fleet, name, clusters[name], now) for name in due if name in clusters)
 
     async def _sample(self, fleet: Fleet, cluster: str, probe: ClusterProbe, now: float) -> None:
-        try:
-            self.note_runs(fleet, cluster, await probe.runs(), now)
-        except MonitorError as error:
-            log.debug("failed to list the repositories of busy runners", cluster=cluster, reason=str(error))
+        with scope("list busy runners", "poll", f"runs/{cluster}"):
+            try:
+                self.note_runs(fleet, cluster, await probe.runs(), now)
+            except MonitorError as error:
+                log.debug("failed to list the repositories of busy runners", cluster=cluster, reason=str(error))
 
     def note_runs(self, fleet: Fleet, cluster: str, runs: RunsAtWork, now: float) -> None:
         """Remember the repositories of the runs that have a job on a cluster's runners."""
