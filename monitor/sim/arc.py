@@ -51,7 +51,8 @@ class Arc:
         node_room: how many runner pods fit on the nodes; None without a limit.
         jobs_fail_after: seconds after which jobs fail; None if jobs succeed. ``jobs_fail_share`` is how many do.
         evicts_after: seconds after which the kubelet evicts a runner with a job; None if it evicts none.
-            ``evicts_share`` is how many it evicts.
+            ``evicts_share`` is how many it evicts. With ``evicts_by_limit`` they exceed their own memory limit.
+        job_pods_stuck: why the pods of jobs don't start, one of ``job_pod.REASONS``; empty if they do.
         slow_starts: number of the next runner pods that take ``slow_start`` seconds to start.
         scales_up: whether these wait for a node that the cluster's autoscaler adds.
         listeners_stuck: why listener pods don't start, such as ``ImagePullBackOff``; empty if they do.
@@ -97,6 +98,8 @@ class Arc:
         self.jobs_fail_share = 1.0
         self.evicts_after: float | None = None
         self.evicts_share = 1.0
+        self.evicts_by_limit = False
+        self.job_pods_stuck = ""
         self.slow_starts = 0
         self.slow_start = 0.0
         self.scales_up = False

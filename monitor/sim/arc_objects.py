@@ -430,6 +430,18 @@ class Installation:
             "spec": runner["spec"]["spec"],
         }
 
+    def job_pod(self, runner: Json) -> Json:
+        """Return the pod that the container hooks create for a job of an EphemeralRunner, in kubernetes mode."""
+        about = runner["metadata"]
+        return {
+            "metadata": {
+                "name": f"{about['name'][:54]}-workflow",
+                "namespace": about["namespace"],
+                "labels": {"runner-pod": about["name"]},
+            },
+            "spec": {"containers": [{"name": "job", "image": "node:22"}], "restartPolicy": "Never"},
+        }
+
     def job_status(self, job_id: str, request_id: int, repository: str, run_id: int) -> Json:
         """Return the status fields that the listener adds to an EphemeralRunner when its job starts."""
         return {

@@ -37,12 +37,20 @@ class Layout(StrEnum):
     SHARED_GROUP: misconfiguration with one group for all clusters, so that all adopt the same scale sets.
     NAME_PER_CLUSTER: every group serves, and each cluster's scale sets have names of their own. An Actions variable has
         the name that jobs use, at first that of the first region's cluster.
+    LABELS: like ACTIVE_ACTIVE, but each cluster's scale sets have names of their own, and their pool's name as a label.
+    LABELS_STANDBY: the same, but only the groups of ``open_clusters`` serve.
     """
 
     GROUP_PER_CLUSTER = "group-per-cluster"
     ACTIVE_ACTIVE = "active-active"
     SHARED_GROUP = "shared-group"
     NAME_PER_CLUSTER = "name-per-cluster"
+    LABELS = "labels"
+    LABELS_STANDBY = "labels-standby"
+
+
+_BY_LABEL = frozenset({Layout.LABELS, Layout.LABELS_STANDBY})
+_WITH_STANDBY = frozenset({Layout.GROUP_PER_CLUSTER, Layout.LABELS_STANDBY})
 
 
 def group_name(cluster: str, layout: str = Layout.GROUP_PER_CLUSTER) -> str:
@@ -52,7 +60,7 @@ def group_name(cluster: str, layout: str = Layout.GROUP_PER_CLUSTER) -> str:
 
 def scale_set_name(pool: str, cluster: str, layout: str = Layout.GROUP_PER_CLUSTER) -> str:
     """Return the name of a pool's scale set in a cluster."""
-    return f"{pool}-{cluster}" if layout == Layout.NAME_PER_CLUSTER else pool
+    return f"{pool}-{cluster}" if layout in {Layout.NAME_PER_CLUSTER, *_BY_LABEL} else pool
 
 
 def variable_name(pool: str) -> str:
@@ -121,7 +129,7 @@ def build_world(
                 arc.autoscale(autoscaled)
             group = group_name(cluster, layout)
             if world.github.groups.named(group) is None:
-                serves = layout != Layout.GROUP_PER_CLUSTER or cluster in serving
+                serves = layout not in _WITH_STANDBY or cluster in serving
                 world.github.add_group(group, known if serves else (canary,))
             for pool in pools:
                 own = (limits[key] for key in (f"{pool}@{cluster}", pool, cluster) if key in limits)
@@ -130,7 +138,7 @@ def build_world(
                     group,
                     min_runners=min_runners,
                     max_runners=next(own, max_runners),
-                    scale_set_labels=tuple(labels),
+                    scale_set_labels=(pool, *labels) if layout in _BY_LABEL else tuple(labels),
                     runner_image=runner_image,
                 )
     for pool in pools:

@@ -155,6 +155,7 @@ class Dispatch(Estate):
         name: str = "build",
         state: JobState = JobState.QUEUED,
         pinned: str = "",
+        canary: bool = False,
         outcome: str = "success",
         branch: str = "",
         sha: str = "",
@@ -172,6 +173,7 @@ class Dispatch(Estate):
             name: a run's jobs need different ones.
             state: if it can't have a runner yet, it waits for ``release``.
             pinned: name of the only runner group that may run it.
+            canary: it is not a user's job.
             outcome: its conclusion if it runs undisturbed.
             branch: of a new run; empty for the default branch.
             sha: commit of a new run; empty for one that all runs share.
@@ -183,7 +185,7 @@ class Dispatch(Estate):
             repository, labels, duration, self.timeline.now,
             run=run, attempt=attempt, name=name, state=state, pinned=pinned,
         )  # fmt: skip
-        job.runs_on, job.outcome = asked, outcome
+        job.runs_on, job.outcome, job.canary = asked, outcome, canary
         job.branch, job.sha = (run.branch, run.sha) if run else (branch, sha)
         job.trigger = run.trigger if run else job.trigger
         self._changed(job)
@@ -315,7 +317,7 @@ class Dispatch(Estate):
         candidates = [
             one
             for one in self.scale_sets.values()
-            if asked
+            if (asked or job.pinned)
             and asked <= {label.lower() for label in one.labels}
             and one.session is not None
             and self.session_lives(one.session)

@@ -1,5 +1,6 @@
 """Simulate workflow runs with their jobs, and a workload that queues them."""
 
+import math
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
@@ -83,6 +84,9 @@ class Job:
         withdrawn_at: when its author cancelled it, and so stopped waiting for it.
         ghost: it is listed as queued, but is never offered to a scale set.
         run_conclusion: if set, its run counts the job as completed with this conclusion, whatever its own state.
+        pinned: the runner group that its ``runs-on`` names; ``canary`` if the daemon has dispatched it for that group.
+        pod_wait_until: until when it waited for its own pod after ``started_at``; infinite while it does.
+        interrupted: the cluster took its runner away.
     """
 
     id: int
@@ -118,6 +122,16 @@ class Job:
     ghost: bool = False
     run_conclusion: str = ""
     trigger: Trigger = Trigger()
+    canary: bool = False
+    pod_wait_until: float | None = None
+    interrupted: bool = False
+
+    @property
+    def waited_until(self) -> float | None:
+        """When its steps began, or it ended while it waited for its pod; None before."""
+        if self.pod_wait_until == math.inf:
+            return self.completed_at
+        return self.pod_wait_until or self.started_at
 
     @property
     def label(self) -> str:

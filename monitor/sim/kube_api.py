@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import lru_cache
+from itertools import islice
 from typing import Any
 from urllib.parse import parse_qsl, unquote
 
@@ -54,24 +55,25 @@ class Streams:
         Raises:
             ConnectionResetError: the API server no longer responds.
         """
-        history = self._cluster.history
-        version = params.get("resourceVersion", "")
-        since = int(version) if version.isdigit() and version != "0" else None
-        if since is not None and history and history[0].version > since + 1 and since < history[-1].version:
-            yield _event("ERROR", expired(f"too old resource version: {since}"))
-            return
+        version, history = params.get("resourceVersion", ""), self._cluster.history
         until = self._world.now + float(params.get("timeoutSeconds", _WATCH_SECONDS))
-        if since is None:
+        since = int(version) if version.isdigit() else 0
+        if not since:
             since = self._cluster.version
             for obj in tuple(filter(wanted, self._cluster.list(plural, namespace))):
                 yield _event("ADDED", whole(obj))
         while self._world.now < until:
-            for change in tuple(self._cluster.history):
-                here = namespace in {"", change.obj["metadata"]["namespace"]}
-                if change.version > since and change.plural == plural and here and wanted(change.obj):
+            if history and history[0].version > since + 1:
+                yield _event("ERROR", expired(f"too old resource version: {since}"))
+                return
+            new = list(islice(reversed(history), max(0, self._cluster.version - since)))
+            since += len(new)
+            for change in reversed(new):
+                here = change.plural == plural and namespace in {"", change.obj["metadata"]["namespace"]}
+                if here and wanted(change.obj):
                     yield _event(change.type, whole(change.obj))
-            since = max(since, self._cluster.version)
-            await self._next()
+            if since >= self._cluster.version:
+                await self._next()
 
     async def log(
         self, pod: Json, params: Mapping[str, str], line: Callable[[float, str], str]

@@ -97,6 +97,12 @@ def terminated(code: int, reason: str, started: float, finished: float) -> Json:
     return {"exitCode": code, "reason": reason, "startedAt": rfc3339(started), "finishedAt": rfc3339(finished)}
 
 
+def disrupted(pod: Json, reason: str, at: float) -> Json:
+    """Return a pod with the condition that a component sets before it ends the pod (Kubernetes 1.26 and later)."""
+    condition = {"type": "DisruptionTarget", "status": "True", "reason": reason, **_since(at)}
+    return {**pod, "status": {**pod["status"], "conditions": [condition, *pod["status"]["conditions"]]}}
+
+
 def owner(obj: Json, kind: str) -> list[Json]:
     """Return the owner references for the children of an object."""
     about = obj["metadata"]

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from monitor.sim import kube_objects
 from monitor.sim.arc_objects import RUNNER
 from monitor.sim.github import LOST_JOB_SECONDS
+from monitor.sim.job_pod import PREPARE_SECONDS, PendingJobPod
 from monitor.sim.jobs import Job
 from monitor.sim.kube_objects import NODE_GRACE_SECONDS, TOLERATION_SECONDS
 from monitor.sim.organization import Runner
@@ -36,6 +37,7 @@ class EphemeralRunner:
         waits: its pod should have started but can't.
         left_over: its pod and registration were removed, but ARC still counts it as running.
         node_lost: its node does not respond, so nothing about it changes any more.
+        job_pod: the pod of its job, if that could not start at once.
     """
 
     def __init__(self, scale_set: "RunnerScaleSet", name: str, registered: Runner) -> None:
@@ -47,6 +49,7 @@ class EphemeralRunner:
         self.waits = False
         self.left_over = False
         self.node_lost = False
+        self.job_pod: PendingJobPod | None = None
         self._gone = False
         self._lost = False
         self._node = "node-1"
@@ -140,10 +143,16 @@ class EphemeralRunner:
 
     def lose_pod(self) -> None:
         """Delete its pod during a job; the EphemeralRunner stays ``Running`` until GitHub has failed the job."""
+        self._disrupt("EvictionByEvictionAPI")
         self.arc.github.lose_runner(self.registered)
         self.arc.cluster.delete("pods", self.scale_set.namespace, self.name)
         self._later(LOST_JOB_SECONDS, self._replace)
         self._lost = True
+
+    def shut_down(self) -> None:
+        """End its pod during a job, as the kubelet of a reclaimed spot node does."""
+        self._disrupt("TerminationByKubelet")
+        self._killed("Error", reason="Terminated", message="Pod was terminated in response to imminent node shutdown.")
 
     def lose_node(self) -> None:
         """Lose the node: the pod becomes not ready after 40 s, and stays in deletion from 300 s later."""
@@ -160,8 +169,19 @@ class EphemeralRunner:
             self._pod_status(conditions=[*others, ready])
 
     def _in_deletion(self) -> None:
+        self._disrupt("DeletionByTaintManager")
+        self._mark_deleted("pods")
+
+    def _mark_deleted(self, plural: str) -> None:
         at = rfc3339(self.arc.timeline.now)
-        self.arc.cluster.patch("pods", self.scale_set.namespace, self.name, metadata={"deletionTimestamp": at})
+        self.arc.cluster.patch(plural, self.scale_set.namespace, self.name, metadata={"deletionTimestamp": at})
+
+    def _disrupt(self, reason: str) -> None:
+        """Set the pod's ``DisruptionTarget`` condition."""
+        if (job := self.registered.job) is not None:
+            job.interrupted = True
+        if (pod := self._pod()) is not None:
+            self.arc.cluster.put("pods", kube_objects.disrupted(pod, reason, self.arc.timeline.now))
 
     def _pod(self) -> kube_objects.Json | None:
         return self.arc.cluster.get("pods", self.scale_set.namespace, self.name)
@@ -188,11 +208,19 @@ class EphemeralRunner:
     def _begin(self, job: Job) -> None:
         known = self.arc.objects.job_status(str(job.id), job.id, job.repository.full_name, job.run_id)
         self._status(phase="Running", **known)
+        if reason := self.arc.job_pods_stuck:
+            manifest = self.arc.objects.job_pod(self._resource)
+            pod = self.job_pod = PendingJobPod(self.arc.cluster, manifest, reason, job, lambda: self._run(job))
+            self._while_alive(PREPARE_SECONDS, lambda: self.arc.github.end_job(job, "failure") if pod.pending else None)
+        else:
+            self._run(job)
+
+    def _run(self, job: Job) -> None:
         fails_after, evicts_after = self.arc.jobs_fail_after, self.arc.evicts_after
         seconds, conclusion = self.arc.github.course(job)
         seconds *= self.arc.job_slowdown
         if evicts_after is not None and self._drawn(self.arc.evicts_share) and evicts_after < seconds:
-            self._while_alive(evicts_after, self._evicted)
+            self._while_alive(evicts_after, self._out_of_memory if self.arc.evicts_by_limit else self._evicted)
         elif fails_after is not None and self._drawn(self.arc.jobs_fail_share):
             self._while_alive(fails_after, lambda: self.arc.github.end_job(job, "failure"))
         else:
@@ -207,14 +235,33 @@ class EphemeralRunner:
         return share >= 1.0 or self.arc.timeline.random.random() < share
 
     def _evicted(self) -> None:
-        """Lose the pod to the kubelet, which frees memory or disk; ARC deletes the runner and creates another one.
+        """Lose the pod to the kubelet, which frees memory on its node."""
+        message = "The node was low on resource: memory."
+        self.event("Evicted", message)
+        self._disrupt("TerminationByKubelet")
+        self._killed("Error", reason="Evicted", message=message)
 
-        The kubelet grants no time to end, so that GitHub notices the loss only when the runner is silent.
+    def _out_of_memory(self) -> None:
+        self._killed("OOMKilled")
+
+    def _killed(self, container_reason: str, **status: str) -> None:
+        """End the pod with no time to report, so that GitHub notices the loss only when the runner is silent.
+
+        ARC deletes the runner and creates another one. A finalizer keeps it and its pod until GitHub has ended the job.
         """
-        self.event("Evicted", "The node was low on resource: memory.")
-        self.vanish()
+        self.phase, self._lost = "Failed", True
+        self._pod_status(phase="Failed", containerStatuses=[self._exited(137, container_reason)], **status)
+        self.arc.github.lose_runner(self.registered)
+        self._mark_deleted("ephemeralrunners")
+        self.scale_set.runners.pop(self.name, None)
+        self._later(LOST_JOB_SECONDS, self.delete)
         self.scale_set.reconcile()
         self.scale_set.count()
+        self._free_node()
+
+    def _exited(self, code: int, reason: str) -> kube_objects.Json:
+        state = kube_objects.terminated(code, reason, self._created_at, self.arc.timeline.now)
+        return kube_objects.container_status(RUNNER, self.scale_set.runner_image, {"terminated": state})
 
     def _create_pod(self) -> None:
         """Create the pod, unless the cluster refuses it."""
@@ -286,7 +333,7 @@ class EphemeralRunner:
             return
         self.phase = "Succeeded"
         self._status(phase="Succeeded", ready=False)
-        self._pod_status(phase="Succeeded")
+        self._pod_status(phase="Succeeded", containerStatuses=[self._exited(0, "Completed")])
         self.scale_set.count()
         self.arc.github.remove_runner(self.registered)
         self._later(_GONE_SECONDS, self.delete)
@@ -312,9 +359,14 @@ class EphemeralRunner:
         """Delete the EphemeralRunner and its pod."""
         self._gone = True
         self.scale_set.runners.pop(self.name, None)
+        if self.job_pod is not None:
+            self.job_pod.delete()
         self.arc.cluster.delete("pods", self.scale_set.namespace, self.name)
         self.arc.cluster.delete("ephemeralrunners", self.scale_set.namespace, self.name)
         self.scale_set.count()
+        self._free_node()
+
+    def _free_node(self) -> None:
         if self.arc.nodes is not None:
             self.arc.nodes.schedule()
         elif self.arc.node_room is not None:

@@ -237,6 +237,13 @@ class RunnerScaleSet:
         if self.outdated:
             self.set_outdated(False)
 
+    def add_label(self, label: str) -> None:
+        """Add to ``scaleSetLabels``, as ``helm upgrade`` does. ARC does not send it to GitHub (ARC#4425)."""
+        spec = self._installed["spec"]
+        labels = [*spec.get("runnerScaleSetLabels", ()), label]
+        self._installed = {**self._installed, "spec": {**spec, "runnerScaleSetLabels": labels}}
+        self._write_resource()
+
     def set_max_runners(self, limit: int) -> None:
         """Change ``maxRunners``; the running listener still advertises the old value to GitHub."""
         self.max_runners = limit

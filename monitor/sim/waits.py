@@ -28,8 +28,8 @@ class Wait:
     @property
     def until(self) -> float | None:
         """When the job started or its author cancelled it; None while the user waits."""
-        if self.job.started_at is not None and not self.taken_away:
-            return self.job.started_at
+        if self.job.waited_until is not None and not self.taken_away:
+            return self.job.waited_until
         return self.job.withdrawn_at
 
 
@@ -37,19 +37,25 @@ class Waits:
     """Records every job that is unfinished now or is queued later, except ghost jobs and canary jobs.
 
     A job that GitHub or a tool cancels keeps waiting, since its first attempt, until a re-run starts.
+
+    Attributes:
+        reruns: ids of the runs in which a job had another attempt.
     """
 
     def __init__(self, github: Dispatch) -> None:
         self._timeline = github.timeline
+        self.reruns: set[int] = set()
         self._waits: dict[tuple[int, str], Wait] = {}
         for job in github.jobs.live():
             self._see(job)
         github.watchers.append(self._see)
 
     def _see(self, job: Job) -> None:
-        if job.ghost or job.pinned or job.state in HELD:
+        if job.ghost or job.canary or job.state in HELD:
             return
         wait = self._waits.setdefault((job.run_id, job.name), Wait(job.queued_at, job))
+        if job.attempt > 1:
+            self.reruns.add(job.run_id)
         if job.attempt > wait.job.attempt and wait.until is None:
             wait.job = job
 

@@ -15,6 +15,11 @@ from monitor.sim.world import World
 
 ARGS: dict[FaultName, dict[str, object]] = {
     FaultName.API_SLOW: {"cluster": "eu", "seconds": 20.0},
+    FaultName.RUNNERS_OUT_OF_MEMORY: {"cluster": "eu"},
+    FaultName.NODES_RECLAIMED: {"cluster": "eu"},
+    FaultName.JOB_PODS_PENDING: {"cluster": "eu"},
+    FaultName.JOB_STREAM: {"group": "arc-eu"},
+    FaultName.LABEL_ADDED: {"cluster": "eu", "scale_set": "arc-linux", "label": "x64"},
     FaultName.API_FORBIDDEN: {"cluster": "eu", "resource": "pods"},
     FaultName.SESSION_CONFLICT: {"cluster": "us", "scale_set": "arc-linux"},
     FaultName.GITHUB_SLOW: {"seconds": 20.0},

@@ -1,6 +1,7 @@
 """Faults of nodes and images, and other losses of capacity in a cluster that still answers."""
 
 from monitor.sim.faults.group import FaultGroup, Lasting
+from monitor.sim.job_pod import REASONS
 from monitor.sim.nodes import NodePool
 
 
@@ -50,6 +51,25 @@ class CapacityFaults(FaultGroup):
                 if runner.busy and runner.has_pod:
                     runner.lose_pod()
         yield  # it is a one-time event
+
+    def nodes_reclaimed(self, *, cluster: str, runners: int = 2) -> Lasting:
+        """Shut down a spot node that runs so many jobs, the oldest of the cluster."""
+        for arc in self._arcs(cluster):
+            for runner in [runner for runner in arc.runners() if runner.busy and runner.has_pod][:runners]:
+                runner.shut_down()
+        yield  # it is a one-time event
+
+    def job_pods_pending(self, *, cluster: str, reason: str = "Unschedulable") -> Lasting:
+        """Use kubernetes container mode with job pods that don't start; ``ContainerCreating`` is a failed mount."""
+        if reason not in REASONS:
+            raise ValueError(f"job_pods_pending: reason must be one of {', '.join(REASONS)}")
+        for arc in self._arcs(cluster):
+            arc.job_pods_stuck = reason
+        yield
+        for arc in self._arcs(cluster):
+            arc.job_pods_stuck = ""
+            for pod in filter(None, (runner.job_pod for runner in arc.runners())):
+                pod.start()
 
     def node_lost(self, *, cluster: str) -> Lasting:
         """Lose the cluster's only node, with controller, listeners and runners; ARC's records stay as they were."""

@@ -117,6 +117,14 @@ class ClusterFaults(FaultGroup):
         for arc in self._arcs(cluster):
             arc.evicts_after = None
 
+    def runners_out_of_memory(self, *, cluster: str, after: float = 20.0, share: float = 1.0) -> Lasting:
+        """Let jobs exceed the memory limit of their runner container after some seconds."""
+        for arc in self._arcs(cluster):
+            arc.evicts_by_limit = True
+        yield from self.runners_evicted(cluster=cluster, after=after, share=share)
+        for arc in self._arcs(cluster):
+            arc.evicts_by_limit = False
+
     def controller_down(self, *, cluster: str) -> Lasting:
         for arc in self._arcs(cluster):
             arc.stop_controller()

@@ -107,6 +107,11 @@ class FaultName(StrEnum):
     ROUTING_LAG = "routing_lag"
     DEAD_RUNNERS_ONLINE = "dead_runners_online"
     STRANDED_JOBS_ENDED = "stranded_jobs_ended"
+    RUNNERS_OUT_OF_MEMORY = "runners_out_of_memory"
+    NODES_RECLAIMED = "nodes_reclaimed"
+    JOB_PODS_PENDING = "job_pods_pending"
+    JOB_STREAM = "job_stream"
+    LABEL_ADDED = "label_added"
 
 
 @dataclass(frozen=True, slots=True)

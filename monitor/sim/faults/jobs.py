@@ -1,12 +1,14 @@
 """What users' workflows do, and where GitHub's lists and routing differ from the truth."""
 
-from collections.abc import Mapping
+import json
+from collections.abc import Mapping, Sequence
+from functools import partial
 
 import msgspec
 
 from monitor.sim.dispatch import Deviation, WriteFault
 from monitor.sim.faults.group import FaultGroup, Lasting
-from monitor.sim.jobs import Repository
+from monitor.sim.jobs import Repository, Workload
 from monitor.sim.traffic import PlannedJob, draw_duration, queue_run
 from monitor.sim.workflows import Workflow
 
@@ -26,6 +28,23 @@ class JobFaults(FaultGroup):
         planned = [PlannedJob(draw_duration(random, lasts, spread)) for _ in range(jobs)]
         queue_run(self._world.github, self._repository(repository), label, planned)
         yield  # it is a one-time event
+
+    def job_stream(
+        self, *, labels: Sequence[str] = (), group: str = "", every: float = 30.0, lasts: float = 60.0
+    ) -> Lasting:
+        """Queue a job every so many seconds whose ``runs-on`` has these labels, or this runner group, or both."""
+        if every <= 0 or not (labels or group):
+            raise ValueError("job_stream: labels or group is required, and every must be positive")
+        github, repositories = self._world.github, tuple(map(self._repository, ("web", "api", "worker")))
+        queue = partial(github.queue_job, pinned=group, name="deploy")
+        if group:
+            runs_on = {"group": group} | ({"labels": list(labels)} if labels else {})
+            workflow = {"on": "push", "jobs": {"deploy": {"runs-on": runs_on}, "build": {"runs-on": "any"}}}
+            github.workflows |= {repository.full_name: {"ci.yml": json.dumps(workflow)} for repository in repositories}
+        workload = Workload(self._world.timeline, queue, tuple(labels), repositories, every, lasts)
+        workload.start()
+        yield
+        workload.stop()
 
     def workflow_run(self, *, label: str, workflow: Mapping[str, object], repository: str = "web") -> Lasting:
         """Start one run of a ``Workflow``; ``label`` is for its jobs that name none."""

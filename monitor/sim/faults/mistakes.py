@@ -200,6 +200,17 @@ class Mistakes(FaultGroup):
         yield
         self._arc(cluster).scale_set(scale_set).wedge(wedged=False)
 
+    def label_added(self, *, cluster: str, scale_set: str, label: str, registered: bool = False) -> Lasting:
+        """Add a label to an installed scale set. GitHub gets it once the fault is cleared, as after a reinstall."""
+        self._arc(cluster).scale_set(scale_set).add_label(label)
+        at_github = self._world.scale_set(cluster, scale_set)
+        with_label = (*at_github.labels, label)
+        if registered:
+            at_github.labels = with_label
+        yield
+        at_github.labels = with_label
+        self._world.github.dispatch()
+
     def name_clash(self, *, cluster: str, scale_set: str) -> Lasting:
         """Replace the scale set by another organisation's with the same name and namespace (ARC#3587)."""
         arc, github = self._arc(cluster), self._world.github

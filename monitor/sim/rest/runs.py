@@ -214,7 +214,7 @@ def dispatch(ask: Ask) -> Reply:
         raise invalid("ref", "missing_field", "WorkflowRun")
     label, group = str(inputs.get("runs_on", "")), str(inputs.get("runner_group", ""))
     where = repository(ask)
-    job = ask.world.github.queue_job(where, label, CANARY_SECONDS, pinned=group)
+    job = ask.world.github.queue_job(where, label, CANARY_SECONDS, pinned=group, canary=bool(group))
     appliance = ask.api != ask.root
     if appliance or not value(body, "return_run_details", bool, False):
         return Reply(204, None, changed=True)
