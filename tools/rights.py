@@ -54,11 +54,11 @@ FOR_WATCHING = {
     "ephemeralrunnersets": "count pending, running and failed runners",
     "ephemeralrunners": "find out why runners aren't starting, and which ones have a job",
     "deployments": "read the controller's version and readiness",
-    "pods": "track listener status and restarts",
+    "pods": "track listener status and restarts, and find pending runner and job pods",
     "events": "count recent listener starts, diagnose pending runner pods, and find where a job ran",
     "pods/log": "find out why a listener exited, such as a session conflict",
 }
-WATCH_PODS = "capture the last log line of a listener that exits between polls"
+WATCH_PODS = "capture the last log line of a listener that exits between polls, and see why runners are lost"
 FOR_STATE = {
     "configmaps": {
         "get": "read the desired state, running switches and requests",

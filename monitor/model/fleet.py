@@ -253,6 +253,11 @@ class Member:
         folded = intern(self.gate.group.casefold()), intern(self.scale_set.casefold())
         object.__setattr__(self, "at_github", (self.gate.connection, *folded))
 
+    @property
+    def queue_name(self) -> str:
+        """A name that the members of a pool share if GitHub lists the same queued jobs for them."""
+        return self.scale_set if self.gate.strategy is GateStrategy.RUNS_ON_VARIABLE else self.pool
+
 
 @dataclass(frozen=True, slots=True)
 class Policy:

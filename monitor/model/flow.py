@@ -17,6 +17,7 @@ from statistics import median_low
 from typing import Final
 
 from monitor.model.fleet import Thresholds
+from monitor.model.losses import RunnerLoss
 from monitor.model.service import Service
 from monitor.model.signal import Path
 
@@ -340,6 +341,10 @@ class Flow:
         queued: jobs that GitHub lists and that may be its own; ``queued_at`` as ``QueuedJobs.created``.
         demand: None if its cluster could not be read.
         installed_as: namespace and name of its AutoscalingRunnerSet; None likewise, or if there is none.
+        held: jobs that have a runner and wait for their own pod. They are part of ``backlog``, not of ``running``.
+        losses: the runners that it has lost with their job in the last hours; ``losing`` if that keeps happening.
+        blocked: since when each job has waited that only this member can take and is not assigned, oldest first.
+        needed: whether a job of the last day could go to this member, and not to every other one of its pool.
     """
 
     state: FlowState
@@ -365,6 +370,11 @@ class Flow:
     queued_at: tuple[float, ...] = ()
     demand: Demand | None = None
     installed_as: tuple[str, str] | None = None
+    held: int = 0
+    losses: tuple[RunnerLoss, ...] = ()
+    losing: bool = False
+    blocked: tuple[float, ...] = ()
+    needed: bool = False
 
     def ledger(self, now: float) -> Ledger:
         """Return what a later process needs to know; what GitHub lists is kept unless webhooks count the jobs."""

@@ -8,7 +8,7 @@ gets the job is unknown until a runner has it.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import IntEnum, StrEnum
 from functools import lru_cache
@@ -147,6 +147,24 @@ class QueuedJobs:
             own_oldest_at=max(self.own_oldest_at or 0.0, found[0]) if own else None,
             created=found,
         )
+
+
+@dataclass(frozen=True, slots=True)
+class JobKind:
+    """Waiting jobs with the same ``runs-on``.
+
+    Attributes:
+        labels: case-folded; empty if it names only a runner group.
+        members: names of the members that can take them; empty if their runner group is unknown.
+        restricted: whether they can't go to every member of their pool.
+        untried: those of ``members`` in whose runner group no job with these labels was seen to start.
+    """
+
+    labels: tuple[str, ...]
+    members: tuple[str, ...]
+    jobs: QueuedJobs
+    restricted: bool = False
+    untried: tuple[str, ...] = ()
 
 
 def scale_set_key(group: str, name: str) -> str:
@@ -364,6 +382,8 @@ class GitHubObservation:
             without canaries; as ``JobFeed.created``.
         outcomes: by ``scale_set_key``, how many ended runs of the sentinel repositories had a job that succeeded there,
             and how many had only failed ones. Runs are only counted while a member is in doubt.
+        kinds: the waiting jobs that are restricted or untried.
+        member_queues: by member name, the jobs that it can take; only for the pools of restricted jobs.
     """
 
     connection: str
@@ -388,6 +408,14 @@ class GitHubObservation:
     scale_set_waits: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     lists_read_at: Mapping[str, float] = field(default_factory=dict)
     outcomes: Mapping[str, JobCounts] = field(default_factory=dict)
+    kinds: tuple[JobKind, ...] = ()
+    member_queues: Mapping[str, QueuedJobs] = field(default_factory=dict)
+
+
+def pool_queues(pool: Pool, queue: Callable[[str], QueuedJobs | None]) -> list[QueuedJobs]:
+    """Return a pool's queues without listing a job twice; ``queue`` returns the one of a scale set."""
+    found = [(member.queue_name, jobs) for member in pool.members if (jobs := queue(member.scale_set)) is not None]
+    return list(dict(sorted(found, key=lambda pair: pair[1].count)).values())
 
 
 class ServiceStatus(StrEnum):
@@ -471,9 +499,11 @@ class JobRouting:
 
     Args:
         scale_sets: name, pool and further labels of each; None for unknown labels.
+        keys: the ``scale_set_key`` of each.
     """
 
-    def __init__(self, scale_sets: Iterable[tuple[str, str, frozenset[str] | None]]) -> None:
+    def __init__(self, scale_sets: Iterable[tuple[str, str, frozenset[str] | None]], keys: Iterable[str] = ()) -> None:
+        self._keys = frozenset(keys)
         self._pools: dict[str, set[str]] = defaultdict(set)
         # Most scale sets of a fleet have the same further labels, or none.
         self._by_labels: dict[frozenset[str], dict[str, set[str]]] = defaultdict(lambda: defaultdict(set))
@@ -492,13 +522,15 @@ class JobRouting:
         Unknown labels of a member are assumed to be those of its pool's other members.
         """
         found: list[tuple[str, str, frozenset[str] | None]] = []
+        keys: list[str] = []
         for pool in pools:
+            keys += (scale_set_key(member.gate.group, member.scale_set) for member in pool.members)
             read = [own for member in pool.members if (own := labels.get(member.name)) is not None]
             for member in pool.members:
                 own = labels.get(member.name)
                 likely = [own] if own is not None else dict.fromkeys(read) or [None]
                 found += [(member.scale_set, pool.name, one) for one in likely]
-        return cls(found)
+        return cls(found, keys)
 
     @property
     def names(self) -> frozenset[str]:
@@ -514,6 +546,12 @@ class JobRouting:
                 self._found.clear()
             found = self._found[wanted] = self._look(wanted) if wanted else Candidates()
         return found
+
+    def ran_on(self, asked: Iterable[str], group: str) -> str:
+        """Return the ``scale_set_key`` of a job with these labels that runs in a group; empty if that is ambiguous."""
+        keys = {scale_set_key(group, name) for name in self.candidates(asked).fit}
+        keys = keys & self._keys if len(keys) > 1 else keys
+        return keys.pop() if len(keys) == 1 else ""
 
     def misaddressed(self, asked: Iterable[str]) -> frozenset[str]:
         """Return the scale sets that a job names among its labels, if no scale set may take it."""

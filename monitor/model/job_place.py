@@ -251,6 +251,7 @@ class RunnerTrace:
         node, image: empty if unknown.
         end: why it does not run any more, such as ``OOMKilled``; empty if it runs or nothing is recorded.
         events: warnings that Kubernetes recorded about the pod in the last hour, oldest first.
+        job_pod: why the pod that it created for its job has not started; None if there is no such pod.
     """
 
     cluster: str
@@ -261,6 +262,7 @@ class RunnerTrace:
     image: str = ""
     end: str = ""
     events: tuple[str, ...] = ()
+    job_pod: RunnerTrouble | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,9 +9,14 @@ from enum import StrEnum
 from functools import lru_cache
 
 from monitor.model.flow import JobCounts
+from monitor.model.losses import RunnerEnds
 from monitor.model.signal import Gap, Signal
 
 LISTENER_CONTAINER = "listener"
+RUNNER_CONTAINER = "runner"
+RUNNER_SELECTOR = "actions-ephemeral-runner=True"
+JOB_POD_LABEL = "runner-pod"
+"""Label of the pods that ARC's container hooks create for a job; its value is the name of the runner."""
 LISTENER_ENDPOINT = "/metrics"
 """Default metrics path of a listener."""
 LISTENER_SELECTOR = "actions.github.com/scale-set-name,!actions-ephemeral-runner"
@@ -240,6 +245,8 @@ class RunnerSet:
         deleting: it is being deleted, after a changed template for instance, and exists until its last job has ended.
         queued_since: when the oldest job without a running runner arrived, as of ``counted_at``; None unless runners
             have been missing for a while and were read one by one.
+        held: runners with a job whose own pod has not started (kubernetes container mode). They count as ``pending``.
+        job_started_at: while some are held, when the steps of a job last began. Taking a job is no start then.
     """
 
     name: str
@@ -255,6 +262,8 @@ class RunnerSet:
     deleting: bool = False
     queued_since: float | None = None
     counted_at: float | None = None
+    held: int = 0
+    job_started_at: float | None = None
 
 
 NEWEST_ARC = (0, 15)
@@ -294,6 +303,7 @@ class RunnerTrouble:
         message: message of one of them.
         examples: names of a few of them.
         since: when the oldest of them was created.
+        job_pods: the reason, the names and the time are those of the pods that the runners created for their jobs.
     """
 
     namespace: str
@@ -304,6 +314,7 @@ class RunnerTrouble:
     count: int
     examples: tuple[str, ...]
     since: float
+    job_pods: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -392,6 +403,7 @@ class ClusterObservation:
         listener_gauges: None if listener metrics are off.
         gaps: the parts that could not be read.
         credential: validity of our credential; None if it renews itself or has no expiry time.
+        runner_ends: of the scale sets that have recently lost a runner with its job.
     """
 
     cluster: str
@@ -408,6 +420,7 @@ class ClusterObservation:
     listener_gauges: tuple[ListenerGauges, ...] | None = None
     gaps: tuple[Gap, ...] = ()
     credential: Validity | None = None
+    runner_ends: tuple[RunnerEnds, ...] = ()
 
     @property
     def complete(self) -> bool:

@@ -13,6 +13,7 @@ from msgspec import Struct
 
 from monitor.model.flow import WAITS
 from monitor.model.job_place import JobState
+from monitor.model.losses import LossCounts
 from monitor.model.service import Service
 from monitor.model.switch import StrandedJob
 from monitor.model.verdict import Severity
@@ -48,7 +49,9 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
         running: the most jobs that ran at once.
         limit: the highest sum of ``maxRunners`` of the open members.
         waiting: like ``waits``, the jobs that were still queued at the end, and had already missed the objective.
-        unseen: seconds in which GitHub's queue, the source of its queue times, could not be read.
+        unseen: seconds in which GitHub's queue, the source of its queue times, could not be read, or in which it
+            called jobs started that waited for their pod.
+        lost: jobs that lost their runner, by cause.
     """
 
     seconds: int = 0
@@ -65,6 +68,7 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
     overflow_seconds: int = 0
     waiting: tuple[int, ...] = ()
     unseen: int = 0
+    lost: LossCounts = ()
 
     def __add__(self, more: "Sample") -> "Sample":
         """Return the sample of this period and the following one."""
@@ -83,6 +87,7 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
             self.overflow_seconds + more.overflow_seconds,
             more.waiting if more.seconds or more.waiting else self.waiting,
             self.unseen + more.unseen,
+            add_waits(self.lost, more.lost),
         )
 
     @property
@@ -198,6 +203,7 @@ class Impact:
             not counted.
         queued: jobs that are queued now, including the ``stranded`` ones.
         queued_in: their clusters. A backlog can move away from the cause.
+        runners_lost: those of ``lost`` whose cluster showed why they lost their runner, by cause.
     """
 
     delayed: int = 0
@@ -207,6 +213,7 @@ class Impact:
     queued: int = 0
     stranded: int = 0
     queued_in: tuple[str, ...] = ()
+    runners_lost: LossCounts = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,7 @@ from monitor.model.request import Request, RequestState
 from monitor.model.switch import cancel_line, free_line, view_line
 
 AUTOMATIC = "automatic"
-"""Argument of a request that the daemon made itself; its value is the id of the switch."""
+"""Argument of a request that the daemon made itself; its value is the id of the switch, if there is one."""
 
 
 class RescueStage(StrEnum):
@@ -47,6 +47,7 @@ class RescuedRun:
         writes: how many cancellations, or in RERUNNING re-runs, were sent; ``retry_at`` is when the next may follow.
         accepted: whether GitHub has accepted the last one.
         error: GitHub's response to the last request that failed.
+        lost: whether ``jobs`` had started and then lost their runners. Such a run has ended, and is never cancelled.
     """
 
     connection: str
@@ -69,6 +70,7 @@ class RescuedRun:
     retry_at: float = 0.0
     accepted: bool = False
     error: str = ""
+    lost: bool = False
 
     def __str__(self) -> str:
         return f"{self.repository}#{self.id}"
@@ -96,7 +98,11 @@ class RescuedRun:
     @property
     def progress(self) -> str:
         """Its result or its state in whole sentences, with GitHub's last error."""
-        state = "Re-run requested. No job has started yet." if self.queued else _STATES.get(self.stage, self.result)
+        state = _STATES.get(self.stage, self.result)
+        if self.queued:
+            state = "Re-run requested. No job has started yet."
+        elif self.stage is RescueStage.RERUNNING and not self.ended:
+            state = f"Cancelled. {state}"
         if not self.error or self.error in state:
             return state
         return f"{state} Last error: {self.error}"
@@ -138,12 +144,12 @@ _STATES = {
     RescueStage.WAITING: "Waiting for its turn.",
     RescueStage.CANCELLING: "GitHub has not confirmed the cancellation.",
     RescueStage.CANCELLED: "Cancelled, and not re-run yet.",
-    RescueStage.RERUNNING: "Cancelled. GitHub has not accepted the re-run.",
+    RescueStage.RERUNNING: "GitHub has not accepted the re-run.",
 }
 
 _DETAILS = (
     "attempt", "jobs", "members", "ended", "singly", "examined", "sent",
-    "since", "tag", "superseded", "writes", "retry_at", "accepted", "error",
+    "since", "tag", "superseded", "writes", "retry_at", "accepted", "error", "lost",
 )  # fmt: skip
 
 

@@ -284,6 +284,7 @@ class RescueSettings:
         max_runs: most runs per command, and per switch with ``rescue: auto``; None for the default of each.
         events: those whose runs may be re-run besides pull requests, pushes to a branch and schedules.
         exclude_workflows: patterns of workflow files whose runs are never touched, as ``FILE`` or ``OWNER/REPO/FILE``.
+        lost_jobs: patterns of workflow files whose jobs are re-run if they lose their runner, as ``OWNER/REPO/FILE``.
     """
 
     repositories: tuple[str, ...] = ()
@@ -291,6 +292,7 @@ class RescueSettings:
     max_runs: int | None = None
     events: tuple[str, ...] = ()
     exclude_workflows: tuple[str, ...] = ()
+    lost_jobs: tuple[str, ...] = ()
 
     @property
     def runs_per_command(self) -> int:
@@ -308,8 +310,20 @@ class RescueSettings:
 
     def excludes(self, repository: str, workflow: str) -> bool:
         """Return whether the runs of the workflow file with this path are never touched."""
-        file = workflow.partition("@")[0].rpartition("/")[2]
+        file = _file(workflow)
         return _matches(file, self.exclude_workflows) or _matches(f"{repository}/{file}", self.exclude_workflows)
+
+    def lists_repository(self, repository: str) -> bool:
+        """Return whether ``lost_jobs`` names a workflow of a repository."""
+        return _matches(repository, tuple(pattern.rpartition("/")[0] for pattern in self.lost_jobs))
+
+    def lists_workflow(self, repository: str, workflow: str) -> bool:
+        """Return whether ``lost_jobs`` names the workflow file with this path."""
+        return _matches(f"{repository}/{_file(workflow)}", self.lost_jobs)
+
+
+def _file(workflow: str) -> str:
+    return workflow.partition("@")[0].rpartition("/")[2]
 
 
 def _matches(name: str, patterns: tuple[str, ...]) -> bool:

@@ -70,8 +70,13 @@ class StrandedJob:
     @property
     def place(self) -> str:
         """The repository in the form that GitHub's command line needs: with its host unless that is github.com."""
-        host = urlsplit(self.url).hostname or ""
-        return self.repository if host in {"", "github.com"} else f"{host}/{self.repository}"
+        return place_of(self.url, self.repository)
+
+
+def place_of(url: str, repository: str) -> str:
+    """Return the repository of the job at ``url`` in the form that GitHub's command line needs."""
+    host = urlsplit(url).hostname or ""
+    return repository if host in {"", "github.com"} else f"{host}/{repository}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -28,6 +28,7 @@ def unchanged(before: ClusterObservation | None, seen: ClusterObservation) -> Cl
         runner_troubles=kept(before.runner_troubles, seen.runner_troubles),
         runner_jobs=kept(before.runner_jobs, seen.runner_jobs),
         listener_gauges=kept(before.listener_gauges, seen.listener_gauges),
+        runner_ends=kept(before.runner_ends, seen.runner_ends) or (),
     )
 
 

@@ -22,7 +22,7 @@ from monitor.observe.github.run_lineage import RunEntry
 from monitor.observe.github.run_search import JobEntry, jobs_of
 from monitor.observe.github.runs_on import read_pinned_group
 from monitor.observe.github.schemas import GroupShape, RepositoryShape, RunnerShape
-from monitor.observe.github.workflows import FOLDER
+from monitor.observe.github.workflow_files import FOLDER
 from monitor.observe.log import clean
 
 ALIKE = 3

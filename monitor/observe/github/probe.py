@@ -9,7 +9,7 @@ import asyncio
 import math
 import re
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
@@ -44,8 +44,9 @@ from monitor.observe.github.actions_service import ActionsService
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import PART as VARIABLES
 from monitor.observe.github.gates import GroupReader, VariableReader
+from monitor.observe.github.job_kinds import JobKinds
 from monitor.observe.github.part import Part
-from monitor.observe.github.queued_jobs import QueueReader, Waiting, WaitingJob, queue_of, unroutable_of
+from monitor.observe.github.queued_jobs import JobStarts, QueueReader, Waiting, WaitingJob, queue_of, unroutable_of
 from monitor.observe.github.responses import gap_of, signal_of
 from monitor.observe.github.schemas import MetaShape
 from monitor.observe.github.webhook_jobs import MAX_WAITING, WorkflowJobs
@@ -291,11 +292,13 @@ class RestProbe:
         pace = max(0.0, timing.freshness - timing.poll)
         self._scale_sets = ScaleSetReader(client.service, members, clock, pace)
         self._variables = VariableReader(client, access.url, members, self._sentinels, clock, pace)
-        self._queues = QueueReader(client, self._sentinels, clock, self._canaries)
+        self._starts = jobs.starts if jobs is not None else JobStarts()
+        self._queues = QueueReader(client, self._sentinels, clock, self._canaries, self._starts)
         self._version_ends = VersionEndReader(client, access.url, clock)
         self._busy_polls = Counter[str]()
         self._names: dict[int, str] = {}
         self._unroutable: dict[str, QueuedJobs] = {}
+        self._waiting: Sequence[WaitingJob] = ()
         self._version = ""
         self._version_at: float | None = None
 
@@ -332,6 +335,7 @@ class RestProbe:
             whole = runners is not None and len(runners) >= len(used)
             busy = frozenset[int]().union(*(one.busy_ids for one in (runners or {}).values())) if whole else None
             self._jobs.learn([groups[group.name] for group in used] if groups else (), busy, self._canaries)
+        kinds = JobKinds(self._waiting, self._pools, self._labels, self._routing, self._starts)
         return GitHubObservation(
             connection=self._access.name,
             at=at,
@@ -353,6 +357,8 @@ class RestProbe:
             overtaken=self._queues.overtaken,
             outcomes=self._queues.outcomes,
             unroutable=self._unroutable,
+            kinds=kinds.kinds,
+            member_queues=kinds.member_queues,
             runners_skipped=tuple(sorted(self._groups.runner_lists.skipped)),
             lists_read_at={one.name: read for one in used if (read := self._groups.lists.read_at(one.id)) is not None},
         )
@@ -432,13 +438,15 @@ class RestProbe:
         polled = None
         if self._sentinels:
             polled = await part.read("queue", lambda: self._queues.read(self._routing, outcomes=outcomes))
-        self._unroutable = unroutable_of(polled.jobs if polled else (), self._routing)
+        self._waiting = polled.jobs if polled else ()
+        self._unroutable = unroutable_of(self._waiting, self._routing)
         jobs = self._jobs
         if jobs is None:
             return None if polled is None else self._by_scale_set(polled.jobs, _unread(polled), part, self._unwatched())
         await part.read("feed", lambda: jobs.confirm(self._client), "can't verify queued jobs")
         feed = jobs.value(self._names)
         waiting = [*jobs.waiting(), *(job for job in (polled.jobs if polled else ()) if not jobs.taken_up(job.id))]
+        self._waiting = waiting
         if feed.whole:
             return self._by_scale_set(waiting, "", part)
         if polled is not None:

@@ -16,7 +16,7 @@ from typing import Final, TypeVar
 
 from monitor.model.errors import MonitorError, Transient
 from monitor.model.flow import JobCounts, waited
-from monitor.model.github import JobRouting, QueuedJobs, folded, scale_set_key
+from monitor.model.github import JobRouting, QueuedJobs, folded
 from monitor.model.ports import Clock
 from monitor.model.signal import UnknownCause
 from monitor.observe.clock import by_our_clock
@@ -127,6 +127,7 @@ QUEUED_AT_MOST = 86400.0
 _LISTED_AT_MOST = 1000
 _MOST_ASKED = 1000
 """Combinations of labels that are remembered; some workflows generate them."""
+_MOST_REMEMBERED = 10_000
 _URLS = 10
 _MOST_KINDS = 10
 _TIMES = 50
@@ -141,12 +142,39 @@ class WaitingJob:
     Attributes:
         created_at: since when it waits: its creation, or the first reading or delivery that called it queued.
         labels: what its ``runs-on`` asks for.
+        group: for a job without labels, the case-folded runner group in which it ran last; else empty.
     """
 
     created_at: float
     id: int
     labels: frozenset[str] = field(compare=False)
     url: str = field(default="", compare=False)
+    group: str = field(default="", compare=False)
+
+
+class JobStarts:
+    """Remembers where jobs have started: the labels of each runner group, and the group of each job without any."""
+
+    def __init__(self) -> None:
+        self._labels: set[tuple[str, str]] = set()
+        self._groups: dict[tuple[str, str], str] = {}
+
+    def add(self, group: str, labels: Iterable[str], job: tuple[str, str] | None = None) -> None:
+        """Take in a job that has a runner in a group; ``job`` has its repository and its name."""
+        group, labels = group.casefold(), folded(labels)
+        if job and not labels and (len(self._groups) < _MOST_REMEMBERED or job in self._groups):
+            self._groups[job] = group
+        if len(self._labels) < _MOST_REMEMBERED:
+            self._labels.update((group, label) for label in labels)
+
+    def has_run(self, group: str, labels: frozenset[str]) -> bool:
+        """Return whether each of these labels was seen on a job in the group. A full memory proves nothing missing."""
+        full = len(self._labels) >= _MOST_REMEMBERED
+        return full or all((group.casefold(), label) in self._labels for label in labels)
+
+    def group_of(self, job: tuple[str, str]) -> str:
+        """Return the group in which a job without labels ran last; empty if that is unknown."""
+        return self._groups.get(job, "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,7 +182,7 @@ class Waiting:
     """Result of one pass.
 
     Attributes:
-        jobs: those that may go to a watched scale set, or that name one.
+        jobs: those that may go to a watched scale set, that name one, or that have no labels.
         unopened: runs whose jobs were not read recently; a scale set without a known job may have one there.
     """
 
@@ -208,16 +236,23 @@ class QueueReader:
         repositories: full names.
         clock: current time.
         canaries: folded names of repositories whose jobs may run behind a closed gate.
+        starts: is told where each job has started.
 
     Attributes:
         overtaken: as in ``GitHubObservation``; ``outcomes`` likewise.
     """
 
     def __init__(
-        self, client: GitHubClient, repositories: tuple[str, ...], clock: Clock, canaries: frozenset[str] = frozenset()
+        self,
+        client: GitHubClient,
+        repositories: tuple[str, ...],
+        clock: Clock,
+        canaries: frozenset[str] = frozenset(),
+        starts: JobStarts | None = None,
     ) -> None:
         self.overtaken: Mapping[str, float] = {}
         self.outcomes: Mapping[str, JobCounts] = {}
+        self._starts = starts or JobStarts()
         self._canary_paths = tuple(f"/repos/{name}/" for name in canaries)
         self._client = client
         self._repositories = repositories
@@ -293,7 +328,7 @@ class QueueReader:
             # Unless another job has started, nothing but the release of a held one explains a change of the run.
             exact = changed.get(path, math.inf) < math.inf and not any(one.runner_group_name for one in jobs)
             last = self._opened.get(path, _NOT_OPENED)
-            wanted = (self._wanted(one, last.since, now, since, exact=exact) for one in jobs)
+            wanted = (self._wanted(path, one, last.since, now, since, exact=exact) for one in jobs)
             found = {job.id: job for job in wanted if job is not None}
             begun = frozenset(one.id for one in jobs if self._begun(path, one, last, now))
             for one in (one for one in jobs if one.id in found):
@@ -315,8 +350,8 @@ class QueueReader:
             return  # it may have been deleted, and the waiting jobs are known without it
         ends: dict[str, set[str | None]] = defaultdict(set)
         for job in jobs:
-            if job.runner_group_name and len(names := self._routing.candidates(job.labels).fit) == 1:
-                ends[scale_set_key(job.runner_group_name, *names)].add(job.conclusion)
+            if job.runner_group_name and (key := self._routing.ran_on(job.labels, job.runner_group_name)):
+                ends[key].add(job.conclusion)
         for key, found in ends.items():
             more = JobCounts(succeeded=1) if "success" in found else JobCounts(failed=int("failure" in found))
             self.outcomes = {**self.outcomes, key: self.outcomes.get(key, JobCounts()) + more}
@@ -401,6 +436,8 @@ class QueueReader:
             return False
         if is_copy(job.created_at, job.started_at):
             return False
+        if job.id not in last.begun:
+            self._starts.add(job.runner_group_name, job.labels, (_runs_path(run), job.name))
         started = by_our_clock(job.started_at, self._client.skew)
         created = by_our_clock(job.created_at, self._client.skew)
         since = last.since.get(job.id)
@@ -411,17 +448,17 @@ class QueueReader:
             since = self._first_attempts.started((run, job.name), since)
             group, counted = job.runner_group_name, JobCounts(waits=waited(started - since))
             self._started[group] = self._started.get(group, JobCounts()) + counted
-            if len(names := self._routing.candidates(job.labels).fit) == 1:
-                key = scale_set_key(group, *names)
+            if key := self._routing.ran_on(job.labels, group):
                 self._by_scale_set[key] = self._by_scale_set.get(key, JobCounts()) + counted
         return True
 
     def _wanted(
-        self, job: JobShape, before: Mapping[int, float], now: float, since: float, *, exact: bool
+        self, run: str, job: JobShape, before: Mapping[int, float], now: float, since: float, *, exact: bool
     ) -> WaitingJob | None:
         """Return a job that waits for a watched scale set.
 
         Args:
+            run: path of its run.
             job: a job as GitHub lists it.
             before: since when the run's jobs waited at its last reading.
             now: time of this reading.
@@ -430,14 +467,25 @@ class QueueReader:
         """
         if job.status != "queued" or job.created_at is None:
             return None
-        if not self._routing.candidates(job.labels) and not self._routing.misaddressed(job.labels):
+        if job.labels and not self._routing.candidates(job.labels) and not self._routing.misaddressed(job.labels):
             return None
         created_at = by_our_clock(job.created_at, self._client.skew)
         queued_at = created_at if now - created_at < PROMPT and not exact else max(created_at, since)
         queued_at = before.get(job.id, queued_at)
         if now - queued_at >= QUEUED_AT_MOST:
             return None
-        return WaitingJob(queued_at, job.id, frozenset(job.labels), job.html_url or "")
+        group = "" if job.labels else self._starts.group_of((_runs_path(run), job.name))
+        return WaitingJob(queued_at, job.id, frozenset(job.labels), job.html_url or "", group)
+
+
+def _runs_path(run: str) -> str:
+    """Return the part of a run's path that all runs of its repository share."""
+    return run.rpartition("/")[0]
+
+
+def oldest_first(waiting: Iterable[WaitingJob]) -> list[WaitingJob]:
+    """Return each job once. One that was found twice has waited since the earlier time."""
+    return sorted({job.id: job for job in sorted(waiting, reverse=True)}.values())
 
 
 def queue_of(waiting: Iterable[WaitingJob], routing: JobRouting, *, whole: bool = True) -> dict[str, QueuedJobs]:
@@ -448,14 +496,13 @@ def queue_of(waiting: Iterable[WaitingJob], routing: JobRouting, *, whole: bool 
     """
     found: dict[str, list[WaitingJob]] = defaultdict(list)
     unread: set[str] = set()
-    # A job that was found twice has waited since the earlier time.
-    for job in sorted({job.id: job for job in sorted(waiting, reverse=True)}.values()):
+    for job in oldest_first(waiting):
         candidates = routing.candidates(job.labels)
         unread |= candidates.unread
         for name in candidates.fit:
             found[name].append(job)
     return {
-        name: _queued(name, found[name], routing, partial=not whole)
+        name: queued_jobs(name, found[name], routing, partial=not whole)
         for name in sorted(routing.names)
         if name in found or (whole and name not in unread)
     }
@@ -469,16 +516,18 @@ def unroutable_of(waiting: Iterable[WaitingJob], routing: JobRouting) -> dict[st
             found[name].append(job)
     return {
         name: replace(
-            _queued(name, jobs, routing, partial=False),
+            queued_jobs(name, jobs, routing),
             contested=tuple(sorted({tuple(sorted(job.labels)) for job in jobs})[:_MOST_KINDS]),
         )
         for name, jobs in sorted(found.items())
     }
 
 
-def _queued(name: str, jobs: list[WaitingJob], routing: JobRouting, *, partial: bool) -> QueuedJobs:
+def queued_jobs(
+    name: str, jobs: list[WaitingJob], routing: JobRouting | None = None, *, partial: bool = False
+) -> QueuedJobs:
     """Return the jobs that a scale set may take, oldest first."""
-    contested = {tuple(sorted(job.labels)) for job in jobs if routing.contested(name, job.labels)}
+    contested = {tuple(sorted(job.labels)) for job in jobs if routing and routing.contested(name, job.labels)}
     own = [job for job in jobs if tuple(sorted(job.labels)) not in contested] if contested else []
     return QueuedJobs(
         label=name,

@@ -24,14 +24,14 @@ import msgspec
 
 from monitor.model.errors import MonitorError, Unauthorised
 from monitor.model.flow import JobCounts, waited
-from monitor.model.github import JobFeed, JobRouting, RunnerGroup, Visibility, scale_set_key
+from monitor.model.github import JobFeed, JobRouting, RunnerGroup, Visibility
 from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import Scope
 from monitor.observe.clock import by_our_clock
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.first_attempts import FirstAttempts
-from monitor.observe.github.queued_jobs import PROMPT, QUEUED_AT_MOST, WaitingJob
+from monitor.observe.github.queued_jobs import PROMPT, QUEUED_AT_MOST, JobStarts, WaitingJob
 from monitor.observe.github.schemas import DeliveryShape, RunShape, WorkflowJobShape, is_copy
 
 CONFIRM_AFTER = 300.0
@@ -135,9 +135,13 @@ class WorkflowJobs:
         access: the connection; deliveries of other organisations are ignored.
         names: scale sets that its pools watch. While their labels are unknown, every job is kept.
         clock: current time.
+
+    Attributes:
+        starts: the labels with which jobs have started in each runner group.
     """
 
     def __init__(self, access: GitHubAccess, names: frozenset[str], clock: Clock) -> None:
+        self.starts = JobStarts()
         self._url = access.url
         self._routing = JobRouting((name, "", None) for name in names)
         self._clock = clock
@@ -387,6 +391,8 @@ class WorkflowJobs:
             return
         if job.id not in self._past:
             self._count_start(job, started)
+            if self._routing.candidates(job.labels):
+                self.starts.add((job.runner_group_name or "")[:255], job.labels)
         began = min(started, at)
         created_at = 0.0 if self._canaries.lets_in(repository) else self._ours_at(job.created_at) or 0.0
         newest = _Started(began, created_at, (job.runner_group_name or "")[:255])
@@ -424,8 +430,7 @@ class WorkflowJobs:
         group = job.runner_group_id or 0
         self._counted[group] = self._counted.get(group, JobCounts()) + more
         _shorten(self._counted, _MAX_GROUPS)
-        if len(names := self._routing.candidates(job.labels).fit) == 1:
-            key = scale_set_key((job.runner_group_name or "")[:255], *names)
+        if key := self._routing.ran_on(job.labels, (job.runner_group_name or "")[:255]):
             self._by_scale_set[key] = self._by_scale_set.get(key, JobCounts()) + more
             _shorten(self._by_scale_set, _MAX_SCALE_SETS)
 

@@ -42,6 +42,7 @@ class Metadata(Wire, frozen=True):
     name: str = ""
     namespace: str = ""
     uid: str = ""
+    resource_version: str = ""
     creation_timestamp: str | None = None
     deletion_timestamp: str | None = None
     labels: dict[str, str] | None = None
@@ -71,6 +72,7 @@ class ListMetadata(Wire, frozen=True):
     """``metadata`` of a list; ``continue_`` is set when there are more pages."""
 
     continue_: str = msgspec.field(default="", name="continue")
+    resource_version: str = ""
 
 
 class Listing(Wire, frozen=True):
@@ -293,6 +295,7 @@ class Condition(Wire, frozen=True):
     status: str = ""
     reason: str | None = None
     message: str | None = None
+    last_transition_time: str | None = None
 
 
 class PodStatus(Wire, frozen=True):

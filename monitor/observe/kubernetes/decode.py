@@ -54,11 +54,13 @@ class Page(Generic[T]):
         items: the readable objects.
         odd: name and error of each unreadable object.
         continue_: token for the next page; empty on the last one.
+        version: resource version of the list, from which a watch can continue.
     """
 
     items: tuple[T, ...]
     odd: tuple[str, ...] = ()
     continue_: str = ""
+    version: str = ""
 
 
 class ObjectCache:
@@ -109,7 +111,8 @@ class Decoder(Generic[T]):
                 items.append(cache.decoded(self.of_object, raw, now) if cache else self.of_object(raw, now))
             except _DECODE_ERRORS as error:
                 odd.append(f"{_name(raw)}: {clean(str(error), 120)}")
-        return Page(tuple(items), tuple(odd), listing.metadata.continue_ if listing.metadata else "")
+        metadata = listing.metadata or api_types.ListMetadata()
+        return Page(tuple(items), tuple(odd), metadata.continue_, metadata.resource_version)
 
 
 _listings = msgspec.json.Decoder(api_types.Listing, strict=False)
@@ -304,7 +307,7 @@ def _pod(source: api_types.Pod, now: float) -> ListenerPod:
         restart_count=container.restart_count or 0,
         deleting=metadata.deletion_timestamp is not None,
         exits=_exits(container, metadata.uid, now),
-        node_lost=state.running is not None and _node_lost(status),
+        node_lost=state.running is not None and node_lost(status),
         node=same((source.spec.node_name if source.spec else None) or ""),
     )
 
@@ -325,7 +328,7 @@ def unschedulable(conditions: list[api_types.Condition]) -> str:
     return ""
 
 
-def _node_lost(status: api_types.PodStatus) -> bool:
+def node_lost(status: api_types.PodStatus) -> bool:
     """Return whether a pod with a running container was marked not ready by the cluster instead of its kubelet.
 
     When a node has not responded for some 40 s, the node controller sets Ready to False on its pods and changes nothing
@@ -378,8 +381,8 @@ STARTS = decoder(api_types.Event, _starts)
 
 
 @dataclass(frozen=True, slots=True)
-class PodChange:
-    """One line of a watch on listener pods.
+class PodChange(Generic[T]):
+    """One line of a watch on pods.
 
     Attributes:
         kind: ``ADDED``, ``MODIFIED``, ``DELETED``, ``BOOKMARK`` or ``ERROR``.
@@ -387,14 +390,14 @@ class PodChange:
     """
 
     kind: str
-    pod: ListenerPod | None = None
+    pod: T | None = None
 
 
 _changes = msgspec.json.Decoder(api_types.WatchEvent, strict=False)
 
 
-def change(line: bytes, now: float) -> PodChange:
-    """Decode one line of a watch on listener pods; ``now`` is used for exits without a time.
+def change(line: bytes, now: float, pods: Decoder[T]) -> PodChange[T]:
+    """Decode one line of a watch on pods; ``now`` is used for exits without a time.
 
     Raises:
         Unreadable: it is not a line of a watch.
@@ -406,6 +409,6 @@ def change(line: bytes, now: float) -> PodChange:
     if event.type not in {"ADDED", "MODIFIED", "DELETED"}:
         return PodChange(clean(event.type, 20))
     try:
-        return PodChange(event.type, PODS.of_object(event.object, now))
+        return PodChange(event.type, pods.of_object(event.object, now))
     except _DECODE_ERRORS:
         return PodChange(event.type)

@@ -236,7 +236,7 @@ class FocusedProbe:
                 return
             async for line in stream.lines:
                 try:
-                    change = decode.change(line, self._clock.now())
+                    change = decode.change(line, self._clock.now(), decode.PODS)
                 except decode.Unreadable:
                     continue
                 # An ERROR ends the watch; the next poll starts a new one for listeners that are still suspects.

@@ -36,11 +36,14 @@ from monitor.observe.kubernetes import decode, list_reader
 from monitor.observe.kubernetes.busy_runners import runs_at_work
 from monitor.observe.kubernetes.events import EVENTS, ListenerStartReader
 from monitor.observe.kubernetes.failures import Failure, combined, of_error, unknown
+from monitor.observe.kubernetes.job_pods import JobPodReader
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
 from monitor.observe.kubernetes.listener_log_reader import ListenerWatch
 from monitor.observe.kubernetes.listener_metrics import ListenerMetricsReader
 from monitor.observe.kubernetes.namespaces import with_namespaces
-from monitor.observe.kubernetes.runner_jobs import RunnerJobReader, trace
+from monitor.observe.kubernetes.runner_jobs import RunnerJobReader
+from monitor.observe.kubernetes.runner_trace import trace
+from monitor.observe.kubernetes.runner_watch import RunnerWatch
 from monitor.observe.kubernetes.runners import RunnerReader
 from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport
 
@@ -101,9 +104,10 @@ def by_our_clock(seen: ClusterObservation, skew: float | None) -> ClusterObserva
         listeners=_moved(seen.listeners, by, "created_at"),
         listener_pods=None if pods is None else tuple(_with_exits(pod, by) for pod in pods),
         listener_starts=_moved(seen.listener_starts, by, "at"),
-        runner_sets=_moved(seen.runner_sets, by, "queued_since"),
+        runner_sets=_moved(seen.runner_sets, by, "queued_since", "job_started_at"),
         runner_troubles=_moved(seen.runner_troubles, by, "since"),
         runner_jobs=_moved(seen.runner_jobs, by, "started_at"),
+        runner_ends=tuple(replace(ends, losses=_moved(ends.losses, by, "at") or ()) for ends in seen.runner_ends),
     )
 
 
@@ -155,16 +159,27 @@ class KubernetesProbe:
     """Polls one cluster; implements ``ports.ClusterProbe``.
 
     A poll takes at most ``timing.request_timeout`` seconds. A cluster that did not respond at all gets a single request
-    per poll until it responds; one that is rate limiting gets none.
+    per poll until it responds; one that is rate limiting gets none. With ``watch_runners``, the runner pods are also
+    watched between the polls, until ``close``.
     """
 
-    def __init__(self, access: ClusterAccess, transport: KubeTransport, clock: Clock, timing: Timing) -> None:
+    def __init__(
+        self,
+        access: ClusterAccess,
+        transport: KubeTransport,
+        clock: Clock,
+        timing: Timing,
+        *,
+        watch_runners: bool = False,
+    ) -> None:
         self._access = access
         self._transport = transport
         self._clock = clock
         self._timing = timing
         self._watch = ListenerWatch(transport, clock, timing, access.controller_namespace)
         self._runners = RunnerReader(timing)
+        self._job_pods = JobPodReader(access.runner_namespaces, timing)
+        self._runner_pods = RunnerWatch(transport, clock, access.runner_namespaces) if watch_runners else None
         self._jobs = RunnerJobReader()
         self._metrics = ListenerMetricsReader() if access.listener_metrics else None
         self._starts = ListenerStartReader(access.controller_namespace, timing)
@@ -264,6 +279,7 @@ class KubernetesProbe:
             runner_jobs=jobs,
             listener_gauges=gauges,
             gaps=gaps,
+            runner_ends=self._runner_pods.ends(self._cluster_now()) if self._runner_pods else (),
         )
 
     def _respect_retry_after(self, parts: Sequence[Part[object]], now: float) -> None:
@@ -281,7 +297,14 @@ class KubernetesProbe:
         sets, names = await reader.part(RUNNER_SETS, self._access.runner_namespaces), folded(doubted)
         owners = (await scale_sets).items or () if doubted else ()
         keys = frozenset((one.namespace, one.name) for one in owners if one.scale_set_name.casefold() in names)
-        return await self._runners.poll(reader, sets, now, keys)
+        sets, troubles, gaps = await self._runners.poll(reader, sets, now, keys)
+        # ARC counts a runner by the phase of its pod, which says nothing about its container or its job's pod.
+        for source in (self._job_pods, self._runner_pods):
+            if source is not None and sets.items is not None:
+                found = await source.poll(reader, sets.items, self._cluster_now())
+                sets, gaps = replace(sets, items=found.sets), (*gaps, *found.gaps)
+                troubles = (*(troubles or ()), *found.troubles) if found.troubles else troubles
+        return sets, troubles, gaps
 
     async def _running_jobs(
         self, reader: Reader, scale_sets: asyncio.Task[Part[ScaleSet]], proving: frozenset[str], now: float
@@ -338,6 +361,8 @@ class KubernetesProbe:
     async def close(self) -> None:
         """Close the connections."""
         await self._watch.close()
+        if self._runner_pods is not None:
+            await self._runner_pods.close()
         if self._metrics is not None:
             await self._metrics.aclose()
         await self._transport.close()

@@ -9,7 +9,7 @@ import asyncio
 import heapq
 import math
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
 from monitor.model.fleet import Timing
@@ -19,6 +19,7 @@ from monitor.model.kubernetes import (
     NO_ROOM,
     POD_FAILED,
     PULLING,
+    RUNNER_SELECTOR,
     SCALING_UP,
     RunnerSet,
     RunnerTrouble,
@@ -89,6 +90,8 @@ def _runner(source: api_types.EphemeralRunner, now: float) -> Runner:
     created_at, failures = decode.created(source.metadata), status.failures or {}
     # ARC sets no phase before it has created the pod.
     phase = clean(status.phase or "Pending")
+    if source.metadata.deletion_timestamp is not None:
+        phase = "Succeeded"  # ARC has replaced it, but keeps it until GitHub has ended its job
     made = Runner(
         name=clean(source.metadata.name),
         created_at=created_at,
@@ -111,7 +114,8 @@ def _runner(source: api_types.EphemeralRunner, now: float) -> Runner:
     return replace(made, phase="Running") if status.ready else made
 
 
-def _runner_pod(source: api_types.Pod, _: float) -> Runner:
+def pending_pod(source: api_types.Pod, _: float) -> Runner:
+    """Return a pod that does not run, with the reason."""
     status = source.status or api_types.PodStatus()
     reason, message = _why_pending(status)
     return Runner(clean(source.metadata.name), decode.created(source.metadata), "Pending", reason, message)
@@ -128,7 +132,7 @@ def _why_pending(status: api_types.PodStatus) -> tuple[str, str]:
 
 
 RUNNERS = decode.decoder(api_types.EphemeralRunner, _runner)
-RUNNER_PODS = decode.decoder(api_types.Pod, _runner_pod)
+RUNNER_PODS = decode.decoder(api_types.Pod, pending_pod)
 
 
 def runners_of(one: RunnerSet, page: int = PAGE) -> Query[Runner]:
@@ -139,7 +143,7 @@ def runners_of(one: RunnerSet, page: int = PAGE) -> Query[Runner]:
 
 def _pods_of(one: RunnerSet, phase: str = "Pending") -> Query[Runner]:
     params = {
-        "labelSelector": f"actions-ephemeral-runner=True,{decode.SCALE_SET_LABEL}={one.scale_set}",
+        "labelSelector": f"{RUNNER_SELECTOR},{decode.SCALE_SET_LABEL}={one.scale_set}",
         "fieldSelector": f"status.phase={phase}",
     }
     return Query(PART, list_reader.PODS, RUNNER_PODS, params, PAGE, MOST_PAGES)
@@ -175,7 +179,7 @@ class RunnerTally:
         created: when each runner that has not finished was created.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, runners: Iterable[Runner] = ()) -> None:
         self.phases: Counter[str] = Counter()
         self.counts: dict[tuple[str, str], _Count] = {}
         self.crashed = 0
@@ -183,6 +187,7 @@ class RunnerTally:
         self.waiting: set[str] = set()
         self.starting: dict[str, str] = {}
         self.created: list[float] = []
+        self.take(decode.Page(tuple(runners)))
 
     def take(self, page: decode.Page[Runner]) -> None:
         """Count one page."""
@@ -229,12 +234,12 @@ class RunnerTally:
         if found.count:
             self.counts["Pending", progress] = found
 
-    def troubles(self, one: RunnerSet) -> list[RunnerTrouble]:
+    def troubles(self, namespace: str, scale_set: str) -> list[RunnerTrouble]:
         """Return the counts, largest first."""
         ordered = sorted(self.counts.items(), key=lambda each: (-each[1].count, each[0]))
         return [
             RunnerTrouble(
-                one.namespace, one.scale_set, phase, reason, each.message, each.count, tuple(each.examples), each.since
+                namespace, scale_set, phase, reason, each.message, each.count, tuple(each.examples), each.since
             )
             for (phase, reason), each in ordered
         ]
@@ -257,6 +262,15 @@ def _add_pods(runners: RunnerTally, pods: RunnerTally) -> None:
 
 Key = tuple[str, str]
 Troubles = tuple[RunnerTrouble, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Recount:
+    """Sets with corrected counts, the reasons for the corrections, and what could not be read."""
+
+    sets: tuple[RunnerSet, ...]
+    troubles: Troubles = ()
+    gaps: tuple[Gap, ...] = ()
 
 
 @dataclass(slots=True)
@@ -448,19 +462,35 @@ class RunnerReader:
                 if isinstance(pods, Failure):
                     gaps.append(pods.gap(PART))
                     continue
-                if NO_ROOM in pods.starting.values():
-                    known.awaiting = await pod_events.on_their_way(one.namespace, pods.starting, events.SCALE_UP)
-                pods.on_their_way(known.awaiting, SCALING_UP)
-                if creating := {name for name, reason in pods.starting.items() if reason == CREATING}:
-                    pulling = await pod_events.on_their_way(one.namespace, creating, events.IMAGE_PULL)
-                    pods.on_their_way(pulling, PULLING)
-                    # A pod's status does not say why its network or volumes are not ready.
-                    if (stuck := pods.counts.get(("Pending", CREATING))) and now - stuck.since >= SHORT:
-                        stuck.message = await events.newest_warning(reader, one.namespace, creating - pulling)
+                known.awaiting = await explain_pods(reader, pod_events, one.namespace, pods, known.awaiting, now)
                 tally.waiting -= await _just_started(reader, one, tally.waiting - pods.waiting)
                 _add_pods(tally, pods)
-            known.troubles = tuple(tally.troubles(one))
+            known.troubles = tuple(tally.troubles(one.namespace, one.scale_set))
         return tuple(gaps)
+
+
+async def explain_pods(
+    reader: Reader,
+    pod_events: events.PodEvents,
+    namespace: str,
+    pods: RunnerTally,
+    awaiting: frozenset[str],
+    now: float,
+) -> frozenset[str]:
+    """Add what Events show to the reasons of pending pods.
+
+    Return the pods for which an autoscaler has added nodes; ``awaiting`` is the previous result.
+    """
+    if NO_ROOM in pods.starting.values():
+        awaiting = await pod_events.on_their_way(namespace, pods.starting, events.SCALE_UP)
+    pods.on_their_way(awaiting, SCALING_UP)
+    if creating := {name for name, reason in pods.starting.items() if reason == CREATING}:
+        pulling = await pod_events.on_their_way(namespace, creating, events.IMAGE_PULL)
+        pods.on_their_way(pulling, PULLING)
+        # A pod's status does not say why its network or volumes are not ready.
+        if (stuck := pods.counts.get(("Pending", CREATING))) and now - stuck.since >= SHORT:
+            stuck.message = await events.newest_warning(reader, namespace, creating - pulling)
+    return awaiting
 
 
 async def _just_started(reader: Reader, one: RunnerSet, runners: set[str]) -> set[str]:
@@ -469,6 +499,19 @@ async def _just_started(reader: Reader, one: RunnerSet, runners: set[str]) -> se
         return set()
     running = await reader.fold(_pods_of(one, "Running"), one.namespace, RunnerTally)
     return set() if isinstance(running, Failure) else runners & running.waiting
+
+
+def owner_key(namespace: str, runner: str) -> Key:
+    """Return namespace and name of a runner's EphemeralRunnerSet; the API server cuts a long name after ``-runner``."""
+    return namespace, runner.rpartition("-runner")[0]
+
+
+def not_running(one: RunnerSet, pods: Sequence[Runner], now: float) -> RunnerSet:
+    """Return a set with the runners of these pods counted as pending; ``now`` is the time of the poll."""
+    if not (count := min(len(pods), one.running)):
+        return one
+    since = min(one.queued_since or math.inf, *(pod.created_at for pod in pods))
+    return replace(one, running=one.running - count, pending=one.pending + count, queued_since=since, counted_at=now)
 
 
 def _key(one: RunnerSet) -> Key:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from monitor.observe.github.workflows import groups_asked
+from monitor.observe.github.workflow_files import requested
 
 JOB = "jobs:\n  build:\n    runs-on: "
 
@@ -27,4 +27,18 @@ JOB = "jobs:\n  build:\n    runs-on: "
     ],
 )
 def test_groups_that_are_named(text: str, groups: set[str]) -> None:
-    assert groups_asked(text) == groups
+    assert requested(text)[0] == groups
+
+
+@pytest.mark.parametrize(
+    ("runs_on", "labels"),
+    [
+        ("Linux", {"linux"}),
+        ("[linux, in-north]", {"linux", "in-north"}),
+        ("{group: north, labels: gpu}", {"gpu"}),
+        ("{group: north}", set()),
+        ('"${{ vars.RUNNER }}"', set()),
+    ],
+)
+def test_labels_that_are_named(runs_on: str, labels: set[str]) -> None:
+    assert requested(JOB + runs_on)[1] == labels

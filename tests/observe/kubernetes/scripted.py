@@ -9,7 +9,7 @@ from typing import Any
 
 from observe.kubernetes import objects
 
-from monitor.model.kubernetes import Validity
+from monitor.model.kubernetes import JOB_POD_LABEL, Validity
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, STREAM_LIMIT, KubeAnswer, KubeStream
 
 ARC = "/apis/actions.github.com/v1alpha1"
@@ -93,7 +93,7 @@ class Feed:
 
 @dataclass
 class Cluster:
-    """Implements KubeTransport; what no reply is written for is 404.
+    """Implements KubeTransport; what no reply is written for is 404, and there are no job pods.
 
     Attributes:
         feeds: by path, the answers that go on: a feed, a refusal, or an error to raise.
@@ -124,6 +124,8 @@ class Cluster:
 
     async def get(self, path: str, params: Params, *, limit_bytes: int = DEFAULT_LIMIT) -> KubeAnswer:
         assert limit_bytes > 0
+        if params.get("labelSelector") == JOB_POD_LABEL:
+            return KubeAnswer(200, objects.listing("PodList"))
         self.calls.append((path, dict(params)))
         reply = self.replies.get(path, refusal(404))
         if callable(reply):

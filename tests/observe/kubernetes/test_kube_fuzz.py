@@ -80,7 +80,7 @@ def test_malformed_watch_line_is_ignored(data: st.DataObject) -> None:
     text = json.dumps(bad).encode()
     cut = text[: data.draw(st.integers(0, len(text)))] if data.draw(st.booleans()) else text
     try:
-        change = decode.change(cut, NOW)
+        change = decode.change(cut, NOW, decode.PODS)
     except decode.Unreadable:
         return
     assert change.pod is None or isinstance(change.pod, ListenerPod)
@@ -93,7 +93,7 @@ def test_no_bytes_at_all_are_a_surprise(content: bytes) -> None:
         with pytest.raises(decode.Unreadable):
             decoder.page(content, NOW)
     try:
-        decode.change(content, NOW)
+        decode.change(content, NOW, decode.PODS)
     except decode.Unreadable:
         return
 

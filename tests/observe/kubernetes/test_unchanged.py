@@ -10,6 +10,7 @@ from observe.kubernetes.scripted import Clock, healthy
 from monitor.model.board import ObserverObservation
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerJobs, RunnerTrouble
+from monitor.model.losses import RunnerEnds
 from monitor.model.settings import ClusterAccess
 from monitor.observe.board import Board, unchanged
 from monitor.observe.kubernetes.probe import KubernetesProbe
@@ -32,6 +33,7 @@ async def look() -> ClusterObservation:
         runner_troubles=(RunnerTrouble("arc", "dev", "Pending", "Unschedulable", "", 2, ("dev-1",), 5.0),),
         runner_jobs=(RunnerJobs("arc", "dev", 1, 7.0, "dev-2"),),
         listener_gauges=(ListenerGauges("dev-listener", 3, 2),),
+        runner_ends=(RunnerEnds("arc", "dev", 3),),
     )
 
 
@@ -44,8 +46,9 @@ async def test_what_is_as_it_was_is_the_value_that_it_was(part: str) -> None:
     assert getattr(kept, part) is getattr(first, part)
 
 
-@pytest.mark.parametrize("part", LISTS)
-@pytest.mark.parametrize("seen", [None, ()])
+@pytest.mark.parametrize(
+    ("part", "seen"), [(part, ()) for part in LISTS] + [(part, None) for part in LISTS if part != "runner_ends"]
+)
 async def test_missing_and_unread_parts_are_not_replaced_by_earlier_ones(part: str, seen: tuple[()] | None) -> None:
     missing: dict[str, Any] = {part: seen}
     first, second = await look(), replace(await look(), **missing)

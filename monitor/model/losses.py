@@ -1,0 +1,75 @@
+"""Jobs that lost their runner, and why."""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from enum import StrEnum
+
+
+class LossCause(StrEnum):
+    """Why a job lost its runner. The values are part of the API, and counts are stored in this order."""
+
+    NODE_GONE = "node-gone"
+    EVICTED = "evicted"
+    DRAINED = "drained"
+    OUT_OF_MEMORY = "out-of-memory"
+    OUT_OF_DISK = "out-of-disk"
+
+    @property
+    def taken_away(self) -> bool:
+        """Whether the cluster took the runner away. A job that exceeds its own limits would do so again."""
+        return self not in {LossCause.OUT_OF_MEMORY, LossCause.OUT_OF_DISK}
+
+
+@dataclass(frozen=True, slots=True)
+class RunnerLoss:
+    """A runner whose pod ended during its job.
+
+    Attributes:
+        runner: its name, also at GitHub.
+        repository: full name of the job's repository.
+        ordinal: the value of ``RunnerEnds.total`` that includes this runner.
+    """
+
+    runner: str
+    at: float
+    cause: LossCause
+    repository: str
+    run_id: int
+    ordinal: int
+
+
+@dataclass(frozen=True, slots=True)
+class RunnerEnds:
+    """How the runners of a scale set have ended since they were first watched.
+
+    Attributes:
+        scale_set: name of its AutoscalingRunnerSet.
+        total: number of runners that have ended, for any reason.
+        losses: those of the last hours that were lost with their job, oldest first.
+    """
+
+    namespace: str
+    scale_set: str
+    total: int = 0
+    losses: tuple[RunnerLoss, ...] = ()
+
+
+LossCounts = tuple[int, ...]
+"""Number of lost jobs for each ``LossCause``, in its order; empty if there are none."""
+
+
+def count_losses(losses: Iterable[RunnerLoss]) -> LossCounts:
+    """Return the number of losses for each cause."""
+    causes = [loss.cause for loss in losses]
+    return tuple(map(causes.count, LossCause)) if causes else ()
+
+
+def by_cause(counts: LossCounts) -> dict[str, int]:
+    """Return the counts by the value of their cause, without zeros."""
+    return {cause.value: number for cause, number in zip(LossCause, counts, strict=False) if number}
+
+
+def causes_text(counts: Mapping[str, int]) -> str:
+    """Return the result of ``by_cause`` as text, the most frequent first: ``node gone: 3, evicted: 1``."""
+    ordered = sorted(counts.items(), key=lambda item: -item[1])
+    return ", ".join(f"{cause.replace('-', ' ')}: {number}" for cause, number in ordered)

@@ -1,0 +1,101 @@
+"""Decode a runner's pod: the state of its container, and whether the cluster is taking it away.
+
+Since Kubernetes 1.26, the component that ends a pod first sets the condition ``DisruptionTarget`` with its reason ("Pod
+disruption conditions" in the Kubernetes docs). The kubelet sets none for a pod that exceeds its own limits.
+"""
+
+from dataclasses import dataclass
+
+from monitor.model.kubernetes import RUNNER_CONTAINER
+from monitor.model.losses import LossCause
+from monitor.observe.kubernetes import api_types, decode
+from monitor.observe.kubernetes.api_types import epoch
+from monitor.observe.kubernetes.runners import Runner, pending_pod
+from monitor.observe.log import clean
+
+INTERRUPTED_WITHIN = 60.0
+"""Seconds after an eviction in which a runner that exits was interrupted.
+
+It exits with 0 after a signal too. With a long grace period, one that exits later has finished its job.
+"""
+
+_DISRUPTIONS = {
+    "DeletionByTaintManager": LossCause.NODE_GONE,
+    "DeletionByPodGC": LossCause.NODE_GONE,
+    "TerminationByKubelet": LossCause.NODE_GONE,  # a node that shuts down, unless the pod's reason is Evicted
+    "PreemptionByScheduler": LossCause.EVICTED,
+    "PreemptionByKubeScheduler": LossCause.EVICTED,
+    "EvictionByEvictionAPI": LossCause.DRAINED,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class RunnerPod:
+    """A runner's pod.
+
+    Attributes:
+        scale_set: name of its AutoscalingRunnerSet.
+        version: its resource version.
+        started: whether its runner container has ever run.
+        cause: why it ends, or will end, before its job; None if nothing disturbs it. ``since`` is when that began.
+        ended: whether its runner has stopped. No kubelet reports that for a node that is gone.
+        finished: whether it has ended by itself, although it was asked to.
+        waiting: why its runner container does not run although its phase is Running; else None.
+    """
+
+    namespace: str
+    name: str
+    scale_set: str
+    version: str
+    started: bool
+    cause: LossCause | None
+    since: float
+    ended: bool
+    finished: bool
+    waiting: Runner | None
+
+
+def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
+    metadata, status = source.metadata, source.status or api_types.PodStatus()
+    containers = (one for one in status.container_statuses or () if one.name == RUNNER_CONTAINER)
+    container = next(containers, api_types.ContainerStatus())
+    state = container.state or api_types.State()
+    exit_state = state.terminated or (container.last_state or api_types.State()).terminated
+    exited_at = epoch(exit_state.finished_at) if exit_state else None
+    cause, since = _cause(status, exit_state)
+    since = since or exited_at or now
+    silent_node = cause is LossCause.NODE_GONE and decode.node_lost(status)
+    clean_exit = exit_state is not None and exit_state.exit_code == 0
+    return RunnerPod(
+        namespace=metadata.namespace,
+        name=clean(metadata.name),
+        scale_set=metadata.label(decode.SCALE_SET_LABEL),
+        version=metadata.resource_version,
+        started=state.running is not None or exit_state is not None or status.phase == "Failed",
+        cause=cause,
+        since=since,
+        # The kubelet names its reason only when all containers have stopped.
+        ended=status.phase in {"Succeeded", "Failed"} or silent_node or bool(cause and exit_state),
+        finished=clean_exit and not 0 <= (exited_at or now) - since <= INTERRUPTED_WITHIN,
+        waiting=pending_pod(source, now) if status.phase == "Running" and state.waiting is not None else None,
+    )
+
+
+def _cause(
+    status: api_types.PodStatus, exit_state: api_types.Terminated | None
+) -> tuple[LossCause | None, float | None]:
+    """Return what ends a pod, and since when if a condition shows that."""
+    conditions = {one.type: one for one in status.conditions or ()}
+    target = conditions.get("DisruptionTarget")
+    if exit_state is not None and exit_state.reason == "OOMKilled":
+        return LossCause.OUT_OF_MEMORY, None
+    if target is None or target.status != "True":
+        return LossCause.OUT_OF_DISK if status.reason == "Evicted" else None, None
+    if status.reason == "Evicted":
+        return LossCause.EVICTED, epoch(target.last_transition_time)
+    # The pods of a silent node are deleted minutes after it has stopped.
+    began = conditions["Ready"] if decode.node_lost(status) else target
+    return _DISRUPTIONS.get(target.reason or ""), epoch(began.last_transition_time)
+
+
+RUNNER_PODS = decode.decoder(api_types.Pod, _runner_pod)
