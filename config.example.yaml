@@ -232,10 +232,14 @@ automation:
   # Workflow files whose runs are never cancelled or re-run, as FILE or OWNER/REPO/FILE; * is a
   # wildcard.
   #rescue_exclude_workflows: ['deploy*.yml', acme/web/release.yml]
+  # Workflow files whose jobs are re-run when the cluster takes their runner away, as
+  # OWNER/REPO/FILE; * is a wildcard. Risk: these jobs had started, so list only workflows that can
+  # safely run twice. Requires mode propose or auto, and the 'Actions: write' permission.
+  #rescue_lost_jobs: [acme/web/test.yml, 'acme/*/lint.yml']
   # Runs older than this are not re-run. A run that was cancelled is retried for this long.
   #rescue_max_age: 6h
   # Maximum number of runs to re-run. Default: 20 per 'arc-monitor stranded --rescue', and 150 per
-  # switch with 'rescue: auto'.
+  # switch with 'rescue: auto' or per hour with rescue_lost_jobs.
   #rescue_max_runs: 50
 
 # GitHub's status page. Set to 'off' to disable it; GitHub Enterprise Server doesn't have one.

@@ -85,7 +85,9 @@ async def discover(wanted: Wanted, clock: Clock, seams: Seams, on_progress: OnPr
     timing = Timing()
     accesses = [ClusterAccess(name, wanted.kubeconfig, one) for one, name in short_names(wanted.contexts).items()]
     transports = {access.name: seams.kube(access, timing) for access in accesses}
-    probes = {one.name: KubernetesProbe(one, transports[one.name], clock, timing) for one in accesses}
+    probes = {
+        one.name: KubernetesProbe(one, transports[one.name], clock, timing, watch_runners=True) for one in accesses
+    }
     waiting = {access.name for access in accesses}
     slots = asyncio.Semaphore(AT_ONCE)
 

@@ -99,7 +99,8 @@ async def find(address: JobAddress, sources: Sources, clock: Clock, seams: Seams
     client = _client(access, clock, seams, login)
     reader = JobReader(client, access.url, clock)
     probes = {
-        name: KubernetesProbe(one, seams.kube(one, timing), clock, timing) for name, one in sources.clusters.items()
+        name: KubernetesProbe(one, seams.kube(one, timing), clock, timing, watch_runners=True)
+        for name, one in sources.clusters.items()
     }
     try:
         reading, place = await _locate(reader, address, probes, sources, clock)

@@ -36,7 +36,7 @@ def setup(
         typer.Option(
             "--layout",
             metavar="LAYOUT",
-            help="One of standby, active-active or variable. Default: the installed layout, or standby.",
+            help="One of standby, active-active, labels or variable. Default: the installed layout, or standby.",
         ),
     ] = "",
     app_id: Annotated[

@@ -25,6 +25,7 @@ from monitor.model.urls import Scope
 from monitor.observe.github.auth import GhToken, needed
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import GroupReader, Part
+from monitor.observe.github.workflow_files import read_requests
 from monitor.observe.kubernetes.kubeconfig import server_of
 from monitor.report.discovery import Absence, Discovery, registered_at
 from monitor.setup.config_files import CONFIG, TOKEN, kubeconfig_of, laptop_config
@@ -71,6 +72,8 @@ async def write_plan(
         if gates & survey.groups.keys():
             survey = replace(survey, groups=await _groups(client, survey, gates | _groups_in_use(survey), clock))
         progress = await _progress_at_github(client, survey, target)
+        watched = [name if "/" in name else f"{survey.url.owner}/{name}" for name in survey.sentinels]
+        survey = replace(survey, workflows=await read_requests(client, watched))
     finally:
         await client.close()
 

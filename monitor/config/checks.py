@@ -475,8 +475,11 @@ def _web(web: WebSettings) -> Iterator[str]:
 
 
 def _pools(settings: Settings) -> Iterator[str]:
-    for pool in settings.fleet.pools.values():
-        if pool.policy.mode is Mode.OBSERVE:
+    pools = settings.fleet.pools.values()
+    if settings.rescue.lost_jobs and all(pool.policy.mode is Mode.OBSERVE for pool in pools):
+        yield "automation.rescue_lost_jobs: has no effect, because all pools are in observe mode; set mode to propose"
+    for pool in pools:
+        if pool.policy.mode is Mode.OBSERVE or len(pool.places) == 1:
             continue
         where = f"pools.{pool.name}"
         if not settings.connections[pool.connection].sentinel_repositories:

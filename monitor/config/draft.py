@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from itertools import count
 from urllib.parse import urlsplit
 
+from monitor.config.label_pools import pool_labels
 from monitor.config.recommended import OVERFLOW, RESCUE
 from monitor.config.rendering import flow
 from monitor.config.settings import github_url
@@ -107,6 +108,11 @@ class _Member:
     scale_set: str
     rank: tuple[float, float]
     """Of several installations of one scale set, the one with the lowest rank holds the session."""
+
+    @property
+    def identity(self) -> tuple[str, str]:
+        """What makes two installations the same scale set at GitHub."""
+        return self.group.casefold(), self.scale_set.casefold()
 
 
 @dataclass(frozen=True, slots=True)
@@ -262,26 +268,32 @@ def _url(one: ScaleSet) -> GitHubUrl | None:
 
 
 def _pools(clusters: Sequence[FoundCluster], urls: Mapping[str, GitHubUrl]) -> list[_Pool]:
-    """Return the pools: scale sets with the same name and connection; duplicates become one member."""
+    """Return the pools: scale sets of one connection with the same name or a common label."""
     places = {(url.host, url.path.casefold()): name for name, url in urls.items()}
-    pools: dict[tuple[str, str], _Pool] = {}
-    found: dict[tuple[str, str], list[_Member]] = defaultdict(list)
-    taken = {cluster.name.casefold() for cluster in clusters}
+    installed: dict[str, list[tuple[FoundCluster, ScaleSet]]] = defaultdict(list)
     for cluster in clusters:
-        for one in cluster.scale_sets:
-            url = _url(one)
-            if url is None:
-                continue
-            connection = places[url.host, url.path.casefold()]
-            key = connection, one.scale_set_name.casefold()
-            if key not in pools:
-                pools[key] = _Pool(connection, _free(valid_name(one.scale_set_name), connection, taken))
-            rank = listening_since(cluster.seen, one), one.created_at
-            found[key].append(_Member(cluster.name, _group(one, url), one.scale_set_name, rank))
-    for key, members in found.items():
+        for scale_set in cluster.scale_sets:
+            if (url := _url(scale_set)) is not None:
+                installed[places[url.host, url.path.casefold()]].append((cluster, scale_set))
+    taken = {cluster.name.casefold() for cluster in clusters}
+    return [pool for name, own in installed.items() for pool in _pools_of(name, urls[name], own, taken)]
+
+
+def _pools_of(
+    connection: str, url: GitHubUrl, installed: Sequence[tuple[FoundCluster, ScaleSet]], taken: set[str]
+) -> Iterator[_Pool]:
+    """Yield the pools of one connection, and add their names to ``taken``."""
+    labels = pool_labels([(cluster.name, scale_set) for cluster, scale_set in installed])
+    families: dict[str, tuple[str, list[_Member]]] = {}
+    for label, (cluster, scale_set) in zip(labels, installed, strict=True):
+        rank = listening_since(cluster.seen, scale_set), scale_set.created_at
+        member = _Member(cluster.name, _group(scale_set, url), scale_set.scale_set_name, rank)
+        families.setdefault(label.casefold(), (label, []))[1].append(member)
+    for label, members in families.values():
+        pool = _Pool(connection, _free(valid_name(label), connection, taken))
         for member in _holders_first(members):
-            _join(pools[key], member)
-    return list(pools.values())
+            _join(pool, member)
+        yield pool
 
 
 def _holders_first(members: Sequence[_Member]) -> list[_Member]:
@@ -307,7 +319,7 @@ def _group(one: ScaleSet, url: GitHubUrl) -> str:
 def _join(pool: _Pool, member: _Member) -> None:
     """Add a member, or a comment on why it can't be one."""
     here = next((one for one in pool.members if one.cluster == member.cluster), None)
-    twin = next((one for one in pool.members if one.group.casefold() == member.group.casefold()), None)
+    twin = next((one for one in pool.members if one.identity == member.identity), None)
     group = f"the same runner group ({member.group})" if member.group else "the same repository"
     if twin is not None:
         where = "twice in" if twin is here else f"in both {twin.cluster} and"

@@ -158,6 +158,12 @@ def _workflow_pattern(pattern: str) -> str:
     return pattern
 
 
+def _full_workflow_pattern(pattern: str) -> str:
+    if pattern.count("/") != 2 or not all(pattern.split("/")) or pattern.startswith(".github/"):
+        raise ValueError("expected OWNER/REPO/FILE without the folder, such as acme/web/test.yml or acme/web/*")
+    return pattern
+
+
 def _repository_pattern(text: str) -> str:
     if not _REPOSITORY_PATTERN.fullmatch(text):
         raise ValueError(
@@ -232,6 +238,7 @@ RepositoryName = Annotated[str, AfterValidator(_repository)]
 RepositoryPattern = Annotated[str, AfterValidator(_repository_pattern)]
 RescueEvent = Annotated[PublicText, AfterValidator(_rescue_event)]
 WorkflowPattern = Annotated[PublicText, AfterValidator(_workflow_pattern)]
+FullWorkflowPattern = Annotated[PublicText, AfterValidator(_full_workflow_pattern)]
 WorkflowName = Annotated[str, AfterValidator(_workflow)]
 VariableName = Annotated[str, AfterValidator(_variable)]
 RunnerLabel = Annotated[str, AfterValidator(_runner_label)]
@@ -1016,6 +1023,13 @@ class AutomationSection(Section):
         " wildcard.",
         examples=[("deploy*.yml", "acme/web/release.yml")],
     )
+    rescue_lost_jobs: tuple[FullWorkflowPattern, ...] = Field(
+        default=(),
+        description="Workflow files whose jobs are re-run when the cluster takes their runner away, as OWNER/REPO/FILE;"
+        " * is a wildcard. Risk: these jobs had started, so list only workflows that can safely run twice. Requires"
+        " mode propose or auto, and the 'Actions: write' permission.",
+        examples=[("acme/web/test.yml", "acme/*/lint.yml")],
+    )
     rescue_max_age: PositiveDuration = Field(
         default=_RESCUE.max_age,
         description="Runs older than this are not re-run. A run that was cancelled is retried for this long.",
@@ -1025,7 +1039,7 @@ class AutomationSection(Section):
         ge=1,
         le=1000,
         description=f"Maximum number of runs to re-run. Default: {_RESCUE.runs_per_command} per 'arc-monitor stranded"
-        f" --rescue', and {_RESCUE.runs_per_switch} per switch with 'rescue: auto'.",
+        f" --rescue', and {_RESCUE.runs_per_switch} per switch with 'rescue: auto' or per hour with rescue_lost_jobs.",
         examples=[50],
     )
 

@@ -320,7 +320,7 @@ def _connection(base: Path, root: Root, name: str, section: GitHubSection) -> Gi
         actions_service=section.actions_service,
         variables=any(pool.gate is GateStrategy.RUNS_ON_VARIABLE for pool in pools),
         webhook=root.webhook.secret_file is not None,
-        runs=bool(root.automation.rescue_repositories)
+        runs=bool(root.automation.rescue_repositories or root.automation.rescue_lost_jobs)
         or any(pool.canary_workflow or merged_policy(root, pool)["rescue"] is RescueMode.AUTO for pool in pools),
     )
 
@@ -337,7 +337,12 @@ def _rescue(root: Root) -> RescueSettings:
     owner = github_url(next(iter(root.github.values())).url).owner
     names = _distinct(_full_name(owner, each) for each in section.rescue_repositories)
     return RescueSettings(
-        names, section.rescue_max_age, section.rescue_max_runs, section.rescue_events, section.rescue_exclude_workflows
+        names,
+        section.rescue_max_age,
+        section.rescue_max_runs,
+        section.rescue_events,
+        section.rescue_exclude_workflows,
+        section.rescue_lost_jobs,
     )
 
 

@@ -290,7 +290,8 @@ def _access(found: Discovery, name: str) -> Iterator[Problem]:
     gaps = [gap for gap in seen.gaps if gap.cause is not UnknownCause.UNAUTHORISED or not missing]
     for reason in dict.fromkeys(gap.reason for gap in gaps):
         parts = listed([gap.part.replace("_", " ") for gap in gaps if gap.reason == reason])
-        yield Problem(f"Incomplete data from cluster {name}", f"Can't read {parts}: {reason}")
+        optional = all(gap.part == "runner_ends" for gap in gaps if gap.reason == reason)
+        yield Problem(f"Incomplete data from cluster {name}", f"Can't read {parts}: {reason}", minor=optional)
     if seen.scale_sets and seen.controllers == ():
         yield Problem(
             f"Cluster {name} has no ARC controller",
@@ -420,11 +421,11 @@ def _without_finding(found: Discovery, name: str) -> Iterator[Problem]:
 
 def _trouble(one: RunnerTrouble, seen: ClusterObservation, kubectl: str, lasted: float) -> Problem:
     states = {"Pending": "aren't starting", "Failed": "have failed and are still holding slots"}
-    state = states.get(one.phase, f"are {one.phase}")
+    state, noun = states.get(one.phase, f"are {one.phase}"), "job pod" if one.job_pods else "runner"
     why = ": ".join(text for text in (one.reason, one.message) if text) or "No reason reported."
     return Problem(
-        f"{one.scale_set} runners in {seen.cluster} {state}",
-        f"{count(one.count, 'runner')} affected, for up to {duration(lasted)}. {why}",
+        f"{one.scale_set} {noun}s in {seen.cluster} {state}",
+        f"{count(one.count, noun)} affected, for up to {duration(lasted)}. {why}",
         hints=_reason(one, seen, kubectl),
     )
 

@@ -47,6 +47,8 @@ def cluster_step(survey: Survey, target: Target, cluster: Cluster) -> Step:
 def _describe(target: Target, member: Member) -> str:
     name, group = inline(member.source.scale_set.scale_set_name), inline(member.group)
     place = f"named `{inline(member.name)}`" if target.layout is Layout.VARIABLE else f"in the runner group `{group}`"
+    if member.label:
+        place = f"named `{inline(member.name)}`, with the label `{inline(member.label)}`, {place}"
     if member.missing:
         return f"`{name}` is copied from {member.source.cluster.name}. The copy is {place}."
     if member.duplicate:
@@ -78,10 +80,15 @@ def _values_file(member: Member) -> str:
 
 
 def _values(target: Target, member: Member) -> str:
-    key, value = (
-        ("runnerScaleSetName", member.name) if target.layout is Layout.VARIABLE else ("runnerGroup", member.group)
-    )
-    return f"# gha-runner-scale-set values for {member.cluster.name}, to apply on top of yours.\n{key}: {flow(value)}\n"
+    values: dict[str, object] = {}
+    if target.layout is not Layout.VARIABLE:
+        values["runnerGroup"] = member.group
+    if target.layout is Layout.VARIABLE or member.label:
+        values["runnerScaleSetName"] = member.name
+    if member.label:
+        values["scaleSetLabels"] = list(member.labels[1:])
+    header = f"# gha-runner-scale-set values for {member.cluster.name}, to apply on top of yours.\n"
+    return header + "".join(f"{key}: {flow(value)}\n" for key, value in values.items())
 
 
 def _preamble(survey: Survey, target: Target, cluster: Cluster, members: Sequence[Member]) -> Iterator[str]:

@@ -71,7 +71,7 @@ def _access(cluster: Cluster) -> dict[str, object]:
 
 
 def _policy(layout: Layout) -> Iterator[str]:
-    if layout is Layout.ACTIVE_ACTIVE:
+    if layout.all_active:
         yield "  serve: all"
         yield "  # A failed cluster rejoins about 8 minutes after it looks healthy again."
         yield "  # If it still starts no runners, it is closed again and retried, for about four hours."

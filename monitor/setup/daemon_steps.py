@@ -67,7 +67,7 @@ def _tests(survey: Survey, target: Target) -> Iterator[Block]:
             # Pools behind the same runner group are drilled together.
             standbys = {member.group: (pool, member) for pool in target.pools[::-1] for member in pool.members[1:]}
             lines += [f"arc-monitor drill {pool.name} --to {member.cluster.name}" for pool, member in standbys.values()]
-        case Layout.ACTIVE_ACTIVE:
+        case Layout.ACTIVE_ACTIVE | Layout.LABELS:
             first = target.clusters[0].name
             yield f"Close {first}, as a failover would. `arc-monitor status` should show that jobs are still starting."
             yield commands(f"arc-monitor drain {first} --reason test")

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from monitor.config import parse
-from monitor.model.text import inline, listed
+from monitor.model.text import inline, listed, name_list, plain
 from monitor.model.urls import Scope
 from monitor.setup import arc_steps, daemon_steps, github_steps
 from monitor.setup.config_files import CONFIG, chart_values, laptop_config
@@ -22,6 +22,10 @@ LAYOUTS = {
     Layout.ACTIVE_ACTIVE: (
         "All clusters run jobs. A failed one is closed until it recovers, and its stranded jobs are re-run.",
         "If no region is preferred, or for short queues at peaks. GitHub chooses the cluster for each job.",
+    ),
+    Layout.LABELS: (
+        "Like active-active, but each cluster's scale sets have their own names, and share a label.",
+        "If some jobs must be able to ask for one cluster, or to rule out a 409. Requires ARC 0.14 or later.",
     ),
     Layout.VARIABLE: (
         "Each cluster has its own scale set names, and an Actions variable selects the active one.",
@@ -127,14 +131,38 @@ def _cautions(survey: Survey, target: Target) -> Iterator[str]:
             "Enterprise runner groups need a classic token with manage_runners:enterprise instead of an App. "
             "The plan adds no canary workflow, so a drill needs a real job."
         )
+    yield from _pinned(survey, target)
     if not survey.sentinels:
         yield f"No recent jobs were found. Add your busiest repositories to sentinel_repositories in {CONFIG}."
+
+
+def _pinned(survey: Survey, target: Target) -> Iterator[str]:
+    """Yield a note on each runner group or label that keeps the jobs of a workflow in one cluster."""
+    by_variable = target.layout is Layout.VARIABLE
+    pins = {
+        pin: files
+        for pool in target.pools
+        for pin, files in survey.workflows.pins(
+            (group for member in pool.members for group in (member.group, member.source.group) if not by_variable),
+            [member.labels for member in pool.members if not by_variable],
+        )
+    }
+    for pin, files in pins.items():
+        yield (
+            f"The {plain(pin)} is hard-coded in {plain(name_list(files))}. Those jobs can't fail over, and stay queued "
+            "if no open scale set matches. Change their runs-on before the first step."
+        )
+    if unread := survey.workflows.unread:
+        yield (
+            f"Can't read the workflows of {listed(list(unread))}. Check that no runs-on names a runner group, because "
+            "such jobs can't fail over."
+        )
 
 
 def _summary(target: Target) -> str:
     first, *others = (cluster.name for cluster in target.clusters)
     pools = listed([pool.name for pool in target.pools])
-    if target.layout is Layout.ACTIVE_ACTIVE:
+    if target.layout.all_active:
         return f"{pools}: active in {listed([first, *others])}"
     return f"{pools}: active in {first}, standby in {listed(others)}"
 

@@ -7,6 +7,7 @@ from enum import StrEnum
 from monitor.model.github import RunnerGroup
 from monitor.model.kubernetes import ClusterObservation, ScaleSet
 from monitor.model.urls import GitHubUrl
+from monitor.model.workflow_requests import WorkflowRequests
 
 
 class Layout(StrEnum):
@@ -15,6 +16,12 @@ class Layout(StrEnum):
     STANDBY = "standby"
     ACTIVE_ACTIVE = "active-active"
     VARIABLE = "variable"
+    LABELS = "labels"
+
+    @property
+    def all_active(self) -> bool:
+        """Whether all clusters run jobs."""
+        return self in {Layout.ACTIVE_ACTIVE, Layout.LABELS}
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +54,7 @@ class Survey:
         sentinels: the busiest repositories that use the scale sets, as the configuration names them.
         kubeconfig: the operator's own; empty for the default places.
         token_file: the operator's GitHub token; empty if the login of ``gh`` was used.
+        workflows: what the workflows of ``sentinels`` ask for.
     """
 
     connection: str
@@ -56,6 +64,7 @@ class Survey:
     sentinels: tuple[str, ...] = ()
     kubeconfig: str = ""
     token_file: str = ""
+    workflows: WorkflowRequests = field(default_factory=WorkflowRequests)
 
 
 @dataclass(frozen=True, slots=True)

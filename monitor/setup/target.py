@@ -5,7 +5,9 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from monitor.assess.matching import release
 from monitor.config.draft import distinct, valid_name, variable_name
+from monitor.config.label_pools import pool_labels
 from monitor.model.errors import Permanent
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ScaleSet
@@ -16,6 +18,9 @@ from monitor.setup.survey import Choices, Cluster, Layout, Survey
 
 CANARY_REPOSITORY = "arc-monitor-canary"
 CANARY_WORKFLOW = "arc-monitor-canary.yaml"
+
+LABELS_SINCE = (0, 14)
+"""First release of ARC with the chart value ``scaleSetLabels``."""
 
 _LONGEST_SCALE_SET = 45
 """Limit of ARC's chart for a scale set's name."""
@@ -52,6 +57,7 @@ class Member:
         source: its installation, or the one to copy if the cluster has none.
         duplicate: it shares its scale set at GitHub with a preferred member, and must register its own.
         file_name: for its files; no other member in the cluster has it.
+        label: the label that it must be created with, because its name is not what jobs ask for; else empty.
     """
 
     cluster: Cluster
@@ -60,6 +66,12 @@ class Member:
     source: Installation
     duplicate: bool = False
     file_name: str = ""
+    label: str = ""
+
+    @property
+    def labels(self) -> tuple[str, ...]:
+        """All labels that jobs may ask for, its name first."""
+        return tuple(dict.fromkeys(filter(None, (self.name, *self.source.scale_set.labels, self.label))))
 
     @property
     def missing(self) -> bool:
@@ -176,9 +188,10 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
             members = tuple(_named_members(label, installed, new))
         else:
             model = max((_group(survey, each) for each in installed), key=_width)
-            members = tuple(_grouped_members(installed, new, group_names))
+            grouped = _grouped_members(installed, new, group_names)
+            members = tuple(_labelled(label, each) if layout is Layout.LABELS else each for each in grouped)
             for member in members:
-                serves = layout is Layout.ACTIVE_ACTIVE or member is members[0]
+                serves = layout.all_active or member is members[0]
                 known = gates.get(member.group.casefold())
                 if known is None or (serves and not known.open):  # never close a group that a pool depends on
                     gates[member.group.casefold()] = Gate(member.group, model, serves)
@@ -218,12 +231,14 @@ def _installations(clusters: Sequence[Cluster]) -> list[Installation]:
 
 
 def _families(survey: Survey, *, by_suffix: bool) -> dict[str, list[Installation]]:
-    """Return the installations by name; with ``by_suffix``, ``linux-us`` in cluster ``us`` counts as ``linux``."""
+    """Return the installations by name or common label; with ``by_suffix``, ``linux-us`` in ``us`` is ``linux``."""
     spelling: dict[str, str] = {}
     families: dict[str, list[Installation]] = defaultdict(list)
-    for installation in _installations(survey.clusters):
+    installations = _installations(survey.clusters)
+    labels = pool_labels([(each.cluster.name, each.scale_set) for each in installations])
+    for installation, common in zip(installations, labels, strict=True):
         name = installation.scale_set.scale_set_name
-        label = name.removesuffix(_suffix(installation.cluster)) if by_suffix else name
+        label = name.removesuffix(_suffix(installation.cluster)) if by_suffix else common
         families[spelling.setdefault(label.casefold(), label)].append(installation)
     return dict(sorted(families.items()))
 
@@ -235,14 +250,17 @@ def _suffix(cluster: Cluster) -> str:
 def _present_layout(survey: Survey) -> Layout:
     """Return the layout that is installed already, or else the recommended one."""
     families = _families(survey, by_suffix=False)
-    by_suffix = len(_families(survey, by_suffix=True)) < len(families)
+    by_label = any(len({each.scale_set.scale_set_name.casefold() for each in own}) > 1 for own in families.values())
+    by_suffix = not by_label and len(_families(survey, by_suffix=True)) < len(families)
     if survey.url.scope is Scope.REPOSITORY or (by_suffix and survey.url.scope is Scope.ORGANIZATION):
         return Layout.VARIABLE
     shared = [[_group(survey, each) for each in family] for family in families.values() if len(family) > 1]
-    all_open = all(
-        len({group.id for group in groups}) == len(groups) and len(set(map(_width, groups))) == 1 for groups in shared
-    )
-    return Layout.ACTIVE_ACTIVE if shared and all_open else Layout.STANDBY
+    if not shared or any(len(set(map(_width, groups))) > 1 for groups in shared):
+        return Layout.STANDBY
+    if by_label:
+        return Layout.LABELS
+    separate = all(len({group.id for group in groups}) == len(groups) for groups in shared)
+    return Layout.ACTIVE_ACTIVE if separate else Layout.STANDBY
 
 
 def _group(survey: Survey, installation: Installation) -> RunnerGroup:
@@ -349,25 +367,43 @@ def _grouped_members(
         yield Member(cluster, first.scale_set.scale_set_name, groups.choose(cluster, first, first), first)
 
 
+def _own_name(label: str, cluster: Cluster) -> str:
+    """Return the name of a pool's scale set that no other cluster uses."""
+    name = label + _suffix(cluster)
+    if len(name) > _LONGEST_SCALE_SET:
+        raise Permanent(f"the scale set name {plain(name)} would be too long for ARC; use a shorter context name")
+    return name
+
+
+def _labelled(label: str, member: Member) -> Member:
+    """Return a member that is newly registered with a name of its own, and the pool's label.
+
+    ARC registers labels only for a new scale set, so the others stay as they are. They have the label already.
+    """
+    if not member.missing and not member.duplicate:
+        return member
+    controllers = (member.cluster.seen.controllers if member.cluster.seen else None) or ()
+    version = controllers[0].version if controllers else member.source.scale_set.version
+    if (installed := release(version)) is not None and installed < LABELS_SINCE:
+        raise Permanent(
+            f"scale set labels require ARC 0.14 or later, and {member.cluster.name} would run {plain(version)}; "
+            "upgrade ARC, or use --layout active-active"
+        )
+    return replace(member, name=_own_name(label, member.cluster), label=label)
+
+
 def _named_members(label: str, installed: Sequence[Installation], new: Sequence[Cluster]) -> Iterator[Member]:
     """Yield members with a name each. The preferred one keeps its name, so that today's workflows keep running."""
-
-    def name_for(cluster: Cluster) -> str:
-        name = label + _suffix(cluster)
-        if len(name) > _LONGEST_SCALE_SET:
-            raise Permanent(f"the scale set name {plain(name)} would be too long for ARC; use a shorter context name")
-        return name
-
     for number, each in enumerate(installed):
         name = each.scale_set.scale_set_name
         if any(map(each.duplicates, installed[:number])):
-            yield Member(each.cluster, name_for(each.cluster), each.group, each, duplicate=True)
+            yield Member(each.cluster, _own_name(label, each.cluster), each.group, each, duplicate=True)
         elif any(other.scale_set.scale_set_name.casefold() == name.casefold() for other in installed[:number]):
             raise Permanent(f"{plain(label)} already has a runner group in each cluster; use --layout standby")
         else:
             yield Member(each.cluster, name, each.group, each)
     for cluster in new:
-        yield Member(cluster, name_for(cluster), installed[0].group, installed[0])
+        yield Member(cluster, _own_name(label, cluster), installed[0].group, installed[0])
 
 
 def _refuse_equal_names(pools: Sequence[Pool]) -> None:

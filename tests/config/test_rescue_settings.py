@@ -72,3 +72,18 @@ def test_workflows_are_excluded_by_file_name_or_with_their_repository(pattern, e
 def test_setting_that_would_not_work_is_refused(automation, problem) -> None:
     with pytest.raises(ConfigError, match=problem):
         settings(**automation)
+
+
+@pytest.mark.parametrize(
+    ("repository", "file", "listed"),
+    [("acme/web", "test.yml", True), ("Acme/API", "lint.yml", True), ("acme/api", "test.yml", False)],
+)
+def test_lost_jobs_are_listed_by_repository_and_workflow(repository, file, listed) -> None:
+    rescue = settings(rescue_lost_jobs=["acme/web/test.yml", "acme/*/lint.yml"]).rescue
+    assert rescue.lists_workflow(repository, f".github/workflows/{file}") is listed
+
+
+@pytest.mark.parametrize("pattern", ["*", "test.yml", "acme/web", ".github/workflows/test.yml"])
+def test_lost_jobs_need_a_repository_and_a_workflow(pattern: str) -> None:
+    with pytest.raises(ConfigError, match="OWNER/REPO/FILE"):
+        settings(rescue_lost_jobs=[pattern])

@@ -40,9 +40,14 @@ async def test_setup_writes_the_plan_and_changes_nothing(open_site):
     assert asked == {"organization_self_hosted_runners": "write", "actions": "write", "metadata": "read"}
 
 
+@pytest.mark.unlike_github  # the extract of its description has no operations for files
 async def test_guide_shows_what_setup_prints(open_site):
     guide = (DOCS / "two-regions.md").read_text("utf-8")
-    printed = await (await open_site()).setup()
+    site = await open_site()
+    site.world.github.workflows |= {
+        repository.full_name: {"ci.yml": ""} for repository in site.world.github.repositories.values()
+    }
+    printed = await site.setup()
     assert printed.replace("PLAN.md", "arc-monitor-setup/PLAN.md") in guide
     assert all(f"| `{layout}` | {how} | {when} |" in guide for layout, (how, when) in LAYOUTS.items())
 

@@ -11,11 +11,16 @@ from setup_plan.surveys import DEFAULT, cluster, group, plan_for, scale_set, sur
 
 from monitor.config import parse
 from monitor.model.errors import Permanent
+from monitor.model.workflow_requests import WorkflowRequests
 from monitor.setup.config_files import chart_values
 from monitor.setup.survey import Choices, Cluster, Layout
 from monitor.setup.target import choose_target
 
 WEST, EAST, CI = group(2, "west", "web", "api"), group(3, "east", "canary"), group(4, "ci", "web")
+
+
+def labelled(name):
+    return replace(scale_set(name), labels=("linux",))
 
 
 def in_groups(eu, us, *groups):
@@ -42,6 +47,11 @@ def in_groups(eu, us, *groups):
             ["eu linux arc-eu moves", "us linux arc-us is installed"],
         ),
         (
+            survey(cluster("eu", labelled("linux-eu")), cluster("us", labelled("linux-us"))),
+            "labels",
+            ["eu linux-eu arc-eu moves", "us linux-us arc-us moves"],
+        ),
+        (
             survey(url="https://github.com/acme/web"),
             "variable",
             ["eu linux Default stays", "us linux-us Default registers"],
@@ -61,6 +71,7 @@ def in_groups(eu, us, *groups):
         "only the active cluster is in the Default group",
         "both groups are open",
         "new cluster",
+        "a common label",
         "repository",
         "a name for each cluster",
     ],
@@ -271,3 +282,30 @@ def test_new_controller_gets_the_release_name_values_and_namespace_of_the_existi
 def test_controller_without_helm_gets_instructions_instead_of_a_script():
     files = plan_for(with_controller(release="")).files
     assert ("arc/us.sh" in files, "with your own tool" in files["PLAN.md"]) == (False, True)
+
+
+def test_new_member_of_a_pool_by_label_gets_a_name_and_the_label():
+    plan = plan_for(survey(cluster("us"), cluster("eu", replace(scale_set(), labels=("x64",)))), Layout.LABELS)
+    values = {"runnerGroup": "arc-us", "runnerScaleSetName": "linux-us", "scaleSetLabels": ["x64", "linux"]}
+    assert yaml.safe_load(plan.files["arc/us/linux-us.yaml"]) == values
+    assert yaml.safe_load(plan.files["arc/eu/linux.yaml"]) == {"runnerGroup": "arc-eu"}
+
+
+def test_labels_are_refused_before_arc_0_14():
+    old = replace(scale_set(), version="0.13.1")
+    with pytest.raises(Permanent, match=r"require ARC 0\.14 or later, and us would run 0\.13\.1"):
+        plan_for(survey(Cluster("us", "us"), cluster("eu", old)), Layout.LABELS)
+
+
+@pytest.mark.parametrize(
+    ("workflows", "note"),
+    [
+        (WorkflowRequests(groups={"org/default": ("acme/web/ci.yml",)}), "group Default is hard-coded in acme/web/ci"),
+        (WorkflowRequests(labels={"linux-us": ("acme/web/ci.yml",)}), "label linux-us is hard-coded in acme/web/ci"),
+        (WorkflowRequests(unread=("acme/web",)), "Can't read the workflows of acme/web"),
+        (WorkflowRequests(labels={"linux": ("acme/web/ci.yml",)}, read=("acme/web",)), None),
+    ],
+)
+def test_workflows_that_cannot_fail_over_get_a_note(workflows, note):
+    notes = plan_for(replace(survey(), workflows=workflows), Layout.LABELS).notes
+    assert [note in text for text in notes] == ([True] if note else [])

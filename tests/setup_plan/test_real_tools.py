@@ -21,7 +21,7 @@ def test_canary_workflow_passes_actionlint():
 
 
 @pytest.mark.real("helm")
-@pytest.mark.parametrize(("layout", "major"), list(zip(Layout, (*HELMS, HELMS[-1]), strict=True)))
+@pytest.mark.parametrize(("layout", "major"), list(zip(Layout, (*HELMS, *HELMS), strict=True)))
 def test_chart_values_mean_the_same_as_the_configuration(tmp_path, layout, major):
     plan = plan_for(survey(), layout)
     PlanFolder(tmp_path).write(plan.files | shipped_files(), Choices(), frozenset())

@@ -66,10 +66,18 @@ def unfinished_runs(site, before):
         (CONFLICT, "standby", SwitchKind.DRILL),
         (CONFLICT, "variable", SwitchKind.SWITCHOVER),
         (CONFLICT, "active-active", SwitchKind.DRAIN),
+        (TWO_GROUPS, "labels", SwitchKind.DRAIN),
         (TWO_GROUPS, "standby", SwitchKind.DRILL),
         (ONE_CLUSTER, "standby", SwitchKind.DRILL),
     ],
-    ids=["409", "409 without runner groups", "409 to active-active", "two groups on ARC 0.14", "one cluster"],
+    ids=[
+        "409",
+        "409 without runner groups",
+        "409 to active-active",
+        "409 to labels",
+        "two groups on ARC 0.14",
+        "one cluster",
+    ],
 )
 async def test_plan_ends_in_automatic_failover_without_a_lost_job(open_site, monkeypatch, world, layout, proof):
     site = await open_site(world)

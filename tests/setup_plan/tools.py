@@ -145,11 +145,12 @@ class Tools:
             self._upgrade(context, arc.scale_set(release, namespace), values)
         return ""
 
-    def _upgrade(self, context: str, old: RunnerScaleSet, values: dict[str, str]) -> None:
+    def _upgrade(self, context: str, old: RunnerScaleSet, values: dict) -> None:
         arc = self.world.arcs[context]
         if name := values.get("runnerScaleSetName"):  # the chart names the object after it, so Helm replaces the object
             arc.uninstall(old.name, namespace=old.namespace)
-            arc.install(name, old.group, namespace=old.namespace, max_runners=old.max_runners)
+            group, labels = values.get("runnerGroup", old.group), tuple(values.get("scaleSetLabels", ()))
+            arc.install(name, group, namespace=old.namespace, max_runners=old.max_runners, scale_set_labels=labels)
         elif old.scale_set_id is None:
             old.move(values["runnerGroup"])
         else:

@@ -19,6 +19,7 @@ from monitor.observe.kubernetes import list_reader
 from monitor.observe.kubernetes.failures import Failure, of_status
 from monitor.observe.kubernetes.list_reader import Resource
 from monitor.observe.kubernetes.probe import KubernetesProbe
+from monitor.observe.kubernetes.runner_watch import NOT_WATCHED
 from monitor.observe.kubernetes.transport import KubeAnswer, KubeTransport
 from monitor.report.preflight.results import ClusterFacts, Right
 
@@ -158,6 +159,9 @@ def _rights(access: ClusterAccess, home: str) -> Iterator[Right]:
         for namespace in namespaces:
             yield Right("list", resource.plural, resource.group, namespace)
     yield Right("watch", list_reader.PODS.plural, "", access.controller_namespace)
+    for namespace in there if access.controller_namespace else ():
+        if namespace != access.controller_namespace:
+            yield Right("watch", list_reader.PODS.plural, "", namespace, missed=NOT_WATCHED)
     yield Right("get", "pods/log", "", home or "default")
     if access.listener_metrics:
         yield Right("get", "pods/proxy", "", home or "default")

@@ -1,7 +1,7 @@
 """Check a GitHub connection and its canary workflows."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from datetime import datetime
 
@@ -17,6 +17,7 @@ from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess, Settings, TlsFiles
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.urls import Scope
+from monitor.model.workflow_requests import WorkflowRequests
 from monitor.observe.concurrency import gather_all
 from monitor.observe.github.access_lists import pager, read_fresh, sees_whole
 from monitor.observe.github.actions_service import token_path
@@ -26,7 +27,8 @@ from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.cost import LIMIT, active, hourly
 from monitor.observe.github.probe import RestProbe, VersionEndReader, full_names
 from monitor.observe.github.schemas import FullNameShape, RegistrationTokenShape
-from monitor.observe.github.workflows import read_inputs, read_pinned, workflow_state
+from monitor.observe.github.workflow_files import read_requests
+from monitor.observe.github.workflows import read_inputs, workflow_state
 from monitor.observe.http import HttpResponse
 from monitor.report.preflight.access import repository_keys
 from monitor.report.preflight.results import CanaryFacts, ConnectionFacts, TokenFacts, Tried
@@ -209,28 +211,17 @@ async def _with_details(
     sentinels, versions, workflows, renamed = await asyncio.gather(
         asyncio.gather(*(tried(_runs(client, name), limit) for name in names)),
         in_time(_versions(client, access), limit),
-        asyncio.gather(*(in_time(read_pinned(client, name), limit) for name in names)),
+        in_time(read_requests(client, names), limit),
         _renamed(client, named, limit),
     )
-    read = {name: pinned for name, pinned in zip(names, workflows, strict=True) if pinned is not None}
     return replace(
         facts,
         sentinels=dict(zip(names, sentinels, strict=True)),
         runner_versions=versions,
-        pinned=_pinned(read),
-        workflows_of=tuple(read),
+        workflows=workflows or WorkflowRequests(unread=names),
         renamed=renamed,
         service=_service(seen, parked) if access.actions_service else None,
     )
-
-
-def _pinned(read: Mapping[str, Mapping[str, tuple[str, ...]]]) -> dict[str, tuple[str, ...]]:
-    """Return workflows by the runner group that they name, each with its repository."""
-    found: dict[str, list[str]] = {}
-    for repository, groups in read.items():
-        for group, files in groups.items():
-            found.setdefault(group, []).extend(f"{repository}/{file}" for file in files)
-    return {group: tuple(files) for group, files in found.items()}
 
 
 async def _token(client: GitHubClient, access: GitHubAccess) -> TokenFacts:

@@ -10,6 +10,7 @@ from math import inf
 
 from monitor.assess import Memory, assess, view_of
 from monitor.assess.one_look import assess_once
+from monitor.assess.rules.routing import LABEL_NOT_REGISTERED
 from monitor.assess.rules.runners import RUNNERS_PENDING
 from monitor.decide.forecast import groups, obstacles
 from monitor.decide.situation import Situation, observed
@@ -19,7 +20,7 @@ from monitor.model.text import is_command
 from monitor.model.verdict import GateState, Health
 from monitor.replay.takeover import Present, takeovers
 from monitor.report.preflight.access import cluster_rows, connection_rows, surroundings_rows
-from monitor.report.preflight.pools import pool_rows, scale_set_rows
+from monitor.report.preflight.pools import pinned_rows, pool_rows, scale_set_rows
 from monitor.report.preflight.recommendations import recommendation_rows
 from monitor.report.preflight.results import Area, Facts, Result, Row, worst
 from monitor.report.preflight.time_to_switch import fleet_rows, time_rows
@@ -53,6 +54,7 @@ def _rows(facts: Facts) -> Iterator[Row]:
     yield from _runner_rows(facts, patient)
     for pool in fleet.pools.values():
         yield from pool_rows(pool, facts)
+        yield from pinned_rows(view.pools[pool.name], facts)
         yield from time_rows(pool, fleet.timing, fleet.thresholds)
     yield from _failover(Present(patient, memory, facts.snapshot, assessment, Situation({})))
     yield from fleet_rows(fleet)
@@ -62,14 +64,17 @@ def _rows(facts: Facts) -> Iterator[Row]:
 
 
 def _runner_rows(facts: Facts, fleet: Fleet) -> Iterator[Row]:
-    """Yield a row for each member whose runners don't start, with the daemon's sentence and first hint."""
-    if not any(seen.runner_troubles for seen in facts.snapshot.clusters.values()):
+    """Yield a row for each member whose runners or labels don't work, with the daemon's sentence and first hint."""
+    troubles = any(seen.runner_troubles for seen in facts.snapshot.clusters.values())
+    if not troubles and not any(seen.kinds for seen in facts.snapshot.github.values()):
         return
     for finding in assess_once(Memory(), facts.snapshot, fleet)[1].findings:
         if finding.code == RUNNERS_PENDING.code:
             area = Area(f"member {finding.subject.name}")
             row = area.failed if finding.health is Health.FAILED else area.warned
             yield row("runners", finding.sentence, next(filter(is_command, finding.hints), ""))
+        elif finding.code == LABEL_NOT_REGISTERED.code:
+            yield Area(f"member {finding.subject.name}").warned("queued jobs", finding.sentence, finding.hints[0])
 
 
 def _failover(present: Present) -> Iterator[Row]:

@@ -107,6 +107,8 @@ def _right(area: Area, right: Right, access: ClusterAccess) -> Row:
         f"add {json.dumps(rule)} to the daemon's {('Role' if right.namespace else 'ClusterRole')}; verify with "
         f"kubectl{_at(access)} auth can-i {right.verb} {asked} {space}"
     )
+    if right.missed:
+        return area.recommended(check, f"not allowed {where}, so {right.missed}", hint)
     return area.failed(check, f"{where}: {right.tried.text}", hint)
 
 

@@ -138,7 +138,7 @@ def _limits(area: Area, member: MemberView, one: ScaleSet) -> Iterator[Row]:
 
 def _labels(area: Area, member: MemberView, one: ScaleSet, pool: Sequence[MemberView]) -> Iterator[Row]:
     """Check labels that jobs may request instead of the name: the pool's scale sets and GitHub must agree on them."""
-    own = folded(one.labels)
+    own = folded((one.scale_set_name, *one.labels))
     missing = sorted(frozenset[str]().union(*(folded(each.scale_set.labels) for each in pool if each.scale_set)) - own)
     if missing:
         text = f"{one.name} can't run jobs that request {' or '.join(missing)}, unlike other scale sets in the pool"
@@ -146,7 +146,7 @@ def _labels(area: Area, member: MemberView, one: ScaleSet, pool: Sequence[Member
             "labels", text, "use the same scaleSetLabels in the Helm values of every scale set in the pool"
         )
     known = member.service.found.labels if member.service and member.service.found else None
-    unknown = sorted(own - folded(known)) if known is not None else []
+    unknown = sorted(folded(one.labels) - folded(known)) if known is not None else []
     if unknown:
         text = f"GitHub has no label {' or '.join(unknown)} for {one.name}, so jobs that request it will stay queued"
         yield area.failed("labels", text, _REGISTERED_ONCE)
@@ -271,7 +271,6 @@ def pool_rows(pool: Pool, facts: Facts) -> Iterator[Row]:
     yield from _lists(area, pool, found)
     yield from _canaries(area, pool, found)
     yield from _public(area, connection, found)
-    yield from _pinned(area, pool, connection)
     yield from _parking(area, pool, seen)
     yield from _variables(area, pool, seen, connection.access.url)
 
@@ -391,22 +390,27 @@ def _public(area: Area, connection: ConnectionFacts, found: dict[str, RunnerGrou
             yield area.failed("public repositories", text, hint)
 
 
-def _pinned(area: Area, pool: Pool, connection: ConnectionFacts) -> Iterator[Row]:
-    """Find workflows that request a group by name: they wait once it is closed (llvm/llvm-project#161535)."""
-    if not connection.workflows_of:
+def pinned_rows(members: Sequence[MemberView], facts: Facts) -> Iterator[Row]:
+    """Find workflows that only one member can run: they wait while it is closed (llvm/llvm-project#161535)."""
+    gates = {member.member.gate for member in members}
+    pool = members[0].pool
+    if len(gates) < 2 or (connection := facts.connections.get(pool.connection)) is None:
         return
-    check, asked = "pinned workflows", {name: connection.pinned.get(name.casefold(), ()) for name in _groups_of(pool)}
-    pinned = {name: files for name, files in asked.items() if files}
-    for name, files in pinned.items():
-        text = f"group {name} is hard-coded in {_names(list(files))}; those jobs will stay queued if it is closed"
-        hint = f"use only the scale set name: runs-on: {pool.members[0].scale_set}"
-        yield area.warned(check, text, hint)
-    if not pinned:
-        yield area.passed(check, f"no workflow in {_names(list(connection.workflows_of))} hard-codes a pool's group")
-
-
-def _groups_of(pool: Pool) -> list[str]:
-    return list(dict.fromkeys(member.gate.group for member in pool.members))
+    area, workflows = Area(f"pool {pool.name}"), connection.workflows
+    check, by_variable = "pinned workflows", any(gate.variable for gate in gates)
+    known = [member for member in members if member.labels is not None and not by_variable]
+    labels = [folded((member.member.scale_set, *(member.labels or ()))) for member in known]
+    common = sorted(frozenset.intersection(*labels)) if labels else []
+    shared = next((label for label in common if label == pool.name.casefold()), next(iter(common), ""))
+    hint = "use only a label that every scale set in the pool has" + (f": runs-on: {shared}" if shared else "")
+    pins = list(workflows.pins((member.member.gate.group for member in members), labels))
+    for pin, files in pins:
+        yield area.warned(check, f"{pin} is hard-coded in {_names(list(files))}; those jobs can't fail over", hint)
+    if workflows.unread:
+        text = f"can't read the workflows of {_names(list(workflows.unread))} to find jobs that can't fail over"
+        yield area.recommended("workflow files", text, "search them for 'group:', or use a token with 'Contents: read'")
+    elif workflows.read and not pins:
+        yield area.passed(check, f"no workflow in {_names(list(workflows.read))} is tied to one cluster")
 
 
 def _parking(area: Area, pool: Pool, seen: GitHubObservation) -> Iterator[Row]:

@@ -17,6 +17,7 @@ from monitor.model.kubernetes import ClusterObservation
 from monitor.model.runner_versions import VersionEnd
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings
 from monitor.model.text import count, is_command, plain
+from monitor.model.workflow_requests import WorkflowRequests
 
 
 class Result(StrEnum):
@@ -207,6 +208,7 @@ class Right:
     Attributes:
         resource: as in RBAC rules, such as ``pods/log``; ``api_group`` is empty for the core group.
         namespace: empty for all of them.
+        missed: what is missed without it, if it is optional; else empty.
     """
 
     verb: str
@@ -214,6 +216,7 @@ class Right:
     api_group: str
     namespace: str
     tried: Tried = NOT_TRIED
+    missed: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -285,8 +288,7 @@ class ConnectionFacts:
         service: the Actions service; None if it is not used.
         hourly: requests per hour at rest that count against the limit, and those that are free.
         busy: requests per hour that count at the organisation's present activity.
-        pinned: workflow files that request a runner group by name, by folded name of the group.
-        workflows_of: full names of the sentinel repositories whose workflows could be read.
+        workflows: what the workflows of the sentinel repositories ask for.
         canaries: by pool, for those that have a canary workflow.
         renamed: current full names of renamed repositories, by the name in the configuration.
         runner_version_ends: until when GitHub accepts the versions of runners and scale sets, where it reports that.
@@ -303,8 +305,7 @@ class ConnectionFacts:
     service: Tried | None = None
     hourly: tuple[int, int] | None = None
     busy: int | None = None
-    pinned: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    workflows_of: tuple[str, ...] = ()
+    workflows: WorkflowRequests = field(default_factory=WorkflowRequests)
     canaries: Mapping[str, CanaryFacts] = field(default_factory=dict)
     renamed: Mapping[str, str] = field(default_factory=dict)
     runner_version_ends: Mapping[str, VersionEnd | None] = field(default_factory=dict)

@@ -11,6 +11,7 @@ from report.preflight.values import Found, bad, lone, settings, settings_pool
 from monitor.model.fleet import GateStrategy
 from monitor.model.github import RunnerGroup, Variable, Visibility
 from monitor.model.settings import Settings
+from monitor.model.workflow_requests import WorkflowRequests
 from monitor.report.preflight import Result, Row
 
 
@@ -47,23 +48,26 @@ def test_group_for_all_repositories_passes_with_a_hint_for_terraform() -> None:
 
 
 class TestPinnedWorkflows:
-    def row(self, **connection: Any) -> Row | None:
-        rows = Found(connection=connection).rows()
-        return next((row for row in rows if row.check == "pinned workflows"), None)
+    def rows(self, **workflows: Any) -> list[Row]:
+        rows = Found(connection={"workflows": WorkflowRequests(**workflows)}).rows()
+        return [row for row in rows if row.check in {"pinned workflows", "workflow files"}]
 
-    def test_a_workflow_that_asks_for_a_group_by_name_is_named(self) -> None:
-        pinned = {group_name("east"): ("acme/app/ci.yml",), "elsewhere": ("acme/app/other.yml",)}
-        row = self.row(pinned=pinned, workflows_of=("acme/app",))
-        assert row is not None
+    def test_workflow_that_names_a_group_is_listed(self) -> None:
+        groups = {group_name("east"): ("acme/app/ci.yml",), "elsewhere": ("acme/app/other.yml",)}
+        (row,) = self.rows(groups=groups, read=("acme/app",))
         assert row.result is Result.WARN
         assert "group east-runners is hard-coded in acme/app/ci.yml;" in row.text
         assert "runs-on: linux" in row.hint
 
-    def test_none_that_does_passes_and_what_could_not_be_read_has_no_row(self) -> None:
-        passed = self.row(pinned={"elsewhere": ("acme/app/other.yml",)}, workflows_of=("acme/app",))
-        assert passed is not None
-        assert passed.result is Result.PASS
-        assert self.row() is None
+    def test_other_group_and_common_label_pass(self) -> None:
+        files = ("acme/app/other.yml",)
+        (row,) = self.rows(groups={"elsewhere": files}, labels={"linux": files}, read=("acme/app",))
+        assert row.result is Result.PASS
+
+    def test_unreadable_workflows_are_reported(self) -> None:
+        (row,) = self.rows(read=("acme/app",), unread=("acme/web",))
+        assert "can't read the workflows of acme/web" in row.text
+        assert "Contents: read" in row.hint
 
 
 class TestOtherGates:
