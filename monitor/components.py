@@ -13,6 +13,7 @@ from monitor.act.enforce import Enforcer
 from monitor.act.executor import Executor
 from monitor.act.gate_writer import Guard
 from monitor.act.gates import make_gates
+from monitor.act.lost_follow_up import LostJobFollowUp
 from monitor.act.pool_usage import PoolUsage
 from monitor.act.reconciler import Reconciler
 from monitor.act.rescue import Rescue
@@ -150,7 +151,7 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
     }
     clusters = {
         name: _kept(past.clusters, name, alike=old.fleet.timing == timing and old.clusters.get(name) == access)
-        or KubernetesProbe(access, seams.kube(access, timing), clock, timing)
+        or KubernetesProbe(access, seams.kube(access, timing), clock, timing, watch_runners=True)
         for name, access in settings.clusters.items()
     }
     webhooks = {
@@ -205,9 +206,12 @@ def _reconciler(
     stranded = Stranded(fleet, search, rescue, clock, settings.rescue)
     enforcer = Enforcer(fleet, store, gates, guard, clock)
     commands = Commands(fleet, store, starter, executor, clock, stopped, stranded)
-    follow_up = StrandedJobFollowUp(fleet, store, search, rescue, clock)
+    follow_ups = (
+        StrandedJobFollowUp(fleet, store, search, rescue, clock),
+        LostJobFollowUp(fleet, store, jobs, rescue, settings.rescue),
+    )
     return Reconciler(
-        fleet, store, starter, executor, enforcer, commands, follow_up, clock, stopped,
+        fleet, store, starter, executor, enforcer, commands, follow_ups, clock, stopped,
         lambda: probes.clock_error is not None,
     )  # fmt: skip
 

@@ -10,6 +10,7 @@ from monitor.act.commands import Commands
 from monitor.act.enforce import Enforcer
 from monitor.act.executor import Executor
 from monitor.act.gate_writer import Stopped
+from monitor.act.lost_follow_up import LostJobFollowUp
 from monitor.act.plan import Cause
 from monitor.act.starter import SwitchStarter
 from monitor.act.stranded_follow_up import StrandedJobFollowUp
@@ -49,7 +50,7 @@ class Reconciler:
         executor: Executor,
         enforcer: Enforcer,
         commands: Commands,
-        follow_up: StrandedJobFollowUp,
+        follow_ups: Sequence[StrandedJobFollowUp | LostJobFollowUp],
         clock: Clock,
         stopped: Stopped = str,
         clock_checked: Callable[[], bool] = lambda: True,
@@ -60,7 +61,7 @@ class Reconciler:
         self._executor = executor
         self._enforcer = enforcer
         self._commands = commands
-        self._follow_up = follow_up
+        self._follow_ups = follow_ups
         self._clock = clock
         self._planner = CommandPlanner(fleet, store, starter, clock)
         self.stopped = stopped
@@ -103,12 +104,14 @@ class Reconciler:
         await self._enforcer.enforce(await self._read_situation(), assessment)
 
     def note_cycle(self, snapshot: Snapshot, assessment: Assessment, situation: Situation, *, leads: bool) -> None:
-        """Pass the result of a cycle to the search for stranded jobs. Followers call this too, to be ready to lead."""
-        self._follow_up.update(snapshot, assessment, situation, leads=leads)
+        """Pass the result of a cycle to the searches for jobs. Followers call this too, to be ready to lead."""
+        for follow_up in self._follow_ups:
+            follow_up.update(snapshot, assessment, situation, leads=leads)
 
     async def follow_up(self) -> None:
-        """Search for stranded jobs, in parallel to the cycle; this only reads from GitHub and the clusters."""
-        await self._follow_up.look()
+        """Search for stranded and lost jobs, in parallel to the cycle; this only reads from GitHub and clusters."""
+        for follow_up in self._follow_ups:
+            await follow_up.look()
 
     async def _carry_out(self, decisions: Iterable[Decision], assessment: Assessment, situation: Situation) -> None:
         """Start the decided switches, except for pools that are paused or switching already.

@@ -68,7 +68,8 @@ class Rescue:
         """Return the request with these runs; nothing is sent yet. Raises Transient if the store can't be written."""
         names, now = ", ".join(map(str, runs)), self._clock.now()
         automatic = AUTOMATIC in request.arguments
-        text = f"Re-running stranded jobs in {names}." if automatic else f"{request.by} requested a re-run of {names}."
+        jobs = "jobs that lost their runner" if all(run.lost for run in runs) else "stranded jobs"
+        text = f"Re-running {jobs} in {names}." if automatic else f"{request.by} requested a re-run of {names}."
         await self._record(request, runs, "rescue begun", text)
         begun = replace(request, arguments={**request.arguments, "began": str(now)})
         return replace(with_runs(begun, runs), state=RequestState.RUNNING, answer=f"Re-running {names}.")

@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from monitor.act.rescue import Rescue
 from monitor.act.stranded_search import Found, StrandedJobSearch
+from monitor.decide.lost_jobs import reruns_lost_jobs
 from monitor.decide.manual import members_named, refuse_stopped
 from monitor.decide.rescue import RunDecision
 from monitor.decide.rescue_rules import IN_PROGRESS
@@ -84,14 +85,14 @@ class Stranded:
         return await self._rescue.begin(request, [run.rescue for run in chosen])
 
     def _objection(self, run: RescuedRun, situation: Situation) -> str:
-        """Return why the daemon must no longer cancel a run by itself."""
+        """Return why the daemon must no longer cancel or re-run a run by itself."""
         for name, _, cluster in (member.rpartition("@") for member in run.members):
             pool, state = self._fleet.pools.get(name), situation.pools.get(name)
-            if pool is None or not pool.policy.rescues:
+            if pool is None or not (reruns_lost_jobs(pool, self._settings) if run.lost else pool.policy.rescues):
                 return f"automatic re-runs are off for {name}"
             if situation.pause(name, self._clock.now()):
                 return f"{name} is paused"
-            if state is not None and cluster in state.open:
+            if state is not None and cluster in state.open and not run.lost:
                 return f"{name} is open in {cluster} again"
         return ""
 

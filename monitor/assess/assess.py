@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
+from monitor.assess.blocked_jobs import with_needs
 from monitor.assess.checks import drift, prove
 from monitor.assess.conflict import loses, unwatched_double
 from monitor.assess.evidence import reported_flow
@@ -100,7 +101,7 @@ def view_of(memory: Memory, snapshot: Snapshot, fleet: Fleet, pools: Mapping[str
     """Return the view that the rules read: the snapshot by cluster and member, with their flows and readiness."""
     matched = _match(memory, snapshot, fleet)
     memory = replace(remember(memory, snapshot, fleet, matched, now), matches=matched)
-    view = with_flows(build(memory, snapshot, fleet, pools, matched, now))
+    view = with_needs(with_flows(build(memory, snapshot, fleet, pools, matched, now)))
     return replace(view, readiness=prove(view))
 
 

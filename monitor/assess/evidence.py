@@ -2,13 +2,15 @@
 
 from dataclasses import replace
 
+from monitor.assess.blocked_jobs import blocked_since
 from monitor.assess.runner_facts import assigned_without_runners, busy_runners, idle_despite_jobs, last_worked, tally_of
+from monitor.assess.runner_losses import repeated_losses
 from monitor.assess.view import MemberView, View
 from monitor.model.flow import Demand, Flow, FlowState
 from monitor.model.github import QueuedJobs
 from monitor.model.service import Service
 from monitor.model.signal import Path
-from monitor.model.text import count, span
+from monitor.model.text import DAY, count, span
 from monitor.model.verdict import Evidence, Health
 
 
@@ -39,11 +41,11 @@ def waiting(view: View, member: MemberView) -> tuple[Evidence, ...]:
         quiet = f", and no job has started in {span(backlog.stalled_for)}" if stalled else ""
         facts.append(member.github_fact(queued(queue, member, view.now) + quiet))
     if backlog.source is Path.KUBERNETES:
-        age = span(backlog.waited)
+        age, lacking = span(backlog.waited), "a job pod" if 2 * member.held > backlog.missing else "a runner"
         text = (
-            f"1 job has been waiting for a runner for at least {age}"
+            f"1 job has been waiting for {lacking} for at least {age}"
             if backlog.count == 1
-            else f"{backlog.count} jobs are waiting for a runner, the oldest for at least {age}"
+            else f"{backlog.count} jobs are waiting for {lacking}, the oldest for at least {age}"
         )
         facts.append(member.cluster_fact(text))
     facts += filter(
@@ -131,6 +133,11 @@ def reported_flow(view: View, member: MemberView) -> Flow:
         queued_at=queue.created or (queue.oldest_at,) if queue and queue.oldest_at is not None else (),
         demand=_demand(member),
         installed_as=(own.namespace, own.name) if (own := member.scale_set) else None,
+        held=member.held,
+        losses=member.memory.ends.losses if member.memory.ends else (),
+        losing=bool(repeated_losses(view, member)),
+        blocked=blocked_since(view, member),
+        needed=memory.needed_at is not None and view.now - memory.needed_at < DAY,
     )
 
 
@@ -139,7 +146,7 @@ def _demand(member: MemberView) -> Demand | None:
     if not member.runner_sets or own is None:
         return None
     current, counts = [one for one in member.runner_sets if not one.deleting], member.counts
-    wanted, running = sum(one.desired for one in current), sum(one.running for one in current)
+    wanted, running = sum(one.desired for one in current), sum(one.running + one.held for one in current)
     lost = sum(len(counts.lost.get(one.name, ())) for one in member.runner_sets) if counts and counts.lost else 0
     busy = counts.working if counts else None
     demand = Demand.of(member.at, wanted, running, busy, warm=own.min_runners, limit=own.max_runners)

@@ -10,7 +10,6 @@ from operator import itemgetter
 from monitor.assess.matching import NOTHING_READ, GitHubIndex
 from monitor.assess.memory import (
     IDLE_FOR,
-    KEPT_LOST,
     NO_GROUP,
     NO_SCALE_SET,
     GroupMemory,
@@ -20,7 +19,7 @@ from monitor.assess.memory import (
 )
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.fleet import Fleet, Member
-from monitor.model.flow import WINDOW, JobCounts, Tally, ranged
+from monitor.model.flow import JobCounts, Tally, ranged
 from monitor.model.github import GitHubObservation, JobFeed, RunnerCounts, ScaleSetReading, folded
 
 
@@ -116,21 +115,10 @@ def _fold_group(was: GroupMemory, counts: RunnerCounts, at: float, max_gap: floa
         online=ranged(None if first else was.online, counts.online, at),
         working=ranged(None if first else was.working, counts.working, at),
         begun=_begun(was.begun, JobCounts(started=begun), at),
-        lost=was.lost if first else _lost(was, counts, at),
         jobs=was.jobs,
         owners=_owners(was.owners, counts, at),
         idle=ranged(None if first else was.idle, counts.online - counts.working, at, IDLE_FOR),
     )
-
-
-def _lost(was: GroupMemory, counts: RunnerCounts, at: float) -> Mapping[str, tuple[float, ...]]:
-    """Return when runners were lost with their job, with those that were online until this reading."""
-    if not was.lost and not counts.lost:
-        return was.lost
-    found = {name: tuple(each for each in times if at - each <= WINDOW) for name, times in was.lost.items()}
-    for name, ids in counts.lost.items():
-        found[name] = (found.get(name, ()) + (at,) * len((ids & was.online_ids) - was.offline_ids))[-KEPT_LOST:]
-    return {name: times for name, times in found.items() if times}
 
 
 OWNERS_KEPT = 3600.0

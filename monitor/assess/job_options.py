@@ -103,7 +103,7 @@ def _prospect(
         return Prospect(installed, refused, condition, text, trouble)
 
     limit = installed.scale_set.max_runners
-    stuck = main_trouble(trouble for trouble in installed.troubles if not _is_temporary(trouble, limits, now))
+    stuck = main_trouble(trouble for trouble in installed.troubles if not is_temporary(trouble, limits, now))
     if failure := _failure(installed):
         # A finding about the runners has their cause in its sentence, among numbers that a job's owner does not need.
         failure = cause(stuck) if stuck and short_cause(stuck) in failure else failure
@@ -134,7 +134,7 @@ def _failure(installed: InstalledScaleSet) -> str:
     return "the listener that receives jobs from GitHub is not running" if installed.listens is False else ""
 
 
-def _is_temporary(trouble: RunnerTrouble, limits: Thresholds, now: float) -> bool:
+def is_temporary(trouble: RunnerTrouble, limits: Thresholds, now: float) -> bool:
     """Return whether pods are on their way, and have not taken longer than such a step does."""
     if trouble.reason in _PROGRESS:
         return now - trouble.since < OFFERED_FOR

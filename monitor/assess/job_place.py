@@ -11,14 +11,24 @@ from statistics import median
 from typing import Any
 
 from monitor.assess.job_holds import LONG_QUEUE, explain_hold
-from monitor.assess.job_options import Condition, Prospect, candidates, prospects, remedy
+from monitor.assess.job_options import Condition, Prospect, candidates, is_temporary, prospects, remedy
 from monitor.assess.job_routing import Obstacle, is_registered, missing_labels, runner_group
 from monitor.assess.jobs import OFFERED_FOR, Candidate, Location, locate, queued_at
 from monitor.assess.matching import group_of
+from monitor.assess.runner_causes import cause, short_cause
 from monitor.assess.stranding import Holding, StrandingState
 from monitor.model.fleet import Thresholds
 from monitor.model.github import Job
-from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobPlace, JobReading, JobState, Stage
+from monitor.model.job_place import (
+    ClusterReading,
+    InstalledScaleSet,
+    JobPlace,
+    JobReading,
+    JobState,
+    RunnerTrace,
+    Stage,
+)
+from monitor.model.kubernetes import RunnerTrouble
 from monitor.model.runs import CANT_BE_RERUN, DEFAULT_EVENTS, event_risk
 from monitor.model.switch import cancel_line, free_line
 from monitor.model.text import count, listed, quoted, span, span_ago
@@ -108,20 +118,20 @@ class _Queued:
     def _waiting(self, prospect: Prospect) -> JobPlace:
         """Return the answer for a job that this scale set should run."""
         installed, since, limits = prospect.installed, queued_at(self.job), self.limits
-        title, cause, stage, young = installed.title, prospect.cause, Stage.QUEUED, self.now - since
+        title, why, stage, young = installed.title, prospect.cause, Stage.QUEUED, self.now - since
         following, step = "The job will start as soon as a runner is ready.", remedy(prospect)
         match prospect.condition:
             case Condition.FAILED:
-                sentence, stage, limit = f"blocked because {title} can't run jobs. Cause: {cause}", Stage.BLOCKED, 0.0
+                sentence, stage, limit = f"blocked because {title} can't run jobs. Cause: {why}", Stage.BLOCKED, 0.0
                 following = "If the job is still queued after the fix, cancel the run and re-run it."
             case Condition.SHORT:
                 sentence, stage, limit = (
-                    f"queued because {title} can't start enough runners. Cause: {cause}",
+                    f"queued because {title} can't start enough runners. Cause: {why}",
                     Stage.BLOCKED,
                     limits.pending_after,
                 )
             case Condition.PROGRESSING:
-                sentence, stage, limit = f"waiting for a runner from {title} while {cause}", Stage.BLOCKED, OFFERED_FOR
+                sentence, stage, limit = f"waiting for a runner from {title} while {why}", Stage.BLOCKED, OFFERED_FOR
             case Condition.FULL:
                 full = installed.busy == installed.scale_set.max_runners
                 sentence = f"queued because {title} is at its runner limit{' and all runners are busy' * full}"
@@ -190,10 +200,33 @@ class _Queued:
         broken = next((one for one in admitted if one.condition in {Condition.FAILED, Condition.IDLE}), None)
         if broken is not None and len(admitted) == 1:
             return replace(self._waiting(broken), state=JobState.GHOST)
+        if not self.reading.similar and admitted and all(self._needs_label(one) for one in admitted):
+            return self._unregistered(admitted[0])
         sentence = "no scale set has requested a runner for this job, so GitHub has probably stopped offering it"
         facts = (f"possibly assigned to {suspect.installed.title}",) if suspect else ()
         place = JobPlace(Stage.STRANDED, sentence, facts, _STAYS, self._rerun(), stuck=True, certain=False)
         return replace(place, state=JobState.GHOST, unknown=self._unknown_group())
+
+    def _needs_label(self, prospect: Prospect) -> list[str]:
+        """Return the labels of the job that a scale set has from its Helm values, rather than as its name."""
+        name = prospect.installed.scale_set.scale_set_name.casefold()
+        return [label for label in self.job.labels if label.casefold() != name]
+
+    def _unregistered(self, prospect: Prospect) -> JobPlace:
+        """Return the answer for a job whose label no recent job has started with, although a scale set has it."""
+        installed, labels = prospect.installed, listed(self._needs_label(prospect))
+        sentence = (
+            f"GitHub probably doesn't have the label {labels} for {installed.title}. ARC registers labels only when it "
+            "creates a scale set"
+        )
+        step = (
+            f"Use 'runs-on: {installed.scale_set.scale_set_name}' for now. A re-run with this label would wait too.",
+            "Ask the platform team to check the scale set's labels on GitHub, and to reinstall it if one is missing.",
+        )
+        at = _at(prospect) | {"cause": "the job's label is probably not registered on GitHub"}
+        facts = ("no recent job with these labels has started", "no scale set has requested a runner for this job")
+        place = JobPlace(Stage.NOT_SERVED, sentence, facts, _STAYS, step, stuck=True, certain=False, **at)
+        return replace(place, state=JobState.UNROUTABLE, unknown=self._unknown_group())
 
     # Jobs that none of the scale sets that were read may take.
 
@@ -344,6 +377,8 @@ def _with_runner(reading: JobReading, job: Job, clusters: ClusterReading, limits
             cluster=cluster,
             cause=end,
         )
+    if trace is not None and trace.job_pod is not None:
+        return _without_pod(trace, trace.job_pod, facts[1:], again, clusters, limits, now)
     running = JobPlace(Stage.RUNNING, f"running on {job.runner or 'a runner'}", facts, state=JobState.RUNNING)
     if trace is not None:
         node = f" on node {trace.node}" if trace.node else ""
@@ -358,6 +393,35 @@ def _with_runner(reading: JobReading, job: Job, clusters: ClusterReading, limits
         return replace(running, following="The job should finish normally.")
     step = ("If the job fails in the next 10 minutes, re-run it:", again)
     return replace(running, sentence=f"{running.sentence}, {doubt}", step=step, stuck=True, certain=False)
+
+
+def _without_pod(
+    trace: RunnerTrace,
+    trouble: RunnerTrouble,
+    facts: tuple[str, ...],
+    again: str,
+    clusters: ClusterReading,
+    limits: Thresholds,
+    now: float,
+) -> JobPlace:
+    """Return the answer for a job that has a runner, and waits for the pod in which its steps run."""
+    kubectl = next((one.kubectl for one in clusters.scale_sets if one.cluster == trace.cluster), "kubectl")
+    stuck = not is_temporary(trouble, limits, now)
+    describe = f"{kubectl} -n {quoted(trace.namespace)} describe pod {quoted(trouble.examples[0])}"
+    return JobPlace(
+        Stage.BLOCKED,
+        f"waiting for its job pod in cluster {trace.cluster}. Cause: {cause(trouble)}",
+        (f"job pod {trouble.examples[0]} has been Pending for {span(now - trouble.since)}", *facts),
+        "GitHub shows the job as running. It fails if the pod doesn't start within 10 minutes (by default).",
+        ("Ask the platform team to investigate with:", describe, "If the job fails, re-run it:", again)
+        if stuck
+        else (),
+        stuck=stuck,
+        state=JobState.ASSIGNED,
+        cluster=trace.cluster,
+        cause=short_cause(trouble),
+        expected_by=None if stuck else max(now, trouble.since + limits.queue_age),
+    )
 
 
 def _runner_end(reading: JobReading, job: Job, clusters: ClusterReading) -> tuple[str, str]:

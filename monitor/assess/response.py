@@ -252,8 +252,11 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
 
 
 def _works(view: View, member: MemberView) -> bool:
-    """Return whether a member is open, and shows no stalled or failing jobs."""
-    stopped = view.service[member.name] in {Service.STALLED, Service.DOWN}
+    """Return whether a member is open, and shows no stalled or failing jobs.
+
+    GitHub calls a job started although its pod has not, so such a start proves nothing (scenario K24).
+    """
+    stopped = view.service[member.name] in {Service.STALLED, Service.DOWN} or member.held > member.running
     failing = view.memory.flows[member.name].outcomes.failing(view.now)
     return member.gate is GateState.OPEN and not stopped and not failing
 

@@ -27,11 +27,23 @@ _WARNINGS = {
 
 def short_cause(trouble: RunnerTrouble) -> str:
     """Return the cause in a few words, without text from the cluster other than a reason's name."""
+    if not trouble.job_pods:
+        return _named(trouble) or f"runners are stuck in {trouble.reason or trouble.phase}"
+    if trouble.reason == NO_ROOM and _named(trouble) == _CAUSES[NO_ROOM]:
+        return "job pods can't be scheduled"
+    return (
+        f"{named} for job pods"
+        if (named := _named(trouble))
+        else f"job pods are stuck in {trouble.reason or 'Pending'}"
+    )
+
+
+def _named(trouble: RunnerTrouble) -> str:
     if trouble.reason == NO_ROOM and "PersistentVolumeClaim" in trouble.message:
         return "unbound PersistentVolumeClaim"
     if trouble.reason == CREATING and trouble.message:
         return _WARNINGS.get(trouble.message.partition(":")[0], "pod setup failed")
-    return _CAUSES.get(trouble.reason) or f"runners are stuck in {trouble.reason or trouble.phase}"
+    return _CAUSES.get(trouble.reason, "")
 
 
 def cause(trouble: RunnerTrouble) -> str:

@@ -9,19 +9,14 @@ that stays too high makes ARC start a runner, which then registers; so the relia
 no runner is registered.
 """
 
-from collections import Counter
-
 from monitor.assess.matching import in_group, same_name
-from monitor.assess.view import MemberView, View
+from monitor.assess.view import MemberView
 from monitor.model.fleet import GateStrategy
 from monitor.model.flow import WINDOW, JobCounts, Tally
 from monitor.model.kubernetes import owners_of
 from monitor.model.signal import Path
 from monitor.model.text import count, span
 from monitor.model.verdict import Evidence
-
-SEVERAL = 3
-"""Fewest minutes in which jobs have lost their runner, so that it was no single event."""
 
 MISSING_FOR = 60.0
 """Seconds that the service must report a scale set as missing before it counts. It is polled about twice a minute."""
@@ -30,9 +25,10 @@ MISSING_FOR = 60.0
 def busy_runners(member: MemberView) -> int | None:
     """Return how many jobs run in the member's own scale set; None if no source counts them."""
     if member.counts is not None and not member.shared:
-        return member.counts.working
-    gauges = member.gauges
-    return gauges.running if gauges else None
+        started: int | None = member.counts.working
+    else:
+        started = member.gauges.running if member.gauges else None
+    return None if started is None else max(0, started - member.held)
 
 
 def assigned_without_runners(member: MemberView) -> Evidence | None:
@@ -193,35 +189,6 @@ def _claimed(member: MemberView) -> int:
 def ended(member: MemberView, now: float, window: float = WINDOW) -> JobCounts | None:
     """Return the jobs of the last ``window`` seconds by how they ended; None if no source counts them."""
     return tally_of(member).recent(now, window)
-
-
-def lost_jobs(view: View, member: MemberView) -> int:
-    """Return how many jobs have recently lost their runner, one after the other, in a cluster that answers.
-
-    GitHub may list a runner as offline that works (actions/runner#3448), so the clusters must have fewer runners than
-    GitHub lists in the group. A node or region that fails takes its runners at once, and has findings of its own.
-    """
-    counts, own = member.counts, {one.name for one in member.runner_sets or ()}
-    if (
-        counts is None
-        or own.isdisjoint(member.group_memory.lost)
-        or member.member.gate.strategy is GateStrategy.SCALE_SET_GROUP
-    ):
-        return 0
-    found = [cluster.runner_sets_in(member.member.gate.group) for cluster in view.clusters.values()]
-    known = [one for sets in found for one in sets or ()]
-    if None in found or counts.online + counts.busy - counts.working <= sum(one.running for one in known):
-        return 0
-    # ARC 0.15 gives the sets of one pool the same name in every cluster, which is ambiguous in a shared group.
-    names = Counter(one.name for one in known)
-    times = [
-        at
-        for name in own
-        if names[name] == 1
-        for at in member.group_memory.lost.get(name, ())
-        if view.now - at <= WINDOW
-    ]
-    return len(times) if len({at // 60 for at in times}) >= SEVERAL else 0
 
 
 def tally_of(member: MemberView) -> Tally:

@@ -245,6 +245,7 @@ class MemberView:
         expected: it should get jobs, at least once its backlog is gone; judged by the gate's current state if no
             desired state is stored.
         wanted: runners that its listener has asked for, of which ``running`` run; 0 if they were not read.
+        held: its runners that have a job whose pod has not started. They do not count as running.
         scale_set: its AutoscalingRunnerSet; None if there is none or it was not read.
         listener: the listener that the controller uses; None if there is none or it was not read.
     """
@@ -278,6 +279,7 @@ class MemberView:
     expected: bool = field(init=False, compare=False, repr=False)
     wanted: int = field(init=False, compare=False, repr=False)
     running: int = field(init=False, compare=False, repr=False)
+    held: int = field(init=False, compare=False, repr=False)
     scale_set: ScaleSet | None = field(init=False, compare=False, repr=False)
     listener: ListenerView | None = field(init=False, compare=False, repr=False)
 
@@ -288,9 +290,10 @@ class MemberView:
         _keep(self, "subject", Subject(SubjectKind.MEMBER, member.name))
         expected = self.gate is not GateState.SHUT if state is None else member.cluster in state.open + state.shed
         _keep(self, "expected", expected)
-        wanted = running = 0
+        wanted = running = held = 0
         for runner_set in self.runner_sets or ():
-            wanted, running = wanted + runner_set.desired, running + runner_set.running
+            wanted, running, held = wanted + runner_set.desired, running + runner_set.running, held + runner_set.held
+        _keep(self, "held", held)
         _keep(self, "wanted", wanted)
         _keep(self, "running", running)
         _keep(self, "scale_set", self.scale_sets[0] if self.scale_sets else None)
@@ -391,15 +394,15 @@ class MemberView:
 
     @property
     def group_started_at(self) -> float | None:
-        """Return when a job last started in its runner group; None if it shares the group."""
-        return None if self.shared else self.group_memory.started_at
+        """Return when a job last started in its runner group; None if it shares the group, or job pods are pending."""
+        return None if self.shared or self.held else self.group_memory.started_at
 
     @property
     def busy(self) -> int | None:
         """Return how many jobs run behind its gate: GitHub's count of its runner group, else ARC's count of runners."""
         if self.counts is not None:
             return self.counts.busy
-        return None if self.runner_sets is None else self.running
+        return None if self.runner_sets is None else self.running + self.held
 
     @property
     def labels(self) -> frozenset[str] | None:

@@ -178,6 +178,7 @@ def _member(
     remembered = memory.members.get(member.name, NO_MEMBER)
     gate, proof = gates.judge(member, pool, observation)
     thresholds = member_thresholds(fleet.thresholds, remembered.starts, usual)
+    own_queue = observation.member_queues.get(member.name) if observation else None
     listeners = None
     if readable and matched.listeners is not None:
         listeners = tuple(
@@ -209,7 +210,7 @@ def _member(
         elsewhere=matched.elsewhere if readable else (),
         listeners=listeners,
         runner_sets=matched.runner_sets if readable else None,
-        queue=_meant_for(member, state, reported.waiting(member.scale_set)),
+        queue=_meant_for(member, state, own_queue or reported.waiting(member.scale_set)),
         counts=reported.counts(member.gate.group),
         service=reported.reading(member),
         served=memory.scale_sets.get(member.at_github, NO_SCALE_SET),

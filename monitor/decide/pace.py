@@ -7,6 +7,7 @@ from monitor.assess.matching import NOTHING_READ, GitHubIndex
 from monitor.decide.situation import Situation
 from monitor.model.board import Snapshot
 from monitor.model.fleet import HOSTED, Fleet, Pool, Serve
+from monitor.model.github import pool_queues
 from monitor.model.switch import Intent, Outcome, Phase, SwitchKind
 
 _CHANGING = frozenset({Phase.OPENING, Phase.SHUTTING, Phase.ROLLING_BACK})
@@ -132,8 +133,7 @@ def impacts(fleet: Fleet, snapshot: Snapshot) -> Mapping[str, Impact]:
 
 
 def _impact(pool: Pool, index: GitHubIndex, pending: Mapping[tuple[str, str], int]) -> Impact:
-    labels = {member.scale_set.casefold() for member in pool.members}
-    queued = [found for label in labels if (found := index.waiting(label)) is not None]
+    queued = pool_queues(pool, index.waiting)
     stuck = sum(pending.get((member.cluster, member.scale_set), 0) for member in pool.members)
     oldest = min((one.oldest_at for one in queued if one.oldest_at is not None), default=float("inf"))
     return sum(one.count for one in queued) + stuck, -oldest

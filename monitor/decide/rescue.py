@@ -58,6 +58,7 @@ class PastRescues:
             (request.at, replace(run.closed(""), sent=False) if request.state is RequestState.REFUSED else run)
             for request in sorted({request.id: request for request in requests}.values(), key=lambda one: one.at)
             for run in runs_of(request)
+            if not run.lost
         )
 
     @property

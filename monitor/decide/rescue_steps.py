@@ -53,7 +53,7 @@ def next_step(run: RescuedRun, found: RunJobs, objection: str, now: float) -> Re
 
 def not_cancelled(run: RescuedRun, why: str) -> RescuedRun:
     """Return a run that is left as it was found."""
-    return run.closed(f"Not cancelled because {why}.")
+    return run.closed(f"Not {'re-run' if run.lost else 'cancelled'} because {why}.")
 
 
 def before_write(run: RescuedRun, write: Write, found: RunJobs, now: float) -> RescuedRun:
@@ -101,6 +101,8 @@ def _changed(run: RescuedRun, found: RunJobs) -> str:
         return "it has already been re-run"
     if found.conclusion and not run.ended:
         return "it had already finished"
+    if run.lost:
+        return "" if found.conclusion else "it has already been re-run"
     stranded = _stranded(run, found)
     if any(job.started_at is not None for job in stranded) or found.other_job_failed(stranded) != run.singly:
         return "one of its jobs has started"
@@ -122,6 +124,8 @@ def _after_end(run: RescuedRun, found: RunJobs, now: float) -> RescuedRun | Writ
     lags = any(job.status != "completed" for job in found.jobs)
     if now < run.retry_at and (lags or run.stage is RescueStage.RERUNNING):
         return run
+    if run.lost:
+        return Write.RERUN
     stranded = _stranded(run, found)
     started = any(job.started_at is not None for job in stranded)
     if found.conclusion == "success" or (started and not found.cut_short):
@@ -135,6 +139,8 @@ def _after_end(run: RescuedRun, found: RunJobs, now: float) -> RescuedRun | Writ
 def _in_new_attempt(run: RescuedRun, found: RunJobs) -> RescuedRun:
     """Return the progress of a run with a new attempt. Until a job starts, the re-run is still owed."""
     jobs = [job for job in found.jobs if job.name in run.jobs or job.created_at >= run.since]
+    if run.lost:  # the list of jobs may lag, and still show the attempt that had started
+        jobs = [job for job in jobs if job.completed_at is None or job.completed_at > run.since]
     if found.conclusion == "success" or any(job.started_at is not None for job in jobs):
         return run.closed("Re-run started.", RescueStage.RESCUED)
     if any(job.status == "waiting" for job in jobs):

@@ -25,8 +25,9 @@ from assess.values import (
 )
 
 from monitor.model.flow import WINDOW, FlowState, JobCounts, Tally
-from monitor.model.github import JobFeed, QueuedJobs, RunnerCounts
+from monitor.model.github import JobFeed, QueuedJobs
 from monitor.model.kubernetes import ListenerGauges
+from monitor.model.losses import LossCause, RunnerEnds, RunnerLoss
 from monitor.model.verdict import Health, Reaction, Severity
 
 
@@ -127,26 +128,29 @@ def test_occasional_job_failures_are_not_reported(east, west):
 
 
 @pytest.mark.parametrize(
-    ("pools", "gone", "reported"),
-    [(("linux",), True, {"linux@east"}), (("linux",), False, set()), (("linux", "gpu"), True, {"linux@east"})],
-    ids=["lost", "listed as offline by mistake", "in a group with another pool"],
+    ("minutes", "every", "since", "reported"),
+    [
+        ((1, 13, 25), 1, 0, True),
+        ((1, 1, 1, 1, 1, 1), 1, 0, False),
+        ((1, 13), 1, 0, False),
+        ((1, 13, 25), 30, 0, False),
+        ((20, 32, 44), 1, 1, True),
+        ((20, 32, 44), 1, 3, False),
+        ((130, 140, 150), 1, 0, False),
+    ],
+    ids=["every job", "one node", "two", "a small share", "one job since", "several since", "hours ago"],
 )
-def test_vanished_runners_are_reported_before_github_fails_their_jobs(pools, gone, reported):
-    """One job a minute loses its runner. A runner that GitHub lists as offline by mistake still runs in the cluster."""
-    daemon, seen = Daemon(fleet(*map(pool, pools)), {}), None
-    own = [scale_set("east", name) for name in pools]
-    for number in range(60):
-        at, lost = START + number * POLL, frozenset(range(number // 4))
-        alive, named = frozenset({number // 4}), {"linux-abcde": lost} if lost else {}
-        group = RunnerCounts(group_name("east"), 1, 1 + len(lost), len(lost), lost | alive, alive, lost, lost=named)
-        running = 1 if gone else 1 + len(lost)
-        linux, *others = map(runner_set, own)
-        sets = (replace(linux, desired=running, current=running, running=running), *others)
-        github = github_obs(at, runners={group_name("east"): group})
-        seen = daemon.walk(snapshot(at, cluster_obs("east", at, *pools, runner_sets=sets), github=github))
-    found = [one for one in seen.findings if one.code == "JobsFail"]
-    assert {one.subject.name for one in found} == reported
-    assert all((one.reaction, "14 jobs lost" in one.sentence) == (Reaction.ALERT, True) for one in found)
+def test_scale_set_that_keeps_losing_runners_is_reported(minutes, every, since, reported):
+    """A runner was lost so many minutes ago; ``every`` runners ended for each of them, and more ``since``."""
+    losses = tuple(
+        RunnerLoss(f"runner-{number}", START - 60 * ago, LossCause.EVICTED, "acme/web", number, number * every)
+        for number, ago in enumerate(reversed(minutes), 1)
+    )
+    own = scale_set("east", "linux")
+    ends = RunnerEnds(own.namespace, own.name, losses[-1].ordinal + since, losses)
+    seen = Daemon(fleet(), {}).walk(snapshot(START, replace(cluster_obs("east", START), runner_ends=(ends,))))
+    found = [finding for finding in seen.findings if finding.code == "JobsFail"]
+    assert [(one.reaction, "(evicted: 3)" in one.sentence) for one in found] == [(Reaction.ALERT, True)] * reported
 
 
 def test_most_jobs_fail_and_nothing_is_known_to_compare_with():
