@@ -476,7 +476,7 @@ groups:
         annotations:
           summary: 'Re-run overdue: {{ $labels.pool }}'
           description: >-
-            A workflow run with stranded jobs in {{ $labels.pool }} was cancelled or is being cancelled, and its re-run has not started. List the runs with arc-monitor stranded.
+            A workflow run with stranded or lost jobs in {{ $labels.pool }} is owed a re-run, which has not started. List the runs with arc-monitor stranded.
           runbook_url: http://localhost:9630/docs/runbooks/rerun-overdue.md
           dashboard: /d/arc-monitor-switches?var-pool={{ $labels.pool | urlquery }}
       - alert: ArcMonitorJobsStranded

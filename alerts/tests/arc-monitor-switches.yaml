@@ -278,7 +278,7 @@ tests:
         pool: linux-x64
       exp_annotations:
         summary: 'Re-run overdue: linux-x64'
-        description: A workflow run with stranded jobs in linux-x64 was cancelled or is being cancelled, and its re-run has not started. List the runs with arc-monitor stranded.
+        description: A workflow run with stranded or lost jobs in linux-x64 is owed a re-run, which has not started. List the runs with arc-monitor stranded.
         runbook_url: http://localhost:9630/docs/runbooks/rerun-overdue.md
         dashboard: /d/arc-monitor-switches?var-pool=linux-x64
   - eval_time: 30m

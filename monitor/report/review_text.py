@@ -4,6 +4,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 
+from monitor.model.losses import LossCause
 from monitor.model.text import HOUR, count, name_list, span
 from monitor.report.incident.report import prose
 from monitor.report.records.schema import IncidentDoc, PoolReviewDoc, ReviewDoc
@@ -17,7 +18,8 @@ _WATCHED = 0.98
 def review_text(review: ReviewDoc) -> str:
     """Return the review."""
     title = f"# Runner report: {_time(review.since)} to {_time(review.until)} UTC"
-    return "\n\n".join([title, *_summary(review), *_objectives(review), *_incidents(review), *_usage(review)]) + "\n"
+    sections = (_summary, _objectives, _incidents, _lost_runners, _usage)
+    return "\n\n".join([title, *(block for section in sections for block in section(review))]) + "\n"
 
 
 def _summary(review: ReviewDoc) -> Iterator[str]:
@@ -68,6 +70,15 @@ def _incident(incident: IncidentDoc) -> str:
         f"{_time(incident.started_at)}, {lasted}: {incident.title}. {incident.cause_title}. {incident.impact.sentence}"
     )
     return f"{_wrapped(prose(facts), '- ')}\n  `arc-monitor report {incident.id}`"
+
+
+def _lost_runners(review: ReviewDoc) -> Iterator[str]:
+    pools = [pool for pool in review.pools if pool.runners_lost]
+    causes = [cause for cause in LossCause if any(cause in pool.runners_lost for pool in pools)]
+    if pools:
+        rows = [(prose(pool.name), *(f"{pool.runners_lost.get(cause, 0):,}" for cause in causes)) for pool in pools]
+        yield "## Jobs that lost their runner"
+        yield _table(("Pool", *(cause.replace("-", " ").capitalize() for cause in causes)), rows)
 
 
 def _usage(review: ReviewDoc) -> Iterator[str]:

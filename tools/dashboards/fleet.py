@@ -4,7 +4,7 @@ from typing import Any
 
 from monitor.model.fleet import Thresholds
 from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.records import problems, runner_hours
+from tools.dashboards.records import lost_jobs, problems, runner_hours
 from tools.dashboards.words import (
     DECISION,
     ENDS,
@@ -38,7 +38,7 @@ def fleet_overview() -> dict[str, Any]:
             "Incidents and checklist": problems(),
             "Gates: desired and actual": _gates(),
             "Scale sets": _members(),
-            "Jobs and runners": _jobs(),
+            "Jobs and runners": [*_jobs(), lost_jobs()],
             "Runner hours": runner_hours(),
         },
     )

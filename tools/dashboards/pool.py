@@ -4,7 +4,7 @@ from typing import Any
 
 from monitor.model.fleet import Thresholds
 from tools.dashboards.builder import Panel, dashboard
-from tools.dashboards.records import queue_time, runner_hours
+from tools.dashboards.records import lost_jobs, queue_time, runner_hours
 from tools.dashboards.words import (
     DECISION,
     ENDS,
@@ -36,7 +36,7 @@ def pool_detail() -> dict[str, Any]:
             "Failover": _failover(),
             "Gates": _gates(),
             "Scale sets": _members(),
-            "Jobs and runners": _jobs(),
+            "Jobs and runners": [*_jobs(), lost_jobs()],
             "Runner hours": runner_hours(),
         },
     )

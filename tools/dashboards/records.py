@@ -77,6 +77,20 @@ def queue_time() -> list[Panel]:
     ]
 
 
+def lost_jobs() -> Panel:
+    """Return the jobs that lost their runner."""
+    query = f"max by (pool, cause) (increase(arc_monitor_lost_jobs_total{_POOLS}[1h]))"
+    return Panel(
+        "Jobs that lost their runner",
+        "Jobs in the last hour whose runner pod ended early, by cause. The real number may be higher.",
+        "timeseries",
+        {"{{cause}}": f"sum by (cause) ({query})"},
+        unit="none",
+        decimals=0,
+        width=24,
+    )
+
+
 def runner_hours() -> list[Panel]:
     """Return runner hours, idle hours, overflow and cost in the selected time range."""
     figures = (

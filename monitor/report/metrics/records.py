@@ -3,6 +3,7 @@
 from collections import Counter
 
 from monitor.model.fleet import Pool
+from monitor.model.losses import LossCause, by_cause
 from monitor.model.records import NO_SAMPLE
 from monitor.model.status import Status
 from monitor.model.text import HOUR
@@ -48,6 +49,12 @@ COST = counter(
 )
 OVERFLOW_TIME = counter(
     "overflow_seconds_total", "Total time that a standby was open for overflow, in seconds.", "pool"
+)
+LOST = counter(
+    "lost_jobs_total",
+    "Total jobs that lost their runner, by cause (node-gone, evicted, drained, out-of-memory, out-of-disk).",
+    "pool",
+    "cause",
 )
 INCIDENTS = gauge(
     "incidents_open", "Open incidents. An incident is a period in which jobs are delayed or failing.", "severity"
@@ -107,6 +114,9 @@ def _totals(status: Status, pool: Pool) -> Samples:
     yield JOBS(pool.name, value=total.started)
     yield ON_TIME(pool.name, value=total.on_time)
     yield OVERFLOW_TIME(pool.name, value=total.overflow_seconds)
+    # A series that begins above 0 would hide its first increase from Prometheus.
+    lost = by_cause(total.lost)
+    yield from (LOST(pool.name, cause, value=lost.get(cause, 0)) for cause in LossCause)
     for usage in total.usage:
         yield RUNNER_TIME(pool.name, usage.region, value=usage.runner_seconds)
         yield IDLE_TIME(pool.name, usage.region, value=usage.idle_seconds)

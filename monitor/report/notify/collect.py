@@ -199,7 +199,7 @@ def _at_page(alert: Alert, page_url: str) -> Alert:
 def _overdue(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
     for pool, runs in owed_runs.by_pool(status, overdue=True).items():
         own = {"alertname": RERUN_OVERDUE, "severity": Severity.PAGE} | ({"pool": pool} if pool else {})
-        sentence = f"The re-run of {count(len(runs), 'workflow run')} with stranded jobs has not started."
+        sentence = f"The re-run of {count(len(runs), 'workflow run')} with stranded or lost jobs has not started."
         details = [f"- {owed.run}: {owed.run.progress}" for owed in runs[:_MOST_RUNS]]
         since = min(owed.run.since for owed in runs) + owed_runs.OVERDUE_AFTER
         description = _description(sentence, (), ("arc-monitor stranded",), details)

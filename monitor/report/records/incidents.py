@@ -9,8 +9,10 @@ start in time for ``RESOLVED_AFTER`` seconds, and the incident ends with its las
 import hashlib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import zip_longest
 
-from monitor.model.flow import WAITS
+from monitor.model.flow import UNKNOWN_FLOW, WAITS
+from monitor.model.losses import LossCounts, count_losses
 from monitor.model.records import DELAYED_AFTER, KEPT_DAYS, Impact, IncidentState, JobIncident, PoolJobs, add_known
 from monitor.model.service import Service
 from monitor.model.status import Status
@@ -128,7 +130,7 @@ class IncidentTracker:
             incident,
             open_pools=pools,
             updated_at=now,
-            impact=self._impact(incident, own, sum(len(jobs[name].lost) for name in pools), step, now),
+            impact=self._impact(incident, own, sum(len(jobs[name].lost) for name in pools), step, status),
             severity=self._severity(incident, own, status),
         )
         if not own:
@@ -155,7 +157,8 @@ class IncidentTracker:
         lasted = status.at - self._urgent_since.setdefault(incident.id, status.at)
         return Severity.PAGE if lasted >= URGENT_AFTER else incident.severity
 
-    def _impact(self, incident: JobIncident, harms: Sequence[Harm], cut_off: int, step: Step, now: float) -> Impact:
+    def _impact(self, incident: JobIncident, harms: Sequence[Harm], cut_off: int, step: Step, status: Status) -> Impact:
+        now = status.at
         before, waiting = incident.impact, [job for harm in harms for job in harm.jobs.waiting]
         samples = (step.samples[name] for name in incident.open_pools if name in step.samples)
         late = sum(sum(sample.waits[_DELAYED:]) for sample in samples if not sample.estimated)
@@ -163,8 +166,10 @@ class IncidentTracker:
         lost = before.lost
         for member in (member for harm in harms for member in harm.members):
             lost = add_known(lost, step.failed.get(member.name))
-        if cut_off:
-            lost = max(lost or 0, cut_off)
+        counts = zip_longest(before.runners_lost, _runners_lost(incident, status), fillvalue=0)
+        runners_lost = tuple(map(max, counts))
+        if seen := max(cut_off, sum(runners_lost)):
+            lost = max(lost or 0, seen)
         waits = [now - job.since for job in waiting]
         return Impact(
             delayed=max(before.delayed, late, sum(seconds > DELAYED_AFTER for seconds in waits)),
@@ -174,6 +179,7 @@ class IncidentTracker:
             queued=len(waiting),
             stranded=sum(len(harm.jobs.stranded) for harm in harms),
             queued_in=tuple(sorted({job.cluster for job in waiting})),
+            runners_lost=runners_lost,
         )
 
     def _keep(self, incident: JobIncident) -> None:
@@ -189,6 +195,13 @@ _QUIET_STEPS = {
     IncidentState.RECOVERING: "No action needed. Jobs are starting on time again.",
     IncidentState.UNKNOWN: "Can't tell yet whether jobs are starting again. Run `arc-monitor status --long`",
 }
+
+
+def _runners_lost(incident: JobIncident, status: Status) -> LossCounts:
+    """Return the runners that an incident's pools have lost in its clusters since it began."""
+    names = (f"{pool}@{cluster}" for pool in incident.open_pools for cluster in incident.clusters)
+    flows = (status.assessment.flows.get(name, UNKNOWN_FLOW) for name in names)
+    return count_losses(loss for flow in flows for loss in flow.losses if loss.at >= incident.started_at)
 
 
 def _quiet_state(pools: Sequence[str], clear: Mapping[str, float]) -> IncidentState:

@@ -93,7 +93,7 @@ def record_jobs(
         for name in switch.pools:
             stranding[name].append(switch)
     reruns: dict[str, list[RescuedRun]] = defaultdict(list)
-    for debt in owed:
+    for debt in (debt for debt in owed if not debt.run.lost):  # a job that had started waits anew, like any other
         reruns[next(iter(debt.run.pools), "")].append(debt.run)
     records = {}
     for name, pool in fleet.pools.items():
@@ -124,6 +124,8 @@ class _Sources:
         again = list(self._being_rerun(reruns, named)) if reruns else []
         # The re-runs are among the jobs without a name, as far as GitHub has assigned them.
         waiting = sorted([*stranded, *again, *queued[len(again) :]], key=_since)
+        if blocked := self._blocked(waiting):
+            waiting = sorted([*waiting, *blocked], key=_since)
         lost = [job for job in named if job.state is JobState.LOST]
         flows = [self._flow(member) for member in opened]
         counts = (_busy(self._flow(member), self.runners.get(member.name)) for member in self.pool.members)
@@ -202,15 +204,15 @@ class _Sources:
         closed = {name for switch in self.switches for name in shut_members(switch)}
         if self.state is not None:
             closed.update(f"{self.pool.name}@{cluster}" for cluster in (*self.state.shed, *self.state.fenced))
-        by_scale_set: dict[str, list[Member]] = defaultdict(list)
+        by_queue: dict[str, list[Member]] = defaultdict(list)
         for member in self.pool.members:
             flow = self._flow(member)
             if (member.cluster in self.open or member.name in closed) and (flow.backlog or flow.queued):
-                by_scale_set[member.scale_set].append(member)
+                by_queue[member.queue_name].append(member)
         named = Counter(job.member for job in stranded)
-        for members in by_scale_set.values():
+        for members in by_queue.values():
             counts = self._beyond(named, members)
-            # GitHub lists a queued job under the name of its scale set, so all members with that name report it.
+            # GitHub does not show which scale set has a queued job, so all members that can take it report it.
             longest = max(members, key=self._listed)
             listed = self._listed(longest)
             counts[longest.name] += max(0, listed - len(stranded) - sum(counts.values()))
@@ -220,6 +222,13 @@ class _Sources:
                 ages = self._ages(member, counts[member.name] + named[member.name], times, before)
                 for since in ages[named[member.name] :]:
                     yield UnfinishedJob(member.name, self._state(member, since), since)
+
+    def _blocked(self, recorded: Sequence[UnfinishedJob]) -> list[UnfinishedJob]:
+        """Return the jobs that GitHub assigns to no open member. They may include those that are recorded for it."""
+        member = max(self.pool.members, key=lambda member: len(self._flow(member).blocked))
+        times = self._flow(member).blocked
+        known = sum(job.member == member.name for job in recorded) if times else 0
+        return [UnfinishedJob(member.name, JobState.QUEUED, since) for since in times[known:]]
 
     def _beyond(self, named: Counter[str], members: Sequence[Member]) -> dict[str, int]:
         """Return for each member how many runners it lacks beyond those of the jobs that have a name.

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Sequence
 
 from monitor.model.fleet import Pool
+from monitor.model.losses import by_cause, causes_text
 from monitor.model.records import (
     NO_SAMPLE,
     NO_TREND,
@@ -84,6 +85,7 @@ def incident_doc(incident: JobIncident, waiting: Sequence[ApprovalDoc] = ()) -> 
             jobs_lost=impact.lost,
             queued=impact.queued,
             stranded=impact.stranded,
+            runners_lost=by_cause(impact.runners_lost),
         ),
         code=cause.code,
         cause_title=cause.title or "Cause unknown",
@@ -117,7 +119,8 @@ def incident_title(incident: JobIncident) -> str:
 
 def impact_sentence(impact: Impact) -> str:
     """Return what an incident did to jobs."""
-    lost = f" At least {count(impact.lost, 'job')} lost." if impact.lost else ""
+    causes = f" ({causes_text(by_cause(impact.runners_lost))})" if impact.runners_lost else ""
+    lost = f" At least {count(impact.lost, 'job')} lost{causes}." if impact.lost else ""
     if not impact.delayed:
         return f"No job was seen queued for over a minute.{lost}"
     minutes, longest = count(int(impact.job_seconds / 60), "job-minute"), span(impact.longest_wait)

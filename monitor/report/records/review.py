@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from decimal import Decimal
 
 from monitor.model.fleet import Fleet, Pool
+from monitor.model.losses import by_cause
 from monitor.model.records import KEPT_DAYS, NO_SAMPLE, JobIncident, Sample, Usage
 from monitor.model.text import DAY, HOUR
 from monitor.report.records.archive import DAYS, Archive, Part
@@ -60,6 +61,7 @@ def _pool(fleet: Fleet, pool: Pool, total: Sample) -> PoolReviewDoc:
         failed=total.failed,
         overflow_hours=_hours(total.overflow_seconds),
         usage=[_usage(usage, policy.runner_hour_price) for usage in sorted(total.usage, key=lambda one: one.region)],
+        runners_lost=by_cause(total.lost),
     )
 
 

@@ -6,14 +6,15 @@ Jobs that are still queued count once they have missed the objective.
 """
 
 import math
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import reduce
 from typing import NamedTuple
 
 from monitor.model.fleet import Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, WAITS, Flow, JobCounts, Tally, waited
-from monitor.model.github import GitHubObservation, QueuedJobs, scale_set_key
+from monitor.model.github import GitHubObservation, QueuedJobs, pool_queues, scale_set_key
+from monitor.model.losses import LossCounts, RunnerLoss, count_losses
 from monitor.model.records import PoolJobs, Sample, Usage, add_usage, add_waits
 from monitor.model.status import Status
 from monitor.report.records.jobs import BEHIND, shows_queue
@@ -58,6 +59,7 @@ class Sampler:
         self._github: Mapping[str, GitHubObservation] = {}
         self._listed_at: dict[str, float] = {}
         self._full_since: dict[str, float] = {}
+        self._losses: dict[str, tuple[RunnerLoss, ...]] = {}
 
     def step(self, status: Status, records: Mapping[str, PoolJobs], runners: Mapping[str, Runners]) -> Step:
         """Return what has happened since the previous call."""
@@ -67,9 +69,19 @@ class Sampler:
         for pool in status.fleet.pools.values():
             jobs = {member.name: self._jobs(status, member) for member in pool.members}
             failed.update({name: own.ended.failed for name, own in jobs.items() if own.ended is not None})
-            samples[pool.name] = _sample(status, pool, records[pool.name], runners, seconds, jobs.values())
+            lost = count_losses(loss for member in pool.members for loss in self._new_losses(status, member))
+            samples[pool.name] = _sample(status, pool, records[pool.name], runners, seconds, jobs.values(), lost)
         self._at, self._flows, self._github = now, status.assessment.flows, status.snapshot.github
         return Step(seconds, samples, failed)
+
+    def _new_losses(self, status: Status, member: Member) -> Sequence[RunnerLoss]:
+        """Return the runners that a member has lost since the previous cycle, and since this process started."""
+        losses = status.assessment.flows.get(member.name, UNKNOWN_FLOW).losses
+        before = self._losses.get(member.name, ())
+        if not losses or losses is before:
+            return ()
+        self._losses[member.name], known = losses, {loss.runner for loss in before}
+        return [loss for loss in losses if loss.runner not in known and loss.at >= status.snapshot.observer.started_at]
 
     def _jobs(self, status: Status, member: Member) -> _Jobs:
         """Return a member's jobs from the best source: webhooks, GitHub's lists of jobs, or the member's flow."""
@@ -140,6 +152,7 @@ def _sample(
     runners: Mapping[str, Runners],
     seconds: int,
     jobs: Collection[_Jobs],
+    lost: LossCounts,
 ) -> Sample:
     waits: tuple[int, ...] = ()
     for own in jobs:
@@ -147,11 +160,12 @@ def _sample(
     ended = [own.ended for own in jobs if own.ended is not None]
     state, clusters = status.pools.get(pool.name), status.fleet.clusters
     usage = [
-        Usage(clusters[member.cluster].region, found.up * seconds, found.idle * seconds)
+        Usage(clusters[member.cluster].region, (found.up + found.held) * seconds, found.idle * seconds)
         for member in pool.members
-        if (found := runners.get(member.name)) is not None and found.up
+        if (found := runners.get(member.name)) is not None and found.up + found.held
     ]
     objective, sampled = objective_seconds(status.fleet, pool), not all(own.estimated for own in jobs)
+    held = any(found.held for member in pool.members if (found := runners.get(member.name)))
     return Sample(
         seconds=seconds,
         waits=waits,
@@ -166,7 +180,8 @@ def _sample(
         failed=sum(own.failed for own in ended) if ended else None,
         overflow_seconds=seconds if state is not None and state.overflow else 0,
         waiting=_overdue(status, pool, record, objective, sampled=sampled),
-        unseen=seconds if sampled and _queues(status, pool) is None else 0,
+        unseen=seconds if held or (sampled and _queues(status, pool) is None) else 0,
+        lost=lost,
     )
 
 
@@ -175,7 +190,7 @@ def _queues(status: Status, pool: Pool) -> list[QueuedJobs] | None:
     seen = status.snapshot.github.get(pool.connection)
     if seen is None or seen.queue is None:
         return None
-    return [seen.queue[name] for name in {member.scale_set for member in pool.members} if name in seen.queue]
+    return pool_queues(pool, seen.queue.get)
 
 
 def _overdue(status: Status, pool: Pool, record: PoolJobs, objective: int, *, sampled: bool) -> tuple[int, ...]:

@@ -8,7 +8,8 @@ class ImpactDoc(Struct, frozen=True):
 
     ``jobs_delayed`` were queued for over a minute.
     ``jobs_lost`` failed in the affected scale sets or lost their runners; null if that is unknown. ``queued`` jobs wait
-    now, including the ``stranded`` ones, which have to be re-run.
+    now, including the ``stranded`` ones, which have to be re-run. ``runners_lost`` has the lost jobs whose cluster
+    showed the cause, by ``node-gone``, ``evicted``, ``drained``, ``out-of-memory`` and ``out-of-disk``.
     """
 
     sentence: str
@@ -18,6 +19,7 @@ class ImpactDoc(Struct, frozen=True):
     jobs_lost: int | None
     queued: int
     stranded: int
+    runners_lost: dict[str, int] = {}
 
 
 class IncidentDoc(Struct, frozen=True):
@@ -188,7 +190,10 @@ class UsageDoc(Struct, frozen=True):
 
 
 class PoolReviewDoc(Struct, frozen=True):
-    """One pool in a review. ``watched_hours`` is how much of the period was recorded."""
+    """One pool in a review. ``watched_hours`` is how much of the period was recorded.
+
+    ``runners_lost`` has the jobs that lost their runner, by cause as in an incident's impact.
+    """
 
     name: str
     watched_hours: float
@@ -200,6 +205,7 @@ class PoolReviewDoc(Struct, frozen=True):
     failed: int | None
     overflow_hours: float
     usage: list[UsageDoc]
+    runners_lost: dict[str, int] = {}
 
 
 class ReviewDoc(Struct, frozen=True):

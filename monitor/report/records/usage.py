@@ -9,10 +9,11 @@ from monitor.model.status import Status
 
 
 class Runners(NamedTuple):
-    """The runners of a scale set that are up, and how many of them have no job."""
+    """The runners of a scale set that are up, how many of them have no job, and others that wait for a job pod."""
 
     up: int
     idle: int
+    held: int = 0
 
 
 def runners_of(status: Status) -> dict[str, Runners]:
@@ -41,8 +42,8 @@ def _runners(status: Status, cluster: str, members: Iterable[Member]) -> Iterato
         if (scale_set := installed.get((member.namespace, member.scale_set))) is None:
             continue
         up, wanted = counts.get((scale_set.namespace, scale_set.name), (0, 0))
-        busy = status.assessment.flows.get(member.name, UNKNOWN_FLOW).running
-        if busy is None:
+        flow = status.assessment.flows.get(member.name, UNKNOWN_FLOW)
+        if (busy := flow.running) is None:
             # The listener asks for minRunners plus one runner for each job, up to maxRunners.
             busy = up if wanted == scale_set.max_runners != scale_set.min_runners else wanted - scale_set.min_runners
-        yield member.name, Runners(up, up - max(0, min(up, busy)))
+        yield member.name, Runners(up, up - max(0, min(up, busy)), flow.held)
