@@ -45,7 +45,7 @@ lint: $(VENV)/.with-otel $(VENV)/.with-lint  ## ruff, mypy (strict), import-lint
 	@$(BIN)/hadolint Dockerfile
 
 format: $(VENV)/.with-lint  ## format the code and apply ruff's automatic fixes
-	@$(BIN)/ruff check --fix --quiet .
+	@$(BIN)/ruff check --fix-only --quiet .
 	@$(BIN)/ruff format --quiet .
 
 kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm and the other programs for the tests into the user's cache (needs Go; faster with micromamba)

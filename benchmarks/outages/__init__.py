@@ -13,6 +13,7 @@ from statistics import mean
 
 import structlog
 
+from benchmarks.outages import spot
 from benchmarks.outages.cases import CASES
 from benchmarks.outages.cell import COLUMNS, ORACLE, POLICIES, VARIANTS, Cell, Result, busy_hours, play
 from benchmarks.tables import show
@@ -30,7 +31,7 @@ Results = Mapping[tuple[str, str], Sequence[Result]]
 
 def add_options(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("outages", "Lists are separated by commas; the default is everything.")
-    for name, known in (("cases", CASES), ("columns", COLUMNS), ("variants", VARIANTS)):
+    for name, known in (("cases", {**CASES, spot.CASE: None}), ("columns", COLUMNS), ("variants", VARIANTS)):
         group.add_argument(f"--{name}", type=_among(known), metavar="LIST", help=", ".join(known))
     group.add_argument("--seeds", type=_seeds, metavar="LIST", help="by default two or three; with --quick, one")
     group.add_argument("--trace", metavar="CSV", help=f"by default the first one in the folder ${TRACES}")
@@ -62,8 +63,11 @@ def run(options: argparse.Namespace) -> None:
     )
     if "trace" in variants:
         _check(trace)
-    cases, columns = options.cases or list(CASES), options.columns or list(COLUMNS)
-    for variant in variants:
+    cases = [case for case in options.cases or CASES if case in CASES]
+    columns = options.columns or list(COLUMNS)
+    if not options.cases or spot.CASE in options.cases:
+        spot.run(options.seeds or (QUICK_SEEDS if options.quick else SEEDS["even"]))
+    for variant in variants if cases else ():
         seeds = options.seeds or (QUICK_SEEDS if options.quick else SEEDS[variant])
         cells = [Cell(variant, *chosen, trace) for chosen in product(cases, columns, seeds)]
         results = defaultdict(list)

@@ -80,8 +80,10 @@ class Result:
     pages: int
 
 
-class _Rig(ScenarioRig):
-    def make_daemon(self, *parts, **more):  # noqa: ANN002, ANN003, ANN202 - as in the rig
+class FastRig(ScenarioRig):
+    """A rig whose daemon makes no forecasts, which change no decision."""
+
+    def make_daemon(self, *parts, **more):  # noqa: ANN002, ANN003, ANN201, D102 - as in the rig
         return NoForecasts.given_to(super().make_daemon(*parts, **more))
 
 
@@ -119,7 +121,7 @@ class _Play:
 
     def __init__(self, cell: Cell, folder: Path, tell: Callable[[str], None] | None) -> None:
         self._cell, self._case, self._tell = cell, CASES[cell.case], tell
-        self._rig = _Rig(folder, fleet=_fleet(cell), seed=cell.seed)
+        self._rig = FastRig(folder, fleet=_fleet(cell), seed=cell.seed)
         self._world = self._rig.world
         self._gates, self._waits, self._pager = Gates(self._world), Waits(self._world.github), Pager()
         self._began = self._world.now + WARM_UP

@@ -72,10 +72,12 @@ def configuration(
 def pool_section(pool: str, clusters: Iterable[str], layout: str, organization: str) -> dict[str, object]:
     """Return the configuration of a pool of the simulated world."""
     members = [{"cluster": name, "runner_group": group_name(name, layout)} for name in clusters]
-    if layout != Layout.NAME_PER_CLUSTER:
-        return {"canary_repositories": [f"{organization}/{CANARY}"], "members": members}
-    named = [{**member, "scale_set": scale_set_name(pool, member["cluster"], layout)} for member in members]
-    return {"gate": "runs-on-variable", "variable": variable_name(pool), "members": named}
+    for member in members:
+        if (name := scale_set_name(pool, member["cluster"], layout)) != pool:
+            member["scale_set"] = name
+    if layout == Layout.NAME_PER_CLUSTER:
+        return {"gate": "runs-on-variable", "variable": variable_name(pool), "members": members}
+    return {"canary_repositories": [f"{organization}/{CANARY}"], "members": members}
 
 
 def _policy(speed: float) -> Mapping[str, str]:

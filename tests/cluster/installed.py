@@ -177,11 +177,15 @@ class Installed:
         return str(pod["status"]["podIP"])
 
     def status(self) -> StatusDocument:
-        """Return what the daemon says now."""
+        """Return the daemon's status document."""
+        return decode(self.get("/api/v1/status"))
+
+    def get(self, path: str) -> bytes:
+        """Return the daemon's response to a request."""
         connection = http.client.HTTPConnection(self.daemon, 9630, timeout=10)
         try:
-            connection.request("GET", "/api/v1/status")
-            return decode(connection.getresponse().read())
+            connection.request("GET", path)
+            return connection.getresponse().read()
         finally:
             connection.close()
 

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from cluster import standby
 from cluster.images import RUNNER
-from cluster.installed import RUNNERS, STALE_SESSION, URL, Installed, cluster
+from cluster.installed import ARC, RUNNERS, STALE_SESSION, URL, Installed, cluster
 from cluster.planned import reinstall_as_planned
 from helm.chart import NAMESPACE, RELEASE
 from integration.daemon import findings, summary
@@ -104,24 +104,48 @@ def test_runners_that_need_more_memory_than_they_may_have(with_jobs: Installed) 
     wait_for(with_jobs, "RunnersPending", "memory@here", "pod failed")
 
 
-def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed) -> None:
+def explain(here: Installed, queued: dict[str, Any]) -> dict[str, Any]:
+    done = here.arc_monitor(
+        "explain", f"{URL}/web/actions/runs/{queued['runs'][0]}/job/{queued['jobs'][0]}", "-o", "json"
+    )
+    assert done.stdout, done.stderr
+    return {**json.loads(done.stdout), "exit": done.returncode}
+
+
+@pytest.fixture(scope="module")
+def long_job(here: Installed) -> dict[str, Any]:
     queued = here.github("POST", "/jobs", {"repository": "acme/web", "runs_on": "linux", "seconds": 1800})
-    address = f"{URL}/web/actions/runs/{queued['runs'][0]}/job/{queued['jobs'][0]}"
+    until(lambda: explain(here, queued)["state"] == "running", "the job runs", WAITS)
+    return queued
 
-    def explain() -> dict[str, Any]:
-        done = here.arc_monitor("explain", address, "-o", "json")
-        assert done.stdout, done.stderr
-        return {**json.loads(done.stdout), "exit": done.returncode}
 
-    until(lambda: explain()["state"] == "running", "the job runs", WAITS)
-    pod = explain()["runner"]
+def test_job_whose_own_pod_is_unschedulable_is_waiting(here: Installed, long_job: dict[str, Any]) -> None:
+    pod = ARC.job_pod({"metadata": {"name": explain(here, long_job)["runner"], "namespace": RUNNERS}})
+    pod["spec"]["containers"][0]["resources"] = {"requests": {"memory": "1Ti"}}
+    pods = f"/api/v1/namespaces/{RUNNERS}/pods"
+    here.node.plane.request("POST", pods, pod)
+    until(lambda: explain(here, long_job)["exit"] == 6, "the job is stuck", WAITS)
+    assert "Insufficient memory" in explain(here, long_job)["sentence"]
+
+    def waits() -> bool:
+        [member] = next(pool for pool in here.status().pools if pool.name == "linux").members
+        return bool(member.flow.waiting) and (member.flow.oldest or 0) >= 30
+
+    until(waits, "the daemon counts the job as waiting", WAITS)
+    here.node.plane.request("DELETE", f"{pods}/{pod['metadata']['name']}")
+
+
+def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed, long_job: dict[str, Any]) -> None:
+    pod = explain(here, long_job)["runner"]
     # What kubectl drain sends for each pod; the node itself also runs the daemon.
     eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod, "namespace": RUNNERS}}
     here.node.plane.request("POST", f"/api/v1/namespaces/{RUNNERS}/pods/{pod}/eviction", eviction)
     until(lambda: pod not in {one["metadata"]["name"] for one in here.pods(RUNNERS)}, "its pod is gone", WAITS)
-    answer = explain()
+    answer = explain(here, long_job)
     assert (answer["state"], answer["cluster"], answer["exit"]) == ("lost", "here", 6), answer
-    assert answer["step"][-1].startswith(f"gh run rerun --job {queued['jobs'][0]} ")
+    assert answer["step"][-1].startswith(f"gh run rerun --job {long_job['jobs'][0]} ")
+    counted = b'arc_monitor_lost_jobs_total{cause="drained",pool="linux"} 1'
+    until(lambda: counted in here.get("/metrics"), "the loss is counted", WAITS)
 
 
 def test_a_listener_that_is_killed(here: Installed) -> None:

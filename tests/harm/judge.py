@@ -71,33 +71,35 @@ class JobLog:
         world.github.watchers.append(self._see)
 
     def _see(self, job: Job) -> None:
-        if job.pinned:
+        if job.canary:
             self._canaries[job.id] = job
-        if job.ghost or job.pinned or job.state in HELD:
+        if job.ghost or job.canary or job.state in HELD:
             return
         attempts = self._attempts[job.run_id, job.name]
         if not attempts:
-            key = (",".join(job.runs_on), round(job.created_at, 3), job.name, 0)
+            key = (",".join((*job.runs_on, job.pinned)), round(job.created_at, 3), job.name, 0)
             while key in self.durations:
                 key = (*key[:3], key[3] + 1)
             job.duration = self.durations[key] = self._planned.get(key, job.duration)
         attempts[job.attempt] = job
 
-    def totals(self) -> Totals:
-        """Return the totals until now."""
+    def totals(self, *, reruns_lost: bool = False) -> Totals:
+        """Return the totals until now. With ``reruns_lost``, the operator wants interrupted jobs to run again."""
         jobs = [[attempts[number] for number in sorted(attempts)] for attempts in self._attempts.values()]
         ran = [last for *_, last in jobs if last.started_at is not None and last.completed_at is not None]
         return Totals(
             minutes=sum(map(self._waited, jobs)) / 60,
             ended=len(ran),
             failed=sum(job.conclusion == "failure" for job in ran),
-            twice=sum(sum(job.started_at is not None for job in attempts) > 1 for attempts in jobs),
+            twice=sum(_starts(attempts, reruns_lost) > 1 for attempts in jobs),
             lost=sum(self._lost(last) for *_, last in jobs),
         )
 
     def waits(self, pools: Sequence[str]) -> list[Wait]:
         """Return the wait of each job. One that asks for further labels belongs to the first pool."""
         jobs = [[attempts[number] for number in sorted(attempts)] for attempts in self._attempts.values()]
+        # The attempts after an interrupted one wait anew.
+        jobs += [own[number + 1 :] for own in jobs for number, job in enumerate(own[:-1]) if job.interrupted]
         jobs += [[canary] for canary in self._canaries.values()]
         return [_wait(attempts, pools) for attempts in jobs]
 
@@ -110,15 +112,19 @@ class JobLog:
         return cancelled and not by_itself and self._world.now - job.completed_at > LOST_AFTER
 
 
+def _starts(attempts: list[Job], reruns_lost: bool) -> int:
+    return sum(job.started_at is not None and not (reruns_lost and job.interrupted) for job in attempts)
+
+
 def _end_of_wait(attempts: list[Job]) -> float:
-    ends = (at for job in attempts for at in (job.started_at, job.withdrawn_at) if at is not None)
+    ends = (at for job in attempts for at in (job.waited_until, job.withdrawn_at) if at is not None)
     return min(ends, default=math.inf)
 
 
 def _wait(attempts: list[Job], pools: Sequence[str]) -> Wait:
     job = attempts[0]
     pool = next((pool for pool in pools if any(label.startswith(pool) for label in job.labels)), pools[0])
-    return Wait(pool, job.queued_at, _end_of_wait(attempts), not job.pinned and "self-hosted" not in job.labels)
+    return Wait(pool, job.queued_at, _end_of_wait(attempts), not job.canary and "self-hosted" not in job.labels)
 
 
 def harm(ours: Totals, alone: Totals, *, restricted: bool = False) -> list[str]:

@@ -75,7 +75,8 @@ async def compare_played(
     """Continue a scenario that was played to its end, and compare it with a play without the daemon."""
     NoForecasts.given_to(rig.daemon)
     await run_until(rig, rig.clock.now() + AFTERMATH, look)
-    ours, alone = rig.log.totals(), await _without_daemon(scenario, rig)
+    ours = rig.log.totals(reruns_lost=bool(rig.settings.rescue.lost_jobs))
+    alone = await _without_daemon(scenario, rig)
     untrue = contradictions(rig.witness.said, happened(scenario, rig))
     return Comparison(ours, alone, harm(ours, alone, restricted=_restricted(scenario, rig)), untrue)
 

@@ -93,7 +93,7 @@ class Users:
                 yield f"no job was queued after {expect.wait.since}, so queue time could not be measured"
             elif self._late(longest, expect.wait.at_most):
                 yield f"a job was queued for {_text(longest)} (limit: {expect.wait.at_most})"
-        reruns = len({wait.job.run_id for wait in self._waits.all() if wait.job.attempt > 1})
+        reruns = len(self._waits.reruns)
         if reruns < expect.reruns:
             yield f"too few re-runs: expected at least {expect.reruns}, got {reruns}"
         cancels = [one.path for one in self.world.github.landed[self._landed :] if one.path.endswith("cancel")]
