@@ -28,11 +28,11 @@ from cryptography.x509.oid import NameOID
 from benchmarks.dressing import dress
 from benchmarks.fleet import CONTROLLER_NAMESPACE, RUNNER_NAMESPACE
 from monitor.model.kubernetes import LISTENER_SELECTOR
-from monitor.observe.open_files import allow_many
 from monitor.sim.build import CANARY
 from monitor.sim.kube_api import selection
 from monitor.sim.server import HOST, Port, github_app, held_port, organization_url
 from monitor.sim.world import World
+from monitor.system.open_files import allow_many
 
 POOLS = 10
 PER_ORGANIZATION = 100

@@ -10,11 +10,11 @@ from contextlib import AbstractAsyncContextManager
 
 from benchmarks.tables import show
 from monitor.model.kubernetes import RunnerSet
-from monitor.observe.clock import SystemClock
 from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Reader
 from monitor.observe.kubernetes.runners import PAGE, RunnerTally, runners_of
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, STREAM_LIMIT, KubeAnswer, KubeStream
+from monitor.system.clock import SystemClock
 
 RUNNERS = 5_000
 OBJECT_BYTES = 8_000

@@ -12,9 +12,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from benchmarks.dressing import dress
-from monitor.observe.open_files import allow_many
 from monitor.sim.server import Port, kube_app, kubeconfig
 from monitor.sim.world import World
+from monitor.system.open_files import allow_many
 
 CLUSTERS = 100
 LISTENERS = 10

@@ -22,11 +22,11 @@ from monitor.model.urls import GitHubUrl
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.cost import Kind, Sizes, hourly, hourly_of_page
 from monitor.observe.github.probe import RestProbe
-from monitor.observe.http import AsgiApp, HttpClient
 from monitor.observe.status_page import StatusPageProbe
 from monitor.sim.server import github_app, status_app
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
+from monitor.system.http import AsgiApp, HttpClient
 
 HOURS = 3
 GOAL = 100

@@ -27,7 +27,6 @@ from monitor.config import parse
 from monitor.daemon import Daemon
 from monitor.demo.environment import pool_section
 from monitor.model.settings import Settings
-from monitor.observe.http import HttpClient
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, KubeAnswer
 from monitor.schedule import phase
 from monitor.sim.build import Layout, build_world, group_name
@@ -35,6 +34,7 @@ from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app
 from monitor.sim.world import World
 from monitor.store.sqlite import SqliteStore
+from monitor.system.http import HttpClient
 
 CLUSTERS = ("eu-west", "us-east", "us-west", "ap-south", "sa-east")
 STATUS_PAGE = "https://status.example"

@@ -18,8 +18,6 @@ from monitor.config import parse
 from monitor.daemon import Daemon
 from monitor.model.settings import LogSettings
 from monitor.model.status import Status
-from monitor.observe.http import HttpClient
-from monitor.observe.log import configure
 from monitor.report.metrics import render
 from monitor.sim.build import CANARY, build_world, group_name
 from monitor.sim.in_process import InProcessKube
@@ -27,6 +25,8 @@ from monitor.sim.server import github_app, kube_apps, status_app
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
 from monitor.store.sqlite import SqliteStore
+from monitor.system.http import HttpClient
+from monitor.system.log import configure
 from monitor.web.app import app
 from monitor.web.server import listen
 

@@ -14,9 +14,9 @@ from pathlib import Path
 
 import uvicorn
 
-from monitor.observe.clock import SystemClock
 from monitor.report.document.build import packed
 from monitor.report.metrics import render
+from monitor.system.clock import SystemClock
 from monitor.web.app import app
 from monitor.web.publisher import Publisher
 from monitor.web.server import listen

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from benchmarks.fleet import CONTROLLER_NAMESPACE, RUNNER_NAMESPACE
 from benchmarks.resources import peak_mebibytes
-from monitor.observe.open_files import allow_many
+from monitor.system.open_files import allow_many
 
 Seen = dict[str, int]
 Poll = Callable[[], Awaitable[tuple[Seen, list[float]]]]
@@ -37,9 +37,9 @@ def ours(kubeconfigs: Sequence[Path], stack: AsyncExitStack) -> Poll:
     from monitor.model.fleet import Timing  # noqa: PLC0415 - a reader loads what it uses: its memory is measured
     from monitor.model.kubernetes import ClusterObservation  # noqa: PLC0415
     from monitor.model.settings import ClusterAccess  # noqa: PLC0415
-    from monitor.observe.clock import SystemClock  # noqa: PLC0415
     from monitor.observe.kubernetes.client import connect  # noqa: PLC0415
     from monitor.observe.kubernetes.probe import KubernetesProbe  # noqa: PLC0415
+    from monitor.system.clock import SystemClock  # noqa: PLC0415
 
     clock, timing = SystemClock(), Timing(request_timeout=60.0)
     accesses = [

@@ -20,7 +20,6 @@ from monitor.config import parse
 from monitor.daemon import Daemon
 from monitor.model.settings import Settings
 from monitor.model.switch import HistoryEntry
-from monitor.observe.http import AsgiApp, HttpClient
 from monitor.report.preflight.time_to_switch import bound
 from monitor.schedule import phase
 from monitor.sim.build import CANARY
@@ -28,6 +27,7 @@ from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app
 from monitor.sim.world import World
 from monitor.store.sqlite import SqliteStore
+from monitor.system.http import AsgiApp, HttpClient
 
 LATENCY = 0.1
 REPOSITORY = "web"

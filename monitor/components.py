@@ -25,19 +25,19 @@ from monitor.model.fleet import Pool, Timing
 from monitor.model.ports import Clock, ClusterProbe, GitHubProbe, Lease, StatusProbe, Store
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
 from monitor.model.urls import Scope
-from monitor.observe.clock import clock_error
-from monitor.observe.files import KillSwitch
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe, full_names
 from monitor.observe.github.webhook_jobs import WorkflowJobs
 from monitor.observe.github.workflows import GitHubJobs
-from monitor.observe.http import HttpClient
 from monitor.observe.kubernetes.client import connect
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.observe.kubernetes.transport import KubeTransport
 from monitor.observe.status_page import StatusPageProbe
 from monitor.report.actions import Links
 from monitor.report.notify.notifier import Notifications
+from monitor.system.clock import clock_error
+from monitor.system.files import KillSwitch
+from monitor.system.http import HttpClient
 from monitor.web.auth import tokens
 
 STATUS_PAGE = "status-page"

@@ -22,7 +22,6 @@ from monitor.model.settings import Settings
 from monitor.model.status import Status
 from monitor.model.verdict import GateState, Health, SubjectKind
 from monitor.observe.board import Board
-from monitor.observe.tracing import scope
 from monitor.report.document.build import packed
 from monitor.report.history import config_parts
 from monitor.report.metrics import render
@@ -30,6 +29,7 @@ from monitor.report.pace import Pace
 from monitor.schedule import JITTER
 from monitor.store.recording import Recorder
 from monitor.store.server_time import by_server_time
+from monitor.system.tracing import scope
 from monitor.web.publisher import Exposition, Publisher, Summary, summary
 
 log = structlog.get_logger(__name__)

@@ -19,14 +19,14 @@ from monitor.config.load import ConfigFile
 from monitor.daemon import Daemon, log_warnings
 from monitor.model.errors import ConfigError, MonitorError
 from monitor.model.settings import Settings
-from monitor.observe.clock import SystemClock, wall_offset
-from monitor.observe.concurrency import run_in_thread
-from monitor.observe.log import configure
-from monitor.observe.tracing import opened, take
 from monitor.schedule import Schedule
 from monitor.store.kubernetes.lease import RETRY_SHARE
 from monitor.store.opening import open_lease, open_store
 from monitor.store.recording import Recorder
+from monitor.system.clock import SystemClock, wall_offset
+from monitor.system.concurrency import run_in_thread
+from monitor.system.log import configure
+from monitor.system.tracing import opened, take
 from monitor.web.site import Site
 
 # From glibc's malloc.h.

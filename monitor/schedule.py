@@ -15,7 +15,7 @@ from apscheduler.executors.asyncio import AsyncIOExecutor
 from apscheduler.schedulers.asyncio import AsyncIOScheduler
 from apscheduler.triggers.interval import IntervalTrigger
 
-from monitor.observe.clock import wall_offset
+from monitor.system.clock import wall_offset
 
 log = structlog.get_logger(__name__)
 

@@ -24,7 +24,7 @@ from setup_plan.actionlint import missing as missing_actionlint
 from sim.build import missing as missing_scaleset
 from web.axe import missing as missing_axe
 
-from monitor.observe.open_files import allow_many
+from monitor.system.open_files import allow_many
 
 if TYPE_CHECKING:
     from sim.published import Witness

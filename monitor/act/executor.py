@@ -70,8 +70,8 @@ from monitor.model.switch import (
 )
 from monitor.model.text import full_stop, kind_name, listed, span
 from monitor.model.verdict import Assessment, GateState
-from monitor.observe.concurrency import gather_all
-from monitor.observe.tracing import scope
+from monitor.system.concurrency import gather_all
+from monitor.system.tracing import scope
 
 log = structlog.get_logger(__name__)
 

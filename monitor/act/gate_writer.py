@@ -30,7 +30,7 @@ from monitor.model.fleet import Fleet, GateRef, GateStrategy
 from monitor.model.ports import Call, Clock, Gate, Lease, Store
 from monitor.model.switch import Access, Course, GateImage, Intent, Step, StepAction
 from monitor.model.verdict import BlockCode, GateState
-from monitor.observe.concurrency import gather_all
+from monitor.system.concurrency import gather_all
 
 LEASE_MARGIN = 2.0
 """Seconds by which the lease must outlast a request's timeout."""

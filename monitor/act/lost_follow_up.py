@@ -24,7 +24,7 @@ from monitor.model.settings import RescueSettings
 from monitor.model.switch import DAEMON, HistoryEntry
 from monitor.model.text import HOUR, full_stop
 from monitor.model.verdict import Assessment
-from monitor.observe.tracing import scope
+from monitor.system.tracing import scope
 
 log = structlog.get_logger(__name__)
 

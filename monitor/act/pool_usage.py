@@ -19,8 +19,8 @@ from monitor.model.github import RunnerGroup
 from monitor.model.ports import ClusterProbe
 from monitor.model.runs import RunsAtWork
 from monitor.model.verdict import Assessment, Health
-from monitor.observe.concurrency import gather_all
-from monitor.observe.tracing import scope
+from monitor.system.concurrency import gather_all
+from monitor.system.tracing import scope
 
 log = structlog.get_logger(__name__)
 

@@ -28,8 +28,8 @@ from monitor.model.ports import Clock, Store
 from monitor.model.switch import DAEMON, PoolState, Proposal, SwitchKind
 from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, DecisionKind, Health, Subject, SubjectKind
-from monitor.observe.concurrency import gather_all
 from monitor.store.situation import read_situation
+from monitor.system.concurrency import gather_all
 
 log = structlog.get_logger(__name__)
 

@@ -22,7 +22,7 @@ from monitor.model.rescue import AUTOMATIC, RescuedRun, RescueStage, is_rescue, 
 from monitor.model.runs import NewerRun, RunJobs
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import full_stop
-from monitor.observe.concurrency import gather_all
+from monitor.system.concurrency import gather_all
 
 log = structlog.get_logger(__name__)
 

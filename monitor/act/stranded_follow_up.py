@@ -37,7 +37,7 @@ from monitor.model.rescue import AUTOMATIC, RescueStage, runs_of
 from monitor.model.runs import RunQuery
 from monitor.model.switch import Intent
 from monitor.model.verdict import Assessment
-from monitor.observe.tracing import scope
+from monitor.system.tracing import scope
 
 log = structlog.get_logger(__name__)
 

@@ -25,7 +25,7 @@ from monitor.model.settings import RescueSettings
 from monitor.model.switch import StrandedJob
 from monitor.model.text import count, full_stop, name_list
 from monitor.model.verdict import Assessment, Health
-from monitor.observe.concurrency import gather_all
+from monitor.system.concurrency import gather_all
 
 log = structlog.get_logger(__name__)
 

@@ -16,12 +16,12 @@ from monitor.model.ports import Clock
 from monitor.model.runs import RunJobs
 from monitor.model.settings import GitHubAccess
 from monitor.model.text import full_stop
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.actions_service import Registration
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.schemas import GroupShape, RepositoryShape
 from monitor.observe.github.scratch_scale_set import ScratchScaleSet
 from monitor.observe.github.workflows import GitHubJobs
+from monitor.system.concurrency import gather_all
 
 TIMEOUT = 180.0
 """Seconds to wait for anything that GitHub should do."""

@@ -120,8 +120,8 @@ def run_discovery(wanted: "Wanted") -> "Discovery":
     from monitor.components import REAL
     from monitor.model.settings import LogSettings
     from monitor.model.text import count, plain
-    from monitor.observe.clock import SystemClock
-    from monitor.observe.log import configure
+    from monitor.system.clock import SystemClock
+    from monitor.system.log import configure
 
     configure(LogSettings(level="error"))
     screen = Console(stderr=True, markup=False, highlight=False)
@@ -164,8 +164,8 @@ def next_commands(found: "Discovery", wanted: "Wanted") -> tuple[str, ...]:
 async def _gather(settings: "Settings") -> "Facts":
     from monitor.cli.check_facts import gather
     from monitor.components import REAL
-    from monitor.observe.clock import SystemClock
-    from monitor.observe.log import configure
+    from monitor.system.clock import SystemClock
+    from monitor.system.log import configure
 
     # Expected errors are in the table; only unexpected ones are logged.
     configure(replace(settings.log, level="error"))

@@ -215,7 +215,7 @@ def _names(kinds: Sequence[str], given: Mapping[str, str]) -> Iterator[tuple[str
 
 
 def _configured(config: Path) -> dict[str, list[tuple[str, str]]]:
-    from monitor.model.yaml_text import load
+    from monitor.system.yaml_text import load
 
     document: Any = load(config.read_bytes())
     clusters, pools = document["clusters"], document["pools"]
@@ -245,7 +245,7 @@ def _stored(config: Path) -> dict[str, list[tuple[str, str]]]:
 
 
 def _contexts(given: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    from monitor.model.yaml_text import load
+    from monitor.system.yaml_text import load
 
     paths = given.get("kubeconfig") or os.environ.get("KUBECONFIG") or "~/.kube/config"
     for path in paths.split(os.pathsep):

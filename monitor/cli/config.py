@@ -146,7 +146,7 @@ def _piped() -> "Settings":
     """Return the configuration from standard input, as plain YAML or in the Helm chart's ConfigMap."""
     from monitor.config import parse
     from monitor.config.yaml_positions import read
-    from monitor.model.yaml_text import MAX_BYTES
+    from monitor.system.yaml_text import MAX_BYTES
 
     content: str | bytes = sys.stdin.buffer.read(MAX_BYTES + 1)
     document = read(content).value

@@ -300,9 +300,9 @@ def explain_job(
     Return if the subject is no job: a number may also be the name of a pool, cluster, region or connection.
     """
     from monitor.components import REAL
-    from monitor.observe.clock import SystemClock
-    from monitor.observe.log import configure
     from monitor.report.explain.text import job_data, job_text
+    from monitor.system.clock import SystemClock
+    from monitor.system.log import configure
 
     address = JobAddress.parse(subject)
     if address is None or (remote.url and not address.repository):

@@ -15,7 +15,7 @@ from monitor import __version__
 from monitor.cli import actions, check, completion, config, replay, run, setup, status, store, trial
 from monitor.cli.options import Exit, Group, UsageError, take_as_typed
 from monitor.model.errors import ConfigError, MonitorError, Refused
-from monitor.observe.open_files import allow_many
+from monitor.system.open_files import allow_many
 
 _EXITS = "Exit codes: " + ", ".join(f"{code.value} {code.name.lower().replace('_', '-')}" for code in Exit) + "."
 

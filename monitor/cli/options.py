@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
 
     from monitor.model.settings import Settings
-    from monitor.report.layout import Line
+    from monitor.system.terminal import Line
 
 
 class Exit(IntEnum):
@@ -320,7 +320,7 @@ def load_settings(path: Path | None) -> "Settings":
         PermissionError: this user may not read it.
     """
     from monitor.config import load
-    from monitor.observe.log import configure
+    from monitor.system.log import configure
 
     found = find_config(path)
     if found.exists() and not os.access(found, os.R_OK):
@@ -354,7 +354,7 @@ def print_lines(lines: "Iterable[Line]") -> None:
     """Print lines, wrapped at the terminal's width; not wrapped in a pipe or file, unless COLUMNS is set."""
     from rich.console import Console
 
-    from monitor.report.layout import page
+    from monitor.system.terminal import page
 
     screen = Console()
     screen.print(page(lines, screen.width if screen.is_terminal or "COLUMNS" in os.environ else None), soft_wrap=True)

@@ -3,10 +3,10 @@
 from typing import TYPE_CHECKING
 
 from monitor.cli.status_source import open_store
-from monitor.observe.clock import SystemClock
 from monitor.report.records.archive import Archive
 from monitor.report.records.review import review
 from monitor.report.records.schema import ReviewDoc
+from monitor.system.clock import SystemClock
 
 if TYPE_CHECKING:
     from monitor.model.settings import Settings

@@ -63,9 +63,9 @@ def setup(
     from monitor.components import REAL
     from monitor.model.settings import LogSettings
     from monitor.model.text import plain
-    from monitor.observe.clock import SystemClock
-    from monitor.observe.log import configure
     from monitor.setup.survey import Choices, Layout
+    from monitor.system.clock import SystemClock
+    from monitor.system.log import configure
 
     if not contexts and not every:
         raise UsageError("specify the clusters with --all-contexts, or with --context NAME for each one")

@@ -355,9 +355,9 @@ async def _incident(settings: "Settings", incident: str, form: ReportForm) -> st
     """Return the report of a whole incident."""
     from monitor.cli.status_source import open_store
     from monitor.model.switch import onset_of
-    from monitor.observe.clock import SystemClock
     from monitor.report.incident import alone, outage, rendered
     from monitor.report.records.archive import Archive
+    from monitor.system.clock import SystemClock
 
     if form is ReportForm.JSON:
         raise Permanent(

@@ -11,17 +11,17 @@ from monitor import __version__
 from monitor.cli.options import find_config, load_settings
 from monitor.model.errors import Permanent, Transient, Unauthorised
 from monitor.model.text import plain
-from monitor.model.yaml_text import YamlError
-from monitor.model.yaml_text import load as load_yaml
-from monitor.observe.files import read_text
-from monitor.paths import DEFAULT_FILE, absolute
 from monitor.report.document.schema import StatusDocument, decode, written_by
+from monitor.system.files import read_text
+from monitor.system.paths import DEFAULT_FILE, absolute
+from monitor.system.yaml_text import YamlError
+from monitor.system.yaml_text import load as load_yaml
 
 if TYPE_CHECKING:
     from monitor.model.ports import Store
     from monitor.model.settings import Settings
-    from monitor.observe.http import HttpResponse
     from monitor.report.explain.job_answer import JobAnswer
+    from monitor.system.http import HttpResponse
 
 JOB_TIMEOUT = 60.0
 """Seconds to wait for the answer about a job, for which the daemon asks GitHub."""
@@ -92,8 +92,8 @@ def open_store(settings: "Settings") -> "Store":
     Raises:
         Permanent: it is a file that does not exist.
     """
-    from monitor.observe.clock import SystemClock
     from monitor.store import opening
+    from monitor.system.clock import SystemClock
 
     return opening.open_store(settings.store, settings.fleet.timing, SystemClock(), must_exist=True)
 
@@ -172,7 +172,7 @@ async def ask_about_job(remote: Remote, address: str) -> "JobAnswer":
 
 async def _get(remote: Remote, path: str, seconds: float, params: dict[str, str] | None = None) -> "HttpResponse":
     """Return a daemon's response; raise if it refuses access."""
-    from monitor.observe.http import HttpClient
+    from monitor.system.http import HttpClient
 
     url, headers = remote.url, remote.headers()
     if not url.startswith(("http://", "https://")):

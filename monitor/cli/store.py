@@ -50,8 +50,8 @@ def copy(
     """
     import asyncio
 
-    from monitor.observe.clock import SystemClock
     from monitor.store.copying import copy_store, is_empty
+    from monitor.system.clock import SystemClock
 
     old, new = (_place(text, kubeconfig, context, in_cluster=in_cluster) for text in (source, target))
     if in_cluster:

@@ -147,7 +147,7 @@ def operator(given: str = "") -> str:
 def _request(verb: Verb, target: str, arguments: dict[str, str], by: str, *, dry_run: bool) -> Request:
     import secrets
 
-    from monitor.observe.log import redact
+    from monitor.system.log import redact
 
     for name, text in ({"target": target} | arguments).items():
         if len(text) > LONGEST_ARGUMENT:

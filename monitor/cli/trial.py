@@ -110,10 +110,10 @@ async def _run(name: str, settings: "Settings", access: "GitHubAccess", workflow
     from monitor.act.trial_scratch import Scratch
     from monitor.components import REAL
     from monitor.model.settings import TlsFiles
-    from monitor.observe.clock import ServerTime, SystemClock
     from monitor.observe.github.actions_service import Registration
     from monitor.observe.github.client import GitHubClient
-    from monitor.observe.log import configure
+    from monitor.system.clock import ServerTime, SystemClock
+    from monitor.system.log import configure
 
     configure(replace(settings.log, level="error"))
     clock = SystemClock()

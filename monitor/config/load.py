@@ -20,7 +20,7 @@ from monitor.model.errors import ConfigError, Permanent
 from monitor.model.fleet import Pool
 from monitor.model.settings import Settings
 from monitor.model.switch import Intent, Phase
-from monitor.model.yaml_text import MAX_BYTES
+from monitor.system.yaml_text import MAX_BYTES
 
 _ROUNDS = 10
 

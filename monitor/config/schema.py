@@ -41,7 +41,7 @@ from monitor.model.settings import (
     WebSettings,
 )
 from monitor.model.verdict import Severity
-from monitor.paths import DEFAULT_FILE
+from monitor.system.paths import DEFAULT_FILE
 
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,62}")
 _KUBERNETES = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")

@@ -64,7 +64,7 @@ from monitor.model.settings import (
     WebSettings,
 )
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.paths import DEFAULT_FILE, absolute
+from monitor.system.paths import DEFAULT_FILE, absolute
 
 _SLOW_ENOUGH = 5.0
 

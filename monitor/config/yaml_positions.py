@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 import yaml
 
 from monitor.config.units import shortened
-from monitor.model.yaml_text import ESCAPE, YamlError, compose, odd_character
+from monitor.system.yaml_text import ESCAPE, YamlError, compose, odd_character
 
 Loc = tuple[str | int, ...]
 """Path to a value: keys and list indices from the root."""

@@ -10,8 +10,8 @@ from monitor.model.ports import Clock
 from monitor.model.settings import StatusPageAccess
 from monitor.model.signal import Answer, Path, Signal, UnknownCause
 from monitor.observe.github.responses import number
-from monitor.observe.http import HttpClient, HttpResponse
-from monitor.observe.log import clean
+from monitor.system.http import HttpClient, HttpResponse
+from monitor.system.log import clean
 
 STALE_AFTER = 600.0
 """Seconds after which a cached response counts as outdated (``Age``, RFC 9111 5.1)."""

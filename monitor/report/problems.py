@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterator, Sequence
 
 from monitor.model.text import span
-from monitor.report.layout import Line
 from monitor.report.records.schema import ChoreDoc, IncidentDoc
+from monitor.system.terminal import Line
 
 _STYLES = {"page": "bold red", "ticket": "yellow", "info": ""}
 _STATES = {"ongoing": "", "unknown": ", no data", "recovering": ", recovering"}

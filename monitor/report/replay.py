@@ -11,7 +11,7 @@ from rich.text import Text
 from monitor.model.text import ago, count, duration, plain
 from monitor.model.verdict import Decision, DecisionKind
 from monitor.replay import DecisionChange, ReplayedCycle
-from monitor.report.layout import Listing, date
+from monitor.system.terminal import Listing, date
 
 _STYLES = {
     DecisionKind.SWITCH: "bold blue",

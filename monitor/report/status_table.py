@@ -20,7 +20,6 @@ from monitor.report.document.schema import (
     VerdictDoc,
     shown_role,
 )
-from monitor.report.layout import GAP, ROOM, Line, Listing, clock, date, page, rule
 from monitor.report.problems import checklist_lines, incident_lines
 from monitor.report.records.schema import OverviewDoc, PoolRowDoc
 from monitor.report.wording import (
@@ -35,6 +34,7 @@ from monitor.report.wording import (
     route,
     timed_outlook,
 )
+from monitor.system.terminal import GAP, ROOM, Line, Listing, clock, date, page, rule
 
 MORE = "All clusters: arc-monitor status --long   Evidence: arc-monitor explain POOL"
 LEGEND = "! = differs from the desired state   ? = no data"

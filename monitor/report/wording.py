@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from monitor.model import text
 from monitor.model.switch import IncidentEvent, SwitchKind
 from monitor.model.verdict import Decision
-from monitor.report.layout import clock
+from monitor.system.terminal import clock
 
 IF_IT_CONTINUES = " if this continues"
 

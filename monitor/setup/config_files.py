@@ -10,11 +10,11 @@ import yaml
 from monitor.config.draft import STORE
 from monitor.config.recommended import OVERFLOW, RESCUE
 from monitor.config.rendering import flow
-from monitor.model import yaml_text
 from monitor.model.urls import Scope
 from monitor.setup.github_steps import APP_KEY
 from monitor.setup.survey import Choices, Cluster, Layout, Survey
 from monitor.setup.target import CANARY_WORKFLOW, Pool, Target
+from monitor.system import yaml_text
 
 CONFIG = "config.yaml"
 VALUES = "values.yaml"

@@ -7,12 +7,12 @@ import sys
 import time
 from pathlib import Path
 
-from monitor.observe.open_files import allow_many
 from monitor.sim.build import BadWorld, OrganizationPart, WorldPart, build, read
 from monitor.sim.middleware import API_PREFIX
 from monitor.sim.remote_control import PREFIX
 from monitor.sim.server import HOST, held_port, http_url, serve, write_files
 from monitor.sim.world import World
+from monitor.system.open_files import allow_many
 
 _DESCRIPTION = "Run a simulated GitHub, and optionally simulated clusters, until interrupted."
 

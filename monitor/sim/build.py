@@ -8,7 +8,6 @@ from typing import Any, Literal
 
 import msgspec
 
-from monitor.model import yaml_text
 from monitor.sim.accounts import Account
 from monitor.sim.arc_objects import RUNNER_IMAGE
 from monitor.sim.cluster import expired
@@ -18,6 +17,7 @@ from monitor.sim.github import GitHub
 from monitor.sim.nodes import NodesPart
 from monitor.sim.traffic import Seconds, TrafficPart
 from monitor.sim.world import World
+from monitor.system import yaml_text
 
 CANARY = "canary"
 """Name of the repository that is on the access list of every group."""

@@ -7,7 +7,7 @@ from ipaddress import ip_address
 from pathlib import Path
 
 from monitor.model.ports import Clock
-from monitor.observe.files import read_text
+from monitor.system.files import read_text
 
 HOSTS_FILE = Path("/etc/hosts")
 

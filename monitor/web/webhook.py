@@ -19,7 +19,7 @@ from starlette.routing import Route
 
 from monitor.model.errors import MonitorError, Unauthorised
 from monitor.model.ports import Clock
-from monitor.observe.files import RenewedFile
+from monitor.system.files import RenewedFile
 
 MAX_BYTES = 1024 * 1024
 """Limit of a body; a ``workflow_job`` payload has about 30 KiB."""

@@ -18,8 +18,8 @@ from report.receivers import Answer
 from monitor.components import Seams
 from monitor.model.request import Request, Verb
 from monitor.model.switch import SwitchKind
-from monitor.observe.http import AsgiApp, HttpClient
 from monitor.report.alerts import INCIDENT
+from monitor.system.http import AsgiApp, HttpClient
 from monitor.web.app import app
 from monitor.web.publisher import Publisher
 

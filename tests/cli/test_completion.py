@@ -14,9 +14,9 @@ import yaml
 from report.samples.changes import switching
 
 from monitor.cli.options import Exit
-from monitor.observe.clock import SystemClock
 from monitor.report.document.build import document, packed
 from monitor.store.sqlite import SqliteStore
+from monitor.system.clock import SystemClock
 
 CONFIG = {
     "github": {"acme": {"url": "https://github.com/acme", "token_file": "token"}},

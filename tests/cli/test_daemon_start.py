@@ -14,10 +14,10 @@ from cli.site import AWAY, HOME, CommandResult, Process, Served, Site, members, 
 from monitor.cli.options import Exit
 from monitor.model.request import Request, Verb
 from monitor.model.verdict import DecisionKind
-from monitor.observe.clock import SystemClock
 from monitor.report.document.schema import StatusDocument, VerdictDoc
 from monitor.sim.server import held_port
 from monitor.store.sqlite import SqliteStore
+from monitor.system.clock import SystemClock
 
 ROOT = os.geteuid() == 0
 

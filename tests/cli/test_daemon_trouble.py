@@ -244,7 +244,7 @@ def test_shutdown_timeout_logs_one_line_and_loses_nothing(elsewhere: Served, tmp
 LOGGING = """
 import asyncio, sys
 from monitor.model.settings import LogSettings
-from monitor.observe.log import configure
+from monitor.system.log import configure
 from monitor.schedule import Schedule
 
 async def fails():

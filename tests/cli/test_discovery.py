@@ -5,13 +5,13 @@ import pytest
 from monitor.cli.discovery import Wanted, discover
 from monitor.components import Seams
 from monitor.model.errors import Permanent
-from monitor.observe.http import HttpClient
 from monitor.report.discovery import Absence, lines, problems
-from monitor.report.layout import page
 from monitor.sim.build import Layout, build_world
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps
 from monitor.sim.timeline import SimClock
+from monitor.system.http import HttpClient
+from monitor.system.terminal import page
 
 EU, US = "eu", "us"
 

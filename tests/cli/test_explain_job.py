@@ -13,14 +13,14 @@ from monitor.components import Seams
 from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.text import is_command
 from monitor.model.urls import JobAddress
-from monitor.observe.http import HttpClient
 from monitor.report.explain.text import job_data, job_text
-from monitor.report.layout import page
 from monitor.sim.build import build_world, group_name
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.jobs import JobState
 from monitor.sim.server import github_app, held_port, kube_apps
 from monitor.sim.timeline import SimClock
+from monitor.system.http import HttpClient
+from monitor.system.terminal import page
 
 EU, US = "eu", "us"
 HOSTED, TENANT, SERVER = "https://github.com", "https://acme.ghe.com", "https://github.example"

@@ -10,7 +10,6 @@ from monitor.cli.options import print_table
 from monitor.components import Seams
 from monitor.config import parse
 from monitor.model.text import is_command
-from monitor.observe.http import HttpClient
 from monitor.report.discovery import problems
 from monitor.report.preflight import Result, preflight
 from monitor.report.preflight.results import table
@@ -18,6 +17,7 @@ from monitor.sim.build import build, read
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps
 from monitor.sim.timeline import SimClock
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 

@@ -8,7 +8,7 @@ from starlette.responses import PlainTextResponse
 from web.test_web_app import Clock
 
 from monitor.cli.options import Exit
-from monitor.observe import http
+from monitor.system import http
 from monitor.web.app import app
 from monitor.web.auth import AccessRules
 from monitor.web.publisher import Publisher

@@ -11,8 +11,8 @@ from config.samples import MINIMAL
 from monitor.cli.main import app
 from monitor.cli.options import UsageError
 from monitor.cli.submit import operator
-from monitor.observe.clock import SystemClock
 from monitor.store.sqlite import SqliteStore
+from monitor.system.clock import SystemClock
 
 NAMELESS = 65532
 ACTING = {

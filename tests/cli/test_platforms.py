@@ -10,9 +10,9 @@ from cli.site import AWAY, HOME, UNHURRIED, new_site
 from report.samples.changes import switching
 
 from monitor.cli.options import Exit
-from monitor.observe.clock import SystemClock
 from monitor.report.document.build import packed
 from monitor.store.sqlite import SqliteStore
+from monitor.system.clock import SystemClock
 
 WITHOUT_UNIX = """
 import contextlib, io, json, os, signal, sys

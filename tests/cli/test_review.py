@@ -10,9 +10,9 @@ from monitor.cli.options import Exit
 from monitor.model.records import Sample, Usage
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import DAY, HOUR
-from monitor.observe.clock import SystemClock
 from monitor.report.records.archive import Archive
 from monitor.store.sqlite import SqliteStore
+from monitor.system.clock import SystemClock
 
 CONFIG = """
 github: {acme: {url: 'https://github.example/acme', token_env: TOKEN}}

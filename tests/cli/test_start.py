@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 from report.samples.changes import switching
 
-from monitor.observe.clock import SystemClock
 from monitor.report.document.build import packed
 from monitor.store.sqlite import SqliteStore
+from monitor.system.clock import SystemClock
 
 LOADED = """
 import json, sys

@@ -59,7 +59,7 @@ class GitHub:
         monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)
         seams = Seams(kube=None, http=lambda url, timeout, _: DirectClient(url, timeout=timeout, app=self))
         monkeypatch.setattr("monitor.components.REAL", seams)
-        monkeypatch.setattr("monitor.observe.clock.SystemClock", lambda: clock)
+        monkeypatch.setattr("monitor.system.clock.SystemClock", lambda: clock)
 
     async def __call__(self, scope, receive, send):
         message = await receive()

@@ -35,9 +35,9 @@ from monitor.report.document.build import document
 from monitor.report.explain import answer, text
 from monitor.report.explain.text import job_text
 from monitor.report.incident import incident
-from monitor.report.layout import page
 from monitor.setup.survey import Choices
 from monitor.sim.server import status_app
+from monitor.system.terminal import page
 
 FILTERS = {"awk", "grep", "tail", "head", "cut", "sort", "sed"}
 INNER = re.compile(r"\$\(([^()]+)\)")

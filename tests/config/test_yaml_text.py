@@ -2,8 +2,8 @@
 
 import pytest
 
-from monitor.model import yaml_text
-from monitor.model.yaml_text import ESCAPE, YamlError, load
+from monitor.system import yaml_text
+from monitor.system.yaml_text import ESCAPE, YamlError, load
 
 TOO_LONG = "invalid YAML: number is longer than 1,000 characters; quote it"
 LAUGHS = "a: &a [x, x, x, x, x, x, x, x, x]\n" + "".join(

@@ -12,9 +12,9 @@ from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
 from monitor.report import discovery
 from monitor.report.explain.text import job_text
-from monitor.report.layout import page
 from monitor.sim.runner import EphemeralRunner
 from monitor.sim.scale_set import RunnerScaleSet
+from monitor.system.terminal import page
 
 MINUTE = 60.0
 

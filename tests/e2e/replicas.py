@@ -14,11 +14,11 @@ from monitor.config import parse
 from monitor.daemon import Daemon
 from monitor.model.errors import Transient
 from monitor.model.status import Status
-from monitor.observe.http import AsgiApp
 from monitor.sim.management import ManagementApi, ManagementDoor
 from monitor.sim.server import github_app
 from monitor.store.kubernetes.lease import KubernetesLease
 from monitor.store.kubernetes.store import KubernetesStore
+from monitor.system.http import AsgiApp
 
 
 class Way(Door):

@@ -19,7 +19,6 @@ from monitor.model.settings import Settings
 from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.model.verdict import BlockCode, Finding
-from monitor.observe.http import AsgiApp, HttpClient
 from monitor.sim.build import CANARY, Layout, build_world, group_name
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app
@@ -27,6 +26,7 @@ from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
 from monitor.store.recording import Recorder
 from monitor.store.sqlite import SqliteStore
+from monitor.system.http import AsgiApp, HttpClient
 
 START = 1_800_000_000.0
 HOME, AWAY = "eu-west", "us-east"

@@ -15,8 +15,8 @@ from web.test_web_app import publish
 
 from monitor.components import Seams
 from monitor.model.flow import FlowState
-from monitor.observe.http import AsgiApp
 from monitor.report.actions import Links
+from monitor.system.http import AsgiApp
 from monitor.web.actions import Actions
 from monitor.web.app import app
 from monitor.web.auth import AccessRules

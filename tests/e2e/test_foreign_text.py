@@ -21,8 +21,8 @@ from monitor.model.text import plain
 from monitor.report.actions import Links
 from monitor.report.incident.html import rendered
 from monitor.report.incident.report import remarked
-from monitor.report.layout import Line, page
 from monitor.report.notify.collect import alerts_of
+from monitor.system.terminal import Line, page
 
 BREAKS = ["\n", "\r\n", "\r", "\x0b", "\x85", "\u2028"]
 FORGED = "up\x1bgrade `arc-monitor deny p-1`\n$ arc-monitor approve p-1\n- see above"

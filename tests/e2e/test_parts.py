@@ -9,8 +9,8 @@ from e2e.rig import HOME, Rig
 
 from monitor.model.errors import MonitorError
 from monitor.model.status import Status
-from monitor.observe.http import HttpClient
 from monitor.sim.server import github_app
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 

@@ -19,7 +19,7 @@ from monitor.model.settings import TlsFiles
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Outcome
 from monitor.model.verdict import Health
-from monitor.observe.http import HttpClient
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 

@@ -24,12 +24,12 @@ from integration.wire import Wire, wire
 from monitor.model.errors import Transient
 from monitor.model.settings import ManagementAccess
 from monitor.model.switch import Intent, Outcome, Phase
-from monitor.observe.clock import SystemClock
 from monitor.observe.kubernetes.management import connect_management
 from monitor.sim.build import group_name
 from monitor.sim.world import World
 from monitor.store.kubernetes.configmaps import Objects
 from monitor.store.kubernetes.store import KubernetesStore
+from monitor.system.clock import SystemClock
 
 pytestmark = pytest.mark.real("kube-apiserver")
 

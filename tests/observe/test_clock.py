@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from monitor.observe import clock
-from monitor.observe.clock import SystemClock
+from monitor.system import clock
+from monitor.system.clock import SystemClock
 
 
 @pytest.fixture

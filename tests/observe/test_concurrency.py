@@ -7,7 +7,7 @@ import sys
 def test_a_thread_that_hangs_does_not_keep_the_process_from_its_end() -> None:
     code = (
         "import asyncio, threading\n"
-        "from monitor.observe.concurrency import run_in_thread\n"
+        "from monitor.system.concurrency import run_in_thread\n"
         "async def main():\n"
         "    begun = threading.Event()\n"
         "    hanging = asyncio.create_task(run_in_thread(lambda: (begun.set(), threading.Event().wait())))\n"

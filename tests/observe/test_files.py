@@ -8,9 +8,9 @@ import pytest
 from web import pair
 
 from monitor.model.errors import Unauthorised
-from monitor.observe import files
-from monitor.observe.files import KillSwitch, read_certificates, read_text
 from monitor.observe.github.auth import TokenFile
+from monitor.system import files
+from monitor.system.files import KillSwitch, read_certificates, read_text
 
 PEM = pair.make()[0].decode()
 

@@ -19,8 +19,8 @@ from web import pair
 
 from monitor.model.errors import MonitorError, Permanent, Transient, Unreachable
 from monitor.model.signal import UnknownCause
-from monitor.observe.http import HttpClient
 from monitor.sim.server import held_port
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 

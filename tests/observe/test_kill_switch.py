@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from monitor.observe.files import KillSwitch
+from monitor.system.files import KillSwitch
 
 
 def test_the_kill_switch_is_on_while_the_file_exists(tmp_path: Path) -> None:

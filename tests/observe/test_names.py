@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from monitor.observe import network
-from monitor.observe.concurrency import run_in_thread
-from monitor.observe.http import HttpClient
 from monitor.observe.kubernetes.connection import Channel, Endpoint, Question
+from monitor.system import network
+from monitor.system.concurrency import run_in_thread
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 MANY = 64

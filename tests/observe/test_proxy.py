@@ -1,6 +1,6 @@
 import pytest
 
-from monitor.observe.network import environment_proxy
+from monitor.system.network import environment_proxy
 
 PROXY = "http://proxy.example:3128"
 

@@ -2,7 +2,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from monitor.observe.log import clean, redact
+from monitor.system.log import clean, redact
 
 SECRETS = {
     "installation token": ("Authorization: token ghs_16C7e42F292c6912E7710c838347Ae178B4a", "16C7e42"),

@@ -6,8 +6,8 @@ from email.utils import formatdate
 import pytest
 from observe.github.scripted import START, TestClock
 
-from monitor.observe.clock import ServerTime, by_our_clock, clock_error
-from monitor.observe.http import HttpResponse
+from monitor.system.clock import ServerTime, by_our_clock, clock_error
+from monitor.system.http import HttpResponse
 
 
 def learn(time: ServerTime, clock: TestClock, skew: float, took: float = 0.1) -> None:

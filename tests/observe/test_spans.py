@@ -21,8 +21,8 @@ from structlog.contextvars import get_contextvars
 from monitor.model.errors import Permanent
 from monitor.model.request import Verb
 from monitor.model.settings import TracingSettings
-from monitor.observe import tracing
-from monitor.observe.tracing import OpenTelemetry, scope, span, take
+from monitor.system import tracing
+from monitor.system.tracing import OpenTelemetry, scope, span, take
 
 
 @pytest.fixture

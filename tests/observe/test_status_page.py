@@ -11,8 +11,8 @@ from monitor.model.github import ServiceStatus
 from monitor.model.ports import StatusProbe
 from monitor.model.settings import StatusPageAccess
 from monitor.model.signal import Answer, Path, UnknownCause
-from monitor.observe.http import HttpClient
 from monitor.observe.status_page import StatusPageProbe
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 

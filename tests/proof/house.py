@@ -27,10 +27,10 @@ from monitor.model.request import Request, RequestState, Verb
 from monitor.model.settings import Settings
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Phase
-from monitor.observe.http import AsgiApp
 from monitor.sim.build import CANARY, group_name
 from monitor.sim.server import github_app
 from monitor.sim.timeline import SimClock
+from monitor.system.http import AsgiApp
 
 CLUSTERS = (HOME, AWAY)
 POOL = "linux"

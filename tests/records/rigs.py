@@ -9,7 +9,7 @@ from report.receivers import Answer
 
 from monitor.components import Seams
 from monitor.model.records import JobIncident
-from monitor.observe.http import AsgiApp
+from monitor.system.http import AsgiApp
 
 MINUTE = 60.0
 SLACK, PAGERDUTY = "https://slack.example", "https://pagerduty.example"

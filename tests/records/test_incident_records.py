@@ -9,10 +9,10 @@ from records.rigs import MINUTE, RecordingRig
 from rich.console import Console
 
 from monitor.model.records import IncidentState
-from monitor.observe.http import HttpClient
 from monitor.report.document.build import document, packed
 from monitor.report.metrics import render, samples
 from monitor.report.status_table import overview
+from monitor.system.http import HttpClient
 from monitor.web.app import app
 from monitor.web.publisher import Publisher
 

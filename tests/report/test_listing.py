@@ -6,7 +6,7 @@ import pytest
 from rich.console import Console
 from rich.text import Text
 
-from monitor.report.layout import Listing
+from monitor.system.terminal import Listing
 
 WHEN, SWITCH = "2026-09-21 14:02:11Z", "s-1797536053-0316"
 DETAILS = "linux@eu-west takes jobs but starts no runners: 12 jobs assigned, 12 runners wanted, 0 running, 12 pending"

@@ -14,12 +14,12 @@ from report.receivers import Sender, at_once
 from sim_clock import FakeClock
 
 from monitor.model.settings import AlertmanagerAccess, NotifySettings
-from monitor.observe.http import HttpClient
 from monitor.report.alerts import INCIDENT
 from monitor.report.notify.collect import alerts_of
 from monitor.report.notify.notifier import Notifications
 from monitor.report.notify.receivers import RESEND, Alertmanager
 from monitor.store.sqlite import SqliteStore
+from monitor.system.http import HttpClient
 
 pytestmark = [pytest.mark.real("alertmanager"), pytest.mark.anyio]
 EXAMPLE = (Path(__file__).resolve().parents[2] / "alerts/alertmanager.example.yaml").read_text()

@@ -15,8 +15,8 @@ from monitor.report.document.build import document
 from monitor.report.explain import answer, page
 from monitor.report.explain import text as explained
 from monitor.report.incident import incident
-from monitor.report.layout import date
 from monitor.report.status_table import history_table, status_table
+from monitor.system.terminal import date
 
 
 def printed(thing: RenderableType) -> str:

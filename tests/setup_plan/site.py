@@ -72,7 +72,7 @@ class Site(Rig):
         monkeypatch.chdir(self.plan)
         monkeypatch.setenv("KUBECONFIG", str(folder / "kubeconfig"))
         monkeypatch.setattr("monitor.components.REAL", self.seams())
-        monkeypatch.setattr("monitor.observe.clock.SystemClock", lambda: self.clock)
+        monkeypatch.setattr("monitor.system.clock.SystemClock", lambda: self.clock)
 
     def seams(self, door=None) -> Seams:
         github, page, kube = door or self.door, status_app(self.world), kube_apps(self.world)

@@ -6,11 +6,11 @@ from typing import Any
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from monitor.observe.http import HttpClient, HttpResponse
 from monitor.sim.build import build_world
 from monitor.sim.server import github_app
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
+from monitor.system.http import HttpClient, HttpResponse
 
 API = "https://github.example/api/v3"
 GROUPS = "/orgs/acme/actions/runner-groups"

@@ -16,11 +16,11 @@ from sim.asking import GROUPS, read
 
 from monitor.model.errors import Transient, Unreachable
 from monitor.model.signal import UnknownCause
-from monitor.observe.http import HttpClient, HttpResponse
 from monitor.sim.build import build_world
 from monitor.sim.jobs import JobState
 from monitor.sim.server import Places, Port, held_port, organization_url, serve, write_files
 from monitor.sim.world import World
+from monitor.system.http import HttpClient, HttpResponse
 
 pytestmark = pytest.mark.anyio
 

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from sim.asking import GitHub, read, run, started
 
-from monitor.observe.http import HttpClient, HttpResponse
 from monitor.sim.server import github_app
 from monitor.sim.world import World
+from monitor.system.http import HttpClient, HttpResponse
 
 pytestmark = pytest.mark.anyio
 

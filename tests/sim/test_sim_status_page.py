@@ -4,9 +4,9 @@ import pytest
 from sim.asking import read, run, started
 
 from monitor.model.errors import Unreachable
-from monitor.observe.http import HttpClient, HttpResponse
 from monitor.sim.server import status_app
 from monitor.sim.world import World
+from monitor.system.http import HttpClient, HttpResponse
 
 pytestmark = pytest.mark.anyio
 

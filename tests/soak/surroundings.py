@@ -16,11 +16,11 @@ from monitor.components import Seams
 from monitor.model.errors import Unreachable
 from monitor.model.ports import Store
 from monitor.model.status import Status
-from monitor.observe.http import AsgiApp
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, STREAM_LIMIT, KubeAnswer, KubeStream, KubeTransport
 from monitor.schedule import phase
 from monitor.sim.management import ManagementApi, ManagementDoor
 from monitor.sim.timeline import SimClock
+from monitor.system.http import AsgiApp
 from soak.rig import SoakRig
 from soak.timelines import SLOW
 

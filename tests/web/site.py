@@ -10,10 +10,10 @@ import uvicorn
 
 from monitor.model.ports import Clock, Store
 from monitor.model.status import Status
-from monitor.observe.clock import SystemClock
 from monitor.report.actions import Links
 from monitor.report.document.build import packed
 from monitor.report.metrics import render
+from monitor.system.clock import SystemClock
 from monitor.web.actions import Actions
 from monitor.web.app import app
 from monitor.web.auth import AccessRules

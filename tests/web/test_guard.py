@@ -13,7 +13,7 @@ from structlog.testing import capture_logs
 from web.test_web_app import PATHS, Clock, publish
 
 from monitor.model.errors import Unauthorised
-from monitor.observe.http import HttpClient
+from monitor.system.http import HttpClient
 from monitor.web.app import app, metrics_app
 from monitor.web.auth import AccessRules, is_rebound, presented, tokens
 from monitor.web.publisher import Publisher

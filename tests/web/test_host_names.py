@@ -7,7 +7,7 @@ import pytest
 from report import samples
 from web.test_web_app import Clock, publish
 
-from monitor.observe.http import HttpClient
+from monitor.system.http import HttpClient
 from monitor.web.app import app, metrics_app
 from monitor.web.auth import PROBED, AccessRules
 from monitor.web.host_names import machine_names

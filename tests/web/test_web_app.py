@@ -16,11 +16,11 @@ from starlette.applications import Starlette
 from monitor.model.errors import Transient
 from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry, IncidentEvent
-from monitor.observe.http import HttpClient, HttpResponse
 from monitor.report.document.build import document, packed
 from monitor.report.document.schema import decode
 from monitor.report.metrics import render
 from monitor.store.sqlite import SqliteStore
+from monitor.system.http import HttpClient, HttpResponse
 from monitor.web.app import app
 from monitor.web.publisher import Publisher
 

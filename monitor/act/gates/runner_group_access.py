@@ -26,8 +26,8 @@ from monitor.model.ports import Call
 from monitor.model.switch import Access, GateImage
 from monitor.model.text import count
 from monitor.model.verdict import GateState
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.access_lists import sees_whole
+from monitor.system.concurrency import gather_all
 
 _WIDTH = (Visibility.SELECTED, Visibility.PRIVATE, Visibility.ALL)
 

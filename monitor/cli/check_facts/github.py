@@ -18,7 +18,6 @@ from monitor.model.settings import GitHubAccess, Settings, TlsFiles
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.urls import Scope
 from monitor.model.workflow_requests import WorkflowRequests
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.access_lists import pager, read_fresh, sees_whole
 from monitor.observe.github.actions_service import token_path
 from monitor.observe.github.activity import read_activity
@@ -29,9 +28,10 @@ from monitor.observe.github.probe import RestProbe, VersionEndReader, full_names
 from monitor.observe.github.schemas import FullNameShape, RegistrationTokenShape
 from monitor.observe.github.workflow_files import read_requests
 from monitor.observe.github.workflows import read_inputs, workflow_state
-from monitor.observe.http import HttpResponse
 from monitor.report.preflight.access import repository_keys
 from monitor.report.preflight.results import CanaryFacts, ConnectionFacts, TokenFacts, Tried
+from monitor.system.concurrency import gather_all
+from monitor.system.http import HttpResponse
 
 _SCOPES = frozenset({"repo", "public_repo"})
 

@@ -12,7 +12,6 @@ import msgspec
 
 from monitor.assess import RULES
 from monitor.config.units import parse_duration
-from monitor.model import yaml_text
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import HOSTED
 from monitor.model.request import Verb
@@ -25,6 +24,7 @@ from monitor.sim.faults.injector import FaultName, Faults
 from monitor.sim.nodes import NodesPart
 from monitor.sim.traffic import TrafficPart, read_trace
 from monitor.sim.workflows import Workflow
+from monitor.system import yaml_text
 
 DEFAULT_REGIONS = {"eu": ["eu-west"], "us": ["us-east"]}
 DOES = ("fault", "clear", "ask", "daemon")

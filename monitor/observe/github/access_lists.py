@@ -18,7 +18,6 @@ from monitor.model.fleet import Timing
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.ports import Clock
 from monitor.model.signal import Gap, UnknownCause
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.auth import FINE_GRAINED, INSTALLATION, USER_OF_APP, Rights
 from monitor.observe.github.budget import ACCESS_LISTS, LONG_ACCESS_LISTS, Allowance, Meter, Reserved
 from monitor.observe.github.client import PER_PAGE, GitHubClient
@@ -26,7 +25,8 @@ from monitor.observe.github.list_memory import WholeList
 from monitor.observe.github.paging import SHORT, Pager
 from monitor.observe.github.part import Part
 from monitor.observe.github.schemas import OrganizationShape, RepositoryShape
-from monitor.observe.log import clean
+from monitor.system.concurrency import gather_all
+from monitor.system.log import clean
 
 PART: Final = "repositories"
 

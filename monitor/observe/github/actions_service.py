@@ -25,7 +25,6 @@ from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
 from monitor.model.signal import UnknownCause
 from monitor.model.urls import GitHubUrl
-from monitor.observe.clock import ServerTime
 from monitor.observe.github.responses import error_of, json_bytes, kind, request_id
 from monitor.observe.github.schemas import (
     AdminConnectionShape,
@@ -35,7 +34,8 @@ from monitor.observe.github.schemas import (
     ScaleSetsShape,
 )
 from monitor.observe.github.write_pacer import WritePacer
-from monitor.observe.http import HttpClient, HttpResponse
+from monitor.system.clock import ServerTime
+from monitor.system.http import HttpClient, HttpResponse
 
 REFRESH_AHEAD = 60.0
 """Seconds before a token expires at which a new one is requested; same as ARC's client."""

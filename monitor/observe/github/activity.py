@@ -10,12 +10,12 @@ import msgspec
 from monitor.model.errors import Unauthorised
 from monitor.model.github import GitHubObservation, RunnerGroup
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.observe.clock import by_our_clock
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.budget import HOUR
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.cost import Activity, Runs
 from monitor.observe.github.schemas import RunsShape
+from monitor.system.clock import by_our_clock
+from monitor.system.concurrency import gather_all
 
 SAMPLE: Final = 8
 """Runs per sentinel repository whose jobs are read."""

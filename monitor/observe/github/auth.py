@@ -28,11 +28,11 @@ from monitor.model.ports import Clock
 from monitor.model.settings import AppKey, GitHubAccess
 from monitor.model.signal import UnknownCause
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.model.yaml_text import odd_character
-from monitor.observe.clock import ServerTime
-from monitor.observe.files import RenewedFile, read_promptly, read_text
 from monitor.observe.github.responses import API_VERSION, error_of, request_id
-from monitor.observe.http import HttpClient
+from monitor.system.clock import ServerTime
+from monitor.system.files import RenewedFile, read_promptly, read_text
+from monitor.system.http import HttpClient
+from monitor.system.yaml_text import odd_character
 
 RUNNERS = "organization_self_hosted_runners"
 REPOSITORY_RUNNERS = "administration"

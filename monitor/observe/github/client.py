@@ -22,7 +22,6 @@ from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
 from monitor.model.signal import UnknownCause
 from monitor.model.text import day, duration
-from monitor.observe.clock import ServerTime
 from monitor.observe.github.actions_service import ActionsService
 from monitor.observe.github.auth import HEADERS, AppCredentials, Credentials, Rights, credentials, kind_of
 from monitor.observe.github.budget import Meter, Reserved, reserve
@@ -43,8 +42,9 @@ from monitor.observe.github.responses import (
     request_id,
 )
 from monitor.observe.github.write_pacer import WritePacer
-from monitor.observe.http import HttpClient, HttpResponse
-from monitor.observe.tracing import Value, span
+from monitor.system.clock import ServerTime
+from monitor.system.http import HttpClient, HttpResponse
+from monitor.system.tracing import Value, span
 
 log = structlog.get_logger(__name__)
 

@@ -16,14 +16,14 @@ from monitor.model.github import Need, Repository, RunnerCounts, RunnerGroup, Va
 from monitor.model.ports import Clock
 from monitor.model.signal import Gap, UnknownCause
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.access_lists import AccessListReader
 from monitor.observe.github.budget import Meter
 from monitor.observe.github.client import MAX_PAGES, GitHubClient
 from monitor.observe.github.part import Part
 from monitor.observe.github.runner_lists import RunnerListReader, counts_of
 from monitor.observe.github.schemas import GroupShape, RunnerShape, VariableShape
-from monitor.observe.log import clean
+from monitor.system.concurrency import gather_all
+from monitor.system.log import clean
 
 __all__ = ["PART", "GroupReader", "Part", "VariableReader"]
 

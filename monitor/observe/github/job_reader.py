@@ -15,15 +15,15 @@ from monitor.model.github import Job, Visibility, folded
 from monitor.model.job_place import Approval, JobReading, RunAhead, WorkflowFile, WorkflowRun
 from monitor.model.ports import Clock
 from monitor.model.urls import GitHubUrl, JobAddress, Scope
-from monitor.observe.clock import by_our_clock
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.run_lineage import RunEntry
 from monitor.observe.github.run_search import JobEntry, jobs_of
 from monitor.observe.github.runs_on import read_pinned_group
 from monitor.observe.github.schemas import GroupShape, RepositoryShape, RunnerShape
 from monitor.observe.github.workflow_files import FOLDER
-from monitor.observe.log import clean
+from monitor.system.clock import by_our_clock
+from monitor.system.concurrency import gather_all
+from monitor.system.log import clean
 
 ALIKE = 3
 """Runs per search whose jobs show where similar jobs ran, and how long they were queued."""

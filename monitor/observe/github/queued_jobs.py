@@ -19,12 +19,12 @@ from monitor.model.flow import JobCounts, waited
 from monitor.model.github import JobRouting, QueuedJobs, folded
 from monitor.model.ports import Clock
 from monitor.model.signal import UnknownCause
-from monitor.observe.clock import by_our_clock
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.budget import HOUR, MONITORING, SENTINELS_AT_LEAST
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.first_attempts import FirstAttempts
 from monitor.observe.github.schemas import JobShape, JobsShape, RunsShape, is_copy
+from monitor.system.clock import by_our_clock
+from monitor.system.concurrency import gather_all
 
 SAVED = 300.0
 """Most unused requests that are saved for later, enough to read some busy minutes at every poll."""

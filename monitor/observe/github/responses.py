@@ -21,8 +21,8 @@ import msgspec
 
 from monitor.model.errors import Conflict, MonitorError, Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
-from monitor.observe.http import HttpResponse
-from monitor.observe.log import clean
+from monitor.system.http import HttpResponse
+from monitor.system.log import clean
 
 T = TypeVar("T")
 

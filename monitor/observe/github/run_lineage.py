@@ -13,7 +13,7 @@ import msgspec
 from monitor.model.errors import MonitorError, Transient
 from monitor.model.runs import DEFAULT_EVENTS, TAG, UNKNOWN_PUSH, NewerRun
 from monitor.observe.github.client import PER_PAGE, GitHubClient
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 MOST_TAG_PAGES = 10
 

@@ -15,12 +15,12 @@ from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.github import Job, Run
 from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunSearch
 from monitor.model.text import count
-from monitor.observe.clock import by_our_clock
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.run_lineage import RunEntry, Tags, event_of, newer_run, read_tags
 from monitor.observe.github.schemas import is_copy
-from monitor.observe.log import clean
+from monitor.system.clock import by_our_clock
+from monitor.system.concurrency import gather_all
+from monitor.system.log import clean
 
 STATUSES = ("queued", "in_progress", "waiting", "pending", "requested")
 """Statuses of unfinished runs. A run has that of its least advanced job, so any of them may have a queued job."""

@@ -18,13 +18,13 @@ from monitor.model.runner_versions import is_version, version_key
 from monitor.model.signal import Gap, UnknownCause
 from monitor.model.text import listed as enumerated
 from monitor.model.urls import GitHubUrl
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.budget import RUNNERS, URGENT_RUNNERS, Allowance, Meter
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.paging import SHORT, Pager
 from monitor.observe.github.part import Part
 from monitor.observe.github.schemas import RunnerShape
-from monitor.observe.log import clean
+from monitor.system.concurrency import gather_all
+from monitor.system.log import clean
 
 PART: Final = "runners"
 

@@ -10,12 +10,12 @@ from urllib.parse import quote
 
 import msgspec
 
-from monitor.model import yaml_text
 from monitor.model.errors import MonitorError, Permanent
 from monitor.model.job_place import WorkflowFile
 from monitor.model.runs import RunJobs, RunsOn
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.log import clean
+from monitor.system import yaml_text
+from monitor.system.log import clean
 
 MOST_FILES = 4
 """Most workflow files that are read for one job."""

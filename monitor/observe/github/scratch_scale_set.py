@@ -12,7 +12,7 @@ from monitor.model.errors import Permanent, Transient, Unreachable
 from monitor.model.ports import Clock
 from monitor.observe.github.actions_service import Registration
 from monitor.observe.github.responses import error_of, json_bytes
-from monitor.observe.http import HttpClient, HttpResponse
+from monitor.system.http import HttpClient, HttpResponse
 
 _SCALE_SETS = "_apis/runtime/runnerscalesets"
 _VERSION = {"api-version": "6.0-preview"}

@@ -28,11 +28,11 @@ from monitor.model.github import JobFeed, JobRouting, RunnerGroup, Visibility
 from monitor.model.ports import Clock
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import Scope
-from monitor.observe.clock import by_our_clock
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.first_attempts import FirstAttempts
 from monitor.observe.github.queued_jobs import PROMPT, QUEUED_AT_MOST, JobStarts, WaitingJob
 from monitor.observe.github.schemas import DeliveryShape, RunShape, WorkflowJobShape, is_copy
+from monitor.system.clock import by_our_clock
 
 CONFIRM_AFTER = 300.0
 """Seconds for which a delivery or a response about a waiting job is trusted; then the job is read again."""

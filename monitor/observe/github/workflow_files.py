@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from monitor.model import yaml_text
 from monitor.model.errors import MonitorError
 from monitor.model.workflow_requests import WorkflowRequests
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.client import GitHubClient
+from monitor.system import yaml_text
+from monitor.system.concurrency import gather_all
 
 FOLDER = ".github/workflows"
 _LARGEST = 256 * 1024

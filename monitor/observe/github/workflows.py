@@ -17,7 +17,6 @@ from monitor.model.fleet import CanaryWorkflow
 from monitor.model.github import DispatchedRun, JobRouting, RunnerGroup, Visibility
 from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunSearch, RunsOn
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.observe.concurrency import gather_all
 from monitor.observe.github.auth import Rights
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.responses import request_id
@@ -25,6 +24,7 @@ from monitor.observe.github.run_search import read_newer_run, read_run, reposito
 from monitor.observe.github.runs_on import read_runs_on
 from monitor.observe.github.schemas import JobsShape
 from monitor.observe.github.workflow_files import FOLDER, read_file, workflow_document
+from monitor.system.concurrency import gather_all
 
 log = structlog.get_logger(__name__)
 

@@ -14,7 +14,7 @@ from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Query, Reader
 from monitor.observe.kubernetes.runners import MOST_PAGES, PAGE
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 _DONE = frozenset({"Succeeded", "Failed", "Outdated"})
 """Phases in which an EphemeralRunner has finished (ARC's ``EphemeralRunner.IsDone``)."""

@@ -23,11 +23,11 @@ from monitor.model.errors import Transient, Unreachable
 from monitor.model.kubernetes import Validity
 from monitor.model.signal import UnknownCause
 from monitor.model.text import day
-from monitor.observe.concurrency import run_in_thread
-from monitor.observe.files import Stamp, stamp
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, JSON, LINE_LIMIT, MEBIBYTE, KubeAnswer, KubeStream
-from monitor.observe.log import clean
-from monitor.observe.network import isolate_lookups
+from monitor.system.concurrency import run_in_thread
+from monitor.system.files import Stamp, stamp
+from monitor.system.log import clean
+from monitor.system.network import isolate_lookups
 
 _LATE: Final = 0.1
 """Seconds after which a timer that fires late shows that our own event loop was blocked."""

@@ -26,15 +26,15 @@ import aiohttp
 from monitor.model.errors import Unauthorised
 from monitor.model.kubernetes import Validity
 from monitor.model.settings import ClusterAccess
-from monitor.observe.concurrency import run_in_thread
-from monitor.observe.files import Stamp, stamp
 from monitor.observe.kubernetes import exec_plugin, kubeconfig
 from monitor.observe.kubernetes.connection import Endpoint, certificate_expiry, token_expiry
 from monitor.observe.kubernetes.exec_plugin import Credential
 from monitor.observe.kubernetes.kubeconfig import Context
 from monitor.observe.kubernetes.library import ConfigException, Configuration, incluster_config, kube_config
-from monitor.observe.log import clean
-from monitor.observe.network import environment_proxy
+from monitor.system.concurrency import run_in_thread
+from monitor.system.files import Stamp, stamp
+from monitor.system.log import clean
+from monitor.system.network import environment_proxy
 
 _LEEWAY: Final = 10.0
 """Seconds before its expiry at which a token counts as expired."""

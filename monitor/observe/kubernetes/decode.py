@@ -22,7 +22,7 @@ from monitor.model.kubernetes import (
 from monitor.observe.kubernetes import api_types
 from monitor.observe.kubernetes.api_types import epoch
 from monitor.observe.kubernetes.listener_log import read_termination
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 T = TypeVar("T")
 W = TypeVar("W", bound=api_types.Wire)

@@ -17,7 +17,7 @@ from monitor.model.kubernetes import Listener, ListenerPod, ListenerStart
 from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.failures import Failure, combined
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 EVENTS = Query(
     "listener_starts",

@@ -15,9 +15,9 @@ from weakref import WeakKeyDictionary
 import msgspec
 
 from monitor.model.errors import Unauthorised
-from monitor.observe.concurrency import gather_all
 from monitor.observe.kubernetes.api_types import epoch
-from monitor.observe.log import clean
+from monitor.system.concurrency import gather_all
+from monitor.system.log import clean
 
 AT_ONCE = 4
 """Most plugins that run at a time. Many use a second of CPU: if all ran together, all would time out."""

@@ -12,7 +12,7 @@ from monitor.model.errors import MonitorError, Transient, Unauthorised, Unreacha
 from monitor.model.signal import Answer, Gap, UnknownCause
 from monitor.observe.kubernetes.decode import refusal
 from monitor.observe.kubernetes.transport import KubeAnswer
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 _log = structlog.get_logger(__name__)
 

@@ -17,11 +17,11 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any, Final
 
-from monitor.model import yaml_text
 from monitor.model.errors import Unauthorised
 from monitor.model.text import decoded
-from monitor.observe.files import Stamp, stamp
-from monitor.observe.log import clean
+from monitor.system import yaml_text
+from monitor.system.files import Stamp, stamp
+from monitor.system.log import clean
 
 CERTIFICATES: Final = ("certificate-authority", "client-certificate", "client-key", "idp-certificate-authority")
 """Keys that name a file. With ``-data`` they hold its content, in base64."""

@@ -9,11 +9,11 @@ from typing import Any, Generic, Protocol, TypeVar
 from monitor.model.errors import Unreachable
 from monitor.model.ports import Clock
 from monitor.model.signal import Gap, UnknownCause
-from monitor.observe.clock import ServerTime
-from monitor.observe.concurrency import gather_all
 from monitor.observe.kubernetes import decode
 from monitor.observe.kubernetes.failures import Failure, late, of_error, of_status, unknown
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, KubeAnswer, KubeTransport
+from monitor.system.clock import ServerTime
+from monitor.system.concurrency import gather_all
 
 T = TypeVar("T")
 SinkT = TypeVar("SinkT", bound="Sink[Any]")

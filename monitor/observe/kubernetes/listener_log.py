@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from monitor.model.kubernetes import ExitCause
 from monitor.observe.kubernetes.api_types import epoch
-from monitor.observe.log import clean, strip_escapes
+from monitor.system.log import clean, strip_escapes
 
 _LONGEST_LINE = 16_384
 _MOST_LINES = 1_000

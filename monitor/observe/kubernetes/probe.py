@@ -31,7 +31,6 @@ from monitor.model.ports import Clock
 from monitor.model.runs import RunsAtWork
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, Gap, Path, Signal, UnknownCause
-from monitor.observe.clock import ServerTime
 from monitor.observe.kubernetes import decode, list_reader
 from monitor.observe.kubernetes.busy_runners import runs_at_work
 from monitor.observe.kubernetes.events import EVENTS, ListenerStartReader
@@ -46,6 +45,7 @@ from monitor.observe.kubernetes.runner_trace import trace
 from monitor.observe.kubernetes.runner_watch import RunnerWatch
 from monitor.observe.kubernetes.runners import RunnerReader
 from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport
+from monitor.system.clock import ServerTime
 
 MOST = 10
 """Most pods read by name in one poll, the longest unread first."""

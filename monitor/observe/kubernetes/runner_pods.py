@@ -11,7 +11,7 @@ from monitor.model.losses import LossCause
 from monitor.observe.kubernetes import api_types, decode
 from monitor.observe.kubernetes.api_types import epoch
 from monitor.observe.kubernetes.runners import Runner, pending_pod
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 INTERRUPTED_WITHIN = 60.0
 """Seconds after an eviction in which a runner that exits was interrupted.

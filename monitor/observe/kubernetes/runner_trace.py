@@ -14,7 +14,7 @@ from monitor.observe.kubernetes import api_types, decode, list_reader
 from monitor.observe.kubernetes.api_types import Wire
 from monitor.observe.kubernetes.job_pods import job_pod_trouble
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 TRACE = "runner_trace"
 

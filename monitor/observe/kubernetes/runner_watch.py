@@ -31,7 +31,7 @@ from monitor.observe.kubernetes.runners import (
     owner_key,
 )
 from monitor.observe.kubernetes.transport import KubeTransport
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 PART = "runner_ends"
 

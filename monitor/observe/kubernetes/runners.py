@@ -28,7 +28,7 @@ from monitor.model.signal import Gap
 from monitor.observe.kubernetes import api_types, decode, events, list_reader
 from monitor.observe.kubernetes.failures import Failure
 from monitor.observe.kubernetes.list_reader import Part, Query, Reader
-from monitor.observe.log import clean
+from monitor.system.log import clean
 
 PART = "runner_troubles"
 

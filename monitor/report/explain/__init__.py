@@ -4,6 +4,6 @@
 """
 
 from monitor.report.explain.text import Answer, answer, data, text
-from monitor.report.layout import Line, page
+from monitor.system.terminal import Line, page
 
 __all__ = ["Answer", "Line", "answer", "data", "page", "text"]

@@ -13,7 +13,7 @@ from monitor.model.job_place import JobPlace, JobState, Stage
 from monitor.model.switch import free_line
 from monitor.model.urls import JobAddress
 from monitor.report.explain.sections import HEAD, head, hints
-from monitor.report.layout import Line
+from monitor.system.terminal import Line
 
 PATH = "/api/v1/explain"
 

@@ -14,8 +14,8 @@ from monitor.report.document.schema import (
     RunDoc,
     VerdictDoc,
 )
-from monitor.report.layout import Line, clock
 from monitor.report.wording import answer_name, decision_name, health_name, policy_name, timed_outlook
+from monitor.system.terminal import Line, clock
 
 STYLES = {"healthy": "green", "degraded": "yellow", "failed": "bold red", "blind": "magenta"}
 QUIET = "dim"

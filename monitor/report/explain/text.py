@@ -42,8 +42,8 @@ from monitor.report.explain.sections import (
     unread,
     why,
 )
-from monitor.report.layout import Line, clock, date
 from monitor.report.wording import gate_name, health_name, role_name
+from monitor.system.terminal import Line, clock, date
 
 DAEMON_NAMES = ("arc-monitor", "observer")
 

@@ -17,10 +17,10 @@ from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.settings import BasicAuth, TlsFiles
 from monitor.model.status import Delivery
 from monitor.model.verdict import Severity
-from monitor.observe.files import read_promptly, read_text
-from monitor.observe.log import clean
 from monitor.report.alerts import LOUDNESS
 from monitor.report.notify.alert import Alert, AlertUpdate, Key, identity_of
+from monitor.system.files import read_promptly, read_text
+from monitor.system.log import clean
 
 BATCH = 200
 MAX_PENDING = 5000

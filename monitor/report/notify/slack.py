@@ -18,7 +18,6 @@ import structlog
 from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.settings import SlackAccess, SlackBot, TlsFiles
 from monitor.model.verdict import Severity
-from monitor.observe.log import clean
 from monitor.report.alerts import LOUDNESS
 from monitor.report.notify.alert import (
     ACTION_URL,
@@ -35,6 +34,7 @@ from monitor.report.notify.alert import (
     urgency,
 )
 from monitor.report.notify.delivery import Http, OpenHttp, judge, secret
+from monitor.system.log import clean
 
 _log = structlog.get_logger(__name__)
 

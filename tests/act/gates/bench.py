@@ -14,12 +14,12 @@ from monitor.model.switch import Access, GateImage
 from monitor.model.urls import GitHubUrl
 from monitor.model.verdict import GateState
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.http import AsgiApp, HttpClient
 from monitor.sim.accounts import Account
 from monitor.sim.organization import Group
 from monitor.sim.server import github_app
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
+from monitor.system.http import AsgiApp, HttpClient
 
 EU, US = "eu-west", "us-east"
 ORGANISATION = "https://github.example/acme"

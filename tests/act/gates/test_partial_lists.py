@@ -17,8 +17,8 @@ from monitor.model.settings import AppKey, GitHubAccess
 from monitor.model.switch import Outcome, PoolState
 from monitor.model.urls import GitHubUrl
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.http import HttpClient
 from monitor.store.sqlite import SqliteStore
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 

@@ -17,7 +17,7 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.urls import GitHubUrl
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe
-from monitor.observe.http import HttpClient
+from monitor.system.http import HttpClient
 
 START = 1_790_000_000.5
 TOKEN = "ghp_planted0secret"

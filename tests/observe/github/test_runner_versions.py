@@ -11,10 +11,10 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.urls import GitHubUrl
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe
-from monitor.observe.http import HttpClient
 from monitor.sim.server import github_app
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 DAY = 86400.0

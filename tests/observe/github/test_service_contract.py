@@ -16,13 +16,13 @@ from monitor.model.errors import Permanent
 from monitor.model.github import ServiceGroup
 from monitor.model.settings import GitHubAccess
 from monitor.model.urls import GitHubUrl
-from monitor.observe.clock import SystemClock
 from monitor.observe.github.actions_service import ActionsService
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.http import HttpClient
 from monitor.sim.build import build_world
 from monitor.sim.server import github_app, held_port, organization_url, serve
 from monitor.sim.timeline import SimClock
+from monitor.system.clock import SystemClock
+from monitor.system.http import HttpClient
 
 pytestmark = pytest.mark.anyio
 

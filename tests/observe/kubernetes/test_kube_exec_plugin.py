@@ -14,8 +14,8 @@ from monitor.components import Seams
 from monitor.model.errors import Transient, Unauthorised
 from monitor.model.fleet import Timing
 from monitor.model.settings import ClusterAccess
-from monitor.observe.clock import SystemClock
 from monitor.observe.kubernetes import credentials, exec_plugin
+from monitor.system.clock import SystemClock
 
 pytestmark = pytest.mark.anyio
 

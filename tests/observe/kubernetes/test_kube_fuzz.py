@@ -15,7 +15,7 @@ from monitor.model.kubernetes import ListenerPod
 from monitor.observe.kubernetes import decode, runner_jobs
 from monitor.observe.kubernetes.listener_log import LogTail, read_log, read_termination
 from monitor.observe.kubernetes.runners import RUNNER_PODS, RUNNERS, RunnerTally
-from monitor.observe.log import LIMIT
+from monitor.system.log import LIMIT
 
 NOW = objects.CREATED_AT + 100.0
 ODD = st.sampled_from(

@@ -14,9 +14,9 @@ from monitor.model.fleet import Timing
 from monitor.model.kubernetes import ClusterObservation, ContainerState, ExitCause
 from monitor.model.settings import ClusterAccess
 from monitor.model.signal import Answer, UnknownCause
-from monitor.observe.clock import SystemClock
 from monitor.observe.kubernetes.client import connect
 from monitor.observe.kubernetes.probe import KubernetesProbe
+from monitor.system.clock import SystemClock
 
 URL = "https://github.com/octo"
 CONFLICT = (

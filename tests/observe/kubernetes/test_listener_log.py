@@ -7,7 +7,7 @@ from sim.arc_data import RECORDED as RECORDED_BY_ARC
 
 from monitor.model.kubernetes import ExitCause
 from monitor.observe.kubernetes.listener_log import classify, read_log, read_termination
-from monitor.observe.log import LIMIT
+from monitor.system.log import LIMIT
 
 FATAL = "2026/01/05 07:37:55 Application returned an error: "
 SESSION = "failed to create actions message session client: failed to create message session: "

@@ -24,8 +24,8 @@ import httpx
 from monitor import __version__
 from monitor.model.errors import MonitorError, Permanent, Transient, Unreachable
 from monitor.model.signal import UnknownCause
-from monitor.observe.files import read_certificates
-from monitor.observe.network import environment_proxy, isolate_lookups
+from monitor.system.files import read_certificates
+from monitor.system.network import environment_proxy, isolate_lookups
 
 _Message = MutableMapping[str, Any]
 AsgiApp = Callable[

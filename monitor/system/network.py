@@ -15,7 +15,7 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 from urllib.request import getproxies_environment, proxy_bypass
 
-from monitor.observe.concurrency import start_thread
+from monitor.system.concurrency import start_thread
 
 LOOKUP_TIMEOUT: Final = 2.0
 """Seconds that a lookup may take before the previous answer for the name is used."""
