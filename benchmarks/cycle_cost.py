@@ -19,6 +19,7 @@ from benchmarks.processes import worker
 from benchmarks.tables import show, spread
 from monitor.assess import Memory, assess
 from monitor.decide import Situation, decide
+from monitor.metrics import render
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.fleet import Cluster, Fleet, GateRef, GateStrategy, Member, Pool
 from monitor.model.github import GitHubObservation, Repository, RunnerCounts, RunnerGroup, Visibility
@@ -30,8 +31,7 @@ from monitor.observe.board import unchanged
 from monitor.observe.kubernetes import decode
 from monitor.process import COLLECT_EVERY
 from monitor.replay.takeover import Present, Takeovers
-from monitor.report.document.build import packed
-from monitor.report.metrics import render
+from monitor.status.build import packed
 
 CLUSTERS, CYCLES = 1000, 6
 START = 1_800_000_000.0

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from benchmarks.region import AWAY, HOME, LOOK, POOLS, Pace, Region, found, region, settled, verdict_of
 from benchmarks.tables import show, spread
-from monitor.report.document.schema import StatusDocument
+from monitor.status.schema import StatusDocument
 
 LATENCY = 0.1
 WORLD_PACE = 5.0

@@ -20,7 +20,7 @@ from benchmarks.answers import POOLS
 from benchmarks.processes import end, worker
 from benchmarks.resources import cpu_seconds, machine_cpu_seconds, resident_mebibytes
 from benchmarks.tables import middle, show
-from monitor.report.document.schema import PollDoc, StatusDocument, decode
+from monitor.status.schema import PollDoc, StatusDocument, decode
 from monitor.system.open_files import allow_many
 
 CLUSTERS, QUICK_CLUSTERS = 1000, 200

@@ -16,9 +16,9 @@ import uvicorn
 from monitor.components import Seams
 from monitor.config import parse
 from monitor.daemon import Daemon
+from monitor.metrics import render
 from monitor.model.settings import LogSettings
 from monitor.model.status import Status
-from monitor.report.metrics import render
 from monitor.sim.build import CANARY, build_world, group_name
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app

@@ -14,8 +14,8 @@ from pathlib import Path
 
 import uvicorn
 
-from monitor.report.document.build import packed
-from monitor.report.metrics import render
+from monitor.metrics import render
+from monitor.status.build import packed
 from monitor.system.clock import SystemClock
 from monitor.web.app import app
 from monitor.web.publisher import Publisher

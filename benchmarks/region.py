@@ -16,10 +16,10 @@ import msgspec
 from benchmarks.processes import end
 from monitor.demo.environment import configuration
 from monitor.model.errors import MonitorError
-from monitor.report.document.schema import FindingDoc, StatusDocument, VerdictDoc, decode
 from monitor.sim.build import build_world, group_name
 from monitor.sim.server import held_port, organization_url, serve, write_files
 from monitor.sim.world import World
+from monitor.status.schema import FindingDoc, StatusDocument, VerdictDoc, decode
 from monitor.system.http import HttpClient
 
 HOME, AWAY = "eu-west", "us-east"

@@ -25,6 +25,7 @@ from monitor.model.fleet import Pool, Timing
 from monitor.model.ports import Clock, ClusterProbe, GitHubProbe, Lease, StatusProbe, Store
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
 from monitor.model.urls import Scope
+from monitor.notify.notifier import Notifications
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe, full_names
 from monitor.observe.github.webhook_jobs import WorkflowJobs
@@ -33,8 +34,7 @@ from monitor.observe.kubernetes.client import connect
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.observe.kubernetes.transport import KubeTransport
 from monitor.observe.status_page import StatusPageProbe
-from monitor.report.actions import Links
-from monitor.report.notify.notifier import Notifications
+from monitor.status.actions import Links
 from monitor.system.clock import clock_error
 from monitor.system.files import KillSwitch
 from monitor.system.http import HttpClient

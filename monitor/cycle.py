@@ -25,8 +25,7 @@ from monitor.model.status import Status, SwitchTotals
 from monitor.model.switch import HistoryEntry, Intent, PoolState
 from monitor.model.verdict import Assessment, Decision, DecisionKind, Subject, Verdict
 from monitor.observe.board import Board
-from monitor.replay.takeover import Present, Takeovers, with_findings
-from monitor.report.history import (
+from monitor.records.history import (
     EarlierStatus,
     LastDay,
     Seen,
@@ -36,8 +35,9 @@ from monitor.report.history import (
     with_ended,
     with_present,
 )
-from monitor.report.records.keeper import Keeper
-from monitor.report.records.learned import Learned
+from monitor.records.keeper import Keeper
+from monitor.records.learned import Learned
+from monitor.replay.takeover import Present, Takeovers, with_findings
 from monitor.store.situation import read_situation
 
 log = structlog.get_logger(__name__)

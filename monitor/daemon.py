@@ -13,6 +13,7 @@ from monitor.components import REAL, STATUS_PAGE, Components, Runtime, Seams
 from monitor.config.load import applicable, awaited, differences
 from monitor.cycle import Cycle
 from monitor.job_lookup import JobLookup
+from monitor.metrics import render
 from monitor.model.board import ConfigReading
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
@@ -22,11 +23,10 @@ from monitor.model.settings import Settings
 from monitor.model.status import Status
 from monitor.model.verdict import GateState, Health, SubjectKind
 from monitor.observe.board import Board
-from monitor.report.document.build import packed
-from monitor.report.history import config_parts
-from monitor.report.metrics import render
+from monitor.records.history import config_parts
 from monitor.report.pace import Pace
 from monitor.schedule import JITTER
+from monitor.status.build import packed
 from monitor.store.recording import Recorder
 from monitor.store.server_time import by_server_time
 from monitor.system.tracing import scope

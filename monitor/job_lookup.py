@@ -10,11 +10,11 @@ from urllib.parse import urlsplit
 
 import structlog
 
-from monitor.assess.job_options import configured, fault_of, installed_in, with_records
-from monitor.assess.job_place import explain
 from monitor.components import Components, Seams
 from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import StrandingEvidence
+from monitor.explain.job_options import configured, fault_of, installed_in, with_records
+from monitor.explain.job_place import explain
 from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
 from monitor.model.fleet import GateStrategy
 from monitor.model.github import Job, JobRouting, RunnerGroup, Visibility
@@ -27,7 +27,7 @@ from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.model.verdict import Assessment, GateState
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.job_reader import JobReader
-from monitor.report.explain.job_answer import JobAnswer, job_answer
+from monitor.terminal.explain.job_answer import JobAnswer, job_answer
 
 log = structlog.get_logger(__name__)
 

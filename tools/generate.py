@@ -19,10 +19,10 @@ from monitor.assess.service import STATES
 from monitor.config import example
 from monitor.decide.phases import markdown
 from monitor.demo.scenario import Scenario, library, named
+from monitor.metrics import FAMILIES, metrics_of
 from monitor.model.text import is_command
 from monitor.model.verdict import Reaction, SubjectKind
-from monitor.report.alerts import alert_of_finding
-from monitor.report.metrics import FAMILIES, metrics_of
+from monitor.records.alert_names import alert_of_finding
 from monitor.web.app import openapi
 from tools.alerting import ELSEWHERE, IN_SCENARIOS, IN_SCENES
 from tools.chart import chart_files

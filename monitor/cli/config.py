@@ -91,7 +91,7 @@ def _exists(file: Path) -> Permanent:
 @app.command()
 def files(folder: Annotated[Path, typer.Argument(help="Directory to create.")]) -> None:
     """Export the Prometheus alert rules, Grafana dashboards and runbooks."""
-    from monitor.report.alerts import FOLDERS, shipped
+    from monitor.records.alert_names import FOLDERS, shipped
 
     try:
         folder.mkdir(parents=True)

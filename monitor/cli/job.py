@@ -15,9 +15,6 @@ from urllib.parse import urlsplit
 import msgspec
 import typer
 
-from monitor.assess.job_options import installed_in, with_records
-from monitor.assess.job_place import explain
-from monitor.assess.job_routing import missing_labels
 from monitor.assess.matching import group_of
 from monitor.cli.check import select_targets
 from monitor.cli.discovery import AT_ONCE, SOURCE, duplicates_of, judge
@@ -35,6 +32,9 @@ from monitor.cli.status_source import Remote, ask_about_job, newest_here
 from monitor.components import Seams
 from monitor.config import parse
 from monitor.config.draft import FoundCluster, draft, short_names
+from monitor.explain.job_options import installed_in, with_records
+from monitor.explain.job_place import explain
+from monitor.explain.job_routing import missing_labels
 from monitor.job_lookup import connections_for, reading_access, unread_members
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Thresholds, Timing
@@ -53,8 +53,8 @@ from monitor.observe.github.user_token import LOOPBACK, user_token
 from monitor.observe.kubernetes.list_reader import NOT_INSTALLED
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.report.discovery import Discovery
-from monitor.report.explain.job_answer import answer_text
-from monitor.report.explain.job_records import member_records
+from monitor.terminal.explain.job_answer import answer_text
+from monitor.terminal.explain.job_records import member_records
 
 _MOST_REPOSITORIES = 10
 """Most repositories that are searched for the number of a job."""
@@ -300,9 +300,9 @@ def explain_job(
     Return if the subject is no job: a number may also be the name of a pool, cluster, region or connection.
     """
     from monitor.components import REAL
-    from monitor.report.explain.text import job_data, job_text
     from monitor.system.clock import SystemClock
     from monitor.system.log import configure
+    from monitor.terminal.explain.text import job_data, job_text
 
     address = JobAddress.parse(subject)
     if address is None or (remote.url and not address.repository):

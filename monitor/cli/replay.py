@@ -45,8 +45,8 @@ def what_if(settings: "Settings", faults: Sequence[str], subject: str, output: O
         Permanent: there is no recent recording.
     """
     from monitor.replay import horizon_of, imagine, parse
-    from monitor.report.replay import imagined_data, imagined_text, steps
     from monitor.store.recording import frames
+    from monitor.terminal.replay import imagined_data, imagined_text, steps
 
     fleet = settings.fleet
     try:
@@ -139,7 +139,7 @@ def replay(
     Compares the resulting decisions with the recorded ones. Nothing is changed.
     """
     from monitor.replay import changes, replay_changing_frames
-    from monitor.report.replay import replay_data, replay_table
+    from monitor.terminal.replay import replay_data, replay_table
 
     settings = load_settings(config)
     fleet = load_settings(policy).fleet if policy else settings.fleet

@@ -3,9 +3,9 @@
 from typing import TYPE_CHECKING
 
 from monitor.cli.status_source import open_store
-from monitor.report.records.archive import Archive
-from monitor.report.records.review import review
-from monitor.report.records.schema import ReviewDoc
+from monitor.records.archive import Archive
+from monitor.records.review import review
+from monitor.records.schema import ReviewDoc
 from monitor.system.clock import SystemClock
 
 if TYPE_CHECKING:

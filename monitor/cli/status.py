@@ -43,8 +43,8 @@ if TYPE_CHECKING:
     from monitor.cli.status_source import Remote
     from monitor.model.settings import Settings
     from monitor.model.switch import HistoryEntry, Intent, PoolState
-    from monitor.report.document.schema import StatusDocument
-    from monitor.report.incident import RecordedTimeline
+    from monitor.reports import RecordedTimeline
+    from monitor.status.schema import StatusDocument
 
 WATCH_EVERY = 1.0
 STALE_AFTER = 60.0
@@ -196,7 +196,7 @@ def explain(
 
 def _explain_verdict(document: "StatusDocument", subject: str, output: Output) -> None:
     """Print what the daemon's status says about a subject, and exit with the result."""
-    from monitor.report.explain import answer, data, text
+    from monitor.terminal.explain import answer, data, text
 
     found = answer(document, subject)
     if output is Output.TABLE:
@@ -232,7 +232,7 @@ def _print_runbook(code: str, guide: str, output: Output) -> None:
 
 def _runbook(code: str) -> str:
     """Return the runbook for a finding's code; empty if there is none."""
-    from monitor.report.alerts import runbook_of
+    from monitor.records.alert_names import runbook_of
 
     return runbook_of(code)
 
@@ -260,8 +260,8 @@ def history(
 
     import msgspec
 
-    from monitor.report.document.switches import history_doc
-    from monitor.report.status_table import history_table
+    from monitor.status.switches import history_doc
+    from monitor.terminal.status import history_table
 
     begin = time.time() - _seconds(since) if since else 0.0
     entries = asyncio.run(_history(config, pool, _WHOLE_HISTORY if since else limit or 50))
@@ -312,8 +312,8 @@ def report(
     import msgspec
 
     from monitor.model.switch import onset_of
-    from monitor.report.document.switches import switch_doc
-    from monitor.report.incident import incident, page
+    from monitor.reports import incident, page
+    from monitor.status.switches import switch_doc
 
     if bool(switch) == bool(since):
         raise UsageError("specify either a switch or incident ID, or a period such as --since 7d")
@@ -341,8 +341,8 @@ def _review(config: Path | None, seconds: float, form: ReportForm) -> str:
     import msgspec
 
     from monitor.cli.review import read_review
-    from monitor.report.incident import alone, rendered
-    from monitor.report.review_text import review_text
+    from monitor.reports import alone, rendered
+    from monitor.reports.review import review_text
 
     review = asyncio.run(read_review(load_settings(config), seconds))
     if form is ReportForm.JSON:
@@ -355,8 +355,8 @@ async def _incident(settings: "Settings", incident: str, form: ReportForm) -> st
     """Return the report of a whole incident."""
     from monitor.cli.status_source import open_store
     from monitor.model.switch import onset_of
-    from monitor.report.incident import alone, outage, rendered
-    from monitor.report.records.archive import Archive
+    from monitor.records.archive import Archive
+    from monitor.reports import alone, outage, rendered
     from monitor.system.clock import SystemClock
 
     if form is ReportForm.JSON:
@@ -391,7 +391,7 @@ def _write_report(text: str, file: Path | None) -> None:
 
 def _course(settings: "Settings", intent: "Intent") -> "RecordedTimeline":
     """Return the recorded timeline around the switch; empty if there is no recording."""
-    from monitor.report.incident.timeline import RecordedTimeline, course, span_of
+    from monitor.reports.timeline import RecordedTimeline, course, span_of
     from monitor.store.recording import frames
 
     if not settings.recording.path:
@@ -405,7 +405,7 @@ def _course(settings: "Settings", intent: "Intent") -> "RecordedTimeline":
 
 
 def _table(document: "StatusDocument", warning: str, *, long: bool, every: bool) -> "RenderableType":
-    from monitor.report.status_table import overview, status_table
+    from monitor.terminal.status import overview, status_table
 
     return status_table(document, warning) if long else overview(document, warning, every=every)
 

@@ -11,7 +11,7 @@ from monitor import __version__
 from monitor.cli.options import find_config, load_settings
 from monitor.model.errors import Permanent, Transient, Unauthorised
 from monitor.model.text import plain
-from monitor.report.document.schema import StatusDocument, decode, written_by
+from monitor.status.schema import StatusDocument, decode, written_by
 from monitor.system.files import read_text
 from monitor.system.paths import DEFAULT_FILE, absolute
 from monitor.system.yaml_text import YamlError
@@ -20,8 +20,8 @@ from monitor.system.yaml_text import load as load_yaml
 if TYPE_CHECKING:
     from monitor.model.ports import Store
     from monitor.model.settings import Settings
-    from monitor.report.explain.job_answer import JobAnswer
     from monitor.system.http import HttpResponse
+    from monitor.terminal.explain.job_answer import JobAnswer
 
 JOB_TIMEOUT = 60.0
 """Seconds to wait for the answer about a job, for which the daemon asks GitHub."""
@@ -156,7 +156,7 @@ async def ask_about_job(remote: Remote, address: str) -> "JobAnswer":
     Raises:
         MonitorError: it has none; the message says why.
     """
-    from monitor.report.explain.job_answer import PATH, JobAnswer
+    from monitor.terminal.explain.job_answer import PATH, JobAnswer
 
     answer = await _get(remote, PATH, JOB_TIMEOUT, {"job": address})
     if answer.status == 404 and answer.body.strip() == b"Not Found":

@@ -20,11 +20,11 @@ from monitor.demo.deliveries import receiver
 from monitor.demo.scenario.schema import WEBHOOK_DELAY, WEBHOOK_SECRET_FILE, FleetPart, laid_over, world_arguments
 from monitor.model.errors import MonitorError, Permanent, Transient
 from monitor.model.fleet import Policy, Thresholds, Timing
-from monitor.report.document.schema import StatusDocument, decode
 from monitor.sim.build import CANARY, Layout, build_world, group_name, scale_set_name, variable_name
 from monitor.sim.server import HOST, Places, WorldFiles, held_port, organization_url, serve, write_files
 from monitor.sim.webhooks import Webhooks
 from monitor.sim.world import World
+from monitor.status.schema import StatusDocument, decode
 from monitor.system.http import HttpClient
 
 POOLS = ("linux", "gpu")

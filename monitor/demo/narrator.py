@@ -12,7 +12,7 @@ from rich.table import Table
 from monitor.demo.environment import Stage
 from monitor.model.errors import MonitorError
 from monitor.model.text import is_command
-from monitor.report.document.schema import FindingDoc, PoolDoc, StatusDocument, SwitchDoc
+from monitor.status.schema import FindingDoc, PoolDoc, StatusDocument, SwitchDoc
 
 POLL_EVERY = 0.1
 _HEAD = 24

@@ -15,7 +15,7 @@ from monitor.demo.narrator import Narrator, NotSeen, findings, found, pool, serv
 from monitor.demo.scenario import Scenario, named
 from monitor.model.errors import MonitorError
 from monitor.model.text import listed
-from monitor.report.document.schema import FindingDoc, StatusDocument, SwitchDoc
+from monitor.status.schema import FindingDoc, StatusDocument, SwitchDoc
 
 HOME, AWAY = "eu-west", "us-east"
 CONFLICT = ("DuplicateScaleSet", "SharedScaleSetId")

@@ -14,7 +14,7 @@ from monitor.demo.narrator import POLL_EVERY, Narrator, NotSeen
 from monitor.demo.scenario.expectations import Judge, Milestone, findings, is_actionable
 from monitor.demo.scenario.schema import Event, Scenario, library, read
 from monitor.model.errors import ConfigError
-from monitor.report.document.schema import StatusDocument
+from monitor.status.schema import StatusDocument
 
 TIMEOUT = 60.0
 """Seconds that world and daemon have to settle, in addition to the scenario's ``settle``."""

@@ -20,11 +20,11 @@ from monitor.model.settings import Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, duration, listed, name_list, quoted
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
-from monitor.report.document.switches import finding_doc
-from monitor.report.explain.sections import HEAD, QUIET, hints
 from monitor.report.preflight.access import SKEW, right_rows
 from monitor.report.preflight.results import ClusterFacts, Result, Row
+from monitor.status.switches import finding_doc
 from monitor.system.terminal import Line
+from monitor.terminal.explain.sections import HEAD, QUIET, hints
 
 SLOW = 120.0
 """Seconds after which a runner that does not run is a problem."""

@@ -26,8 +26,8 @@ from monitor.model.ports import Clock, Store
 from monitor.model.request import OUTDATED, PREMISE, REHEARSED, Request, RequestState, Verb, digest
 from monitor.model.switch import Intent, Outcome
 from monitor.model.text import date, kind_name, listed, quoted, span
-from monitor.report.actions import Action, Link, Links, Offer, OfferedCommand, action_of
-from monitor.report.document.outlook import progress
+from monitor.status.actions import Action, Link, Links, Offer, OfferedCommand, action_of
+from monitor.status.outlook import progress
 from monitor.system.log import plain, redact
 from monitor.web.auth import user
 from monitor.web.publisher import Publisher, with_commands

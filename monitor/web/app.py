@@ -21,12 +21,12 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock, Store
 from monitor.model.switch import onset_of
-from monitor.report.actions import PATH as ACT
-from monitor.report.document.schema import HistoryDoc, StatusDocument
-from monitor.report.document.switches import history_doc
-from monitor.report.explain.job_answer import PATH as EXPLAIN
-from monitor.report.explain.job_answer import JobAnswer
-from monitor.report.incident import outage
+from monitor.reports import outage
+from monitor.status.actions import PATH as ACT
+from monitor.status.schema import HistoryDoc, StatusDocument
+from monitor.status.switches import history_doc
+from monitor.terminal.explain.job_answer import PATH as EXPLAIN
+from monitor.terminal.explain.job_answer import JobAnswer
 from monitor.web import jobs, records, runbooks
 from monitor.web.actions import Actions
 from monitor.web.auth import AccessControl, AccessRules

@@ -23,7 +23,7 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from monitor.model.errors import MonitorError, Unauthorised
 from monitor.model.ports import Clock
-from monitor.report.actions import PATH as ACT
+from monitor.status.actions import PATH as ACT
 from monitor.system.files import RenewedFile
 from monitor.system.log import clean
 from monitor.web.host_names import OwnNames, machine_names

@@ -8,7 +8,7 @@ from starlette.responses import PlainTextResponse, Response
 
 from monitor.model.errors import MonitorError, Refused, Unauthorised
 from monitor.model.urls import JobAddress
-from monitor.report.explain.job_answer import PATH, JobAnswer
+from monitor.terminal.explain.job_answer import PATH, JobAnswer
 
 Lookup = Callable[[JobAddress], Awaitable[JobAnswer]]
 """Returns the answer for a job. The messages of its errors are shown to the client."""

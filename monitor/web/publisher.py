@@ -12,13 +12,13 @@ from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import date, name_list, span
 from monitor.model.verdict import DecisionKind
-from monitor.report.actions import PATH as ACT
-from monitor.report.actions import Offer, offers
-from monitor.report.document.headline import headline, jobs_of
-from monitor.report.document.schema import HeadlineDoc
-from monitor.report.notify.alert import TAKE_ACTION
-from monitor.report.records.approvals import approvals
-from monitor.report.records.schema import ApprovalDoc
+from monitor.notify.alert import TAKE_ACTION
+from monitor.records.approvals import approvals
+from monitor.records.schema import ApprovalDoc
+from monitor.status.actions import PATH as ACT
+from monitor.status.actions import Offer, offers
+from monitor.status.headline import headline, jobs_of
+from monitor.status.schema import HeadlineDoc
 
 _MOST_POOLS = 50
 _ATTENTION = {

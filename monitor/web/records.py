@@ -16,11 +16,11 @@ from monitor.model.errors import MonitorError
 from monitor.model.ports import Clock, Store
 from monitor.model.records import KEPT_DAYS
 from monitor.model.text import DAY
-from monitor.report.records.archive import Archive
-from monitor.report.records.overview import incident_doc
-from monitor.report.records.review import review
-from monitor.report.records.schema import IncidentDoc, ReviewDoc, SeriesDoc
-from monitor.report.records.series import RANGES, incidents_since, series
+from monitor.records.archive import Archive
+from monitor.records.overview import incident_doc
+from monitor.records.review import review
+from monitor.records.schema import IncidentDoc, ReviewDoc, SeriesDoc
+from monitor.records.series import RANGES, incidents_since, series
 from monitor.web.publisher import Published, Publisher
 
 INCIDENTS, INCIDENT = "/api/v1/incidents", "/api/v1/incidents/{incident}"

@@ -6,8 +6,8 @@ import re
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, PlainTextResponse, Response
 
-from monitor.report.alerts import FOLDER, runbook_page
-from monitor.report.incident.html import alone, rendered
+from monitor.records.alert_names import FOLDER, runbook_page
+from monitor.reports.html import alone, rendered
 
 PATH = f"/{FOLDER}/{{name}}"
 

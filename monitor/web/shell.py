@@ -6,9 +6,9 @@ from string import Template
 from typing import Final
 from urllib.parse import urlencode
 
-from monitor.report.actions import PATH as ACT
-from monitor.report.incident import rendered
-from monitor.report.records.schema import ApprovalDoc
+from monitor.records.schema import ApprovalDoc
+from monitor.reports import rendered
+from monitor.status.actions import PATH as ACT
 
 VIEWS: Final = ("/", "/pools/{pool:path}", "/incidents", "/checklist", "/clusters", "/activity")
 """Paths of the views that the page's scripts draw."""

@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 from monitor.model.errors import MonitorError, Permanent
 from monitor.model.ports import Clock, Store
 from monitor.model.settings import Address, Settings
-from monitor.report.actions import Links
+from monitor.status.actions import Links
 from monitor.web import webhook
 from monitor.web.actions import Actions
 from monitor.web.app import app, metrics_app

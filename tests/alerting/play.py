@@ -29,7 +29,7 @@ from monitor.demo.environment import POOLS, Stage, set_stage
 from monitor.demo.narrator import Narrator
 from monitor.demo.play import AWAY, HOME, play_story
 from monitor.demo.scenario.schema import FleetPart
-from monitor.report.document.schema import StatusDocument
+from monitor.status.schema import StatusDocument
 from tools.dashboards.moments import BLIND, GITHUB, REST
 
 T = TypeVar("T")

@@ -18,7 +18,7 @@ from report.receivers import Answer
 from monitor.components import Seams
 from monitor.model.request import Request, Verb
 from monitor.model.switch import SwitchKind
-from monitor.report.alerts import INCIDENT
+from monitor.records.alert_names import INCIDENT
 from monitor.system.http import AsgiApp, HttpClient
 from monitor.web.app import app
 from monitor.web.publisher import Publisher

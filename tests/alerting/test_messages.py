@@ -17,8 +17,8 @@ from report.receivers import Answer
 from monitor.model.request import Request, Verb
 from monitor.model.settings import AlertmanagerAccess, NotifySettings, PagerDutyAccess, SlackAccess, WebhookAccess
 from monitor.model.status import Status
-from monitor.report.notify.alert import rfc3339
-from monitor.report.notify.notifier import Notifications
+from monitor.notify.alert import rfc3339
+from monitor.notify.notifier import Notifications
 from monitor.sim.build import CANARY
 
 pytestmark = pytest.mark.anyio

@@ -14,8 +14,8 @@ from e2e.play import play
 from e2e.rig import START
 
 from monitor.demo.scenario import named
+from monitor.metrics import Kind, samples
 from monitor.model.status import Status
-from monitor.report.metrics import Kind, samples
 
 ROOT: Final = Path(__file__).resolve().parents[2]
 RULES: Final = ROOT / "alerts" / "arc-monitor.rules.yaml"

@@ -12,8 +12,10 @@ import yaml
 from dashboards.queries import panels
 
 from monitor.assess import RULES
+from monitor.metrics import METRICS, Kind
 from monitor.model.fleet import Policy
-from monitor.report.alerts import (
+from monitor.notify.collect import SLUGS
+from monitor.records.alert_names import (
     DASHBOARDS,
     EXPLAINS_OTHERS,
     LASTS,
@@ -25,8 +27,6 @@ from monitor.report.alerts import (
     alert_of_finding,
     dashboard_path,
 )
-from monitor.report.metrics import METRICS, Kind
-from monitor.report.notify.collect import SLUGS
 
 ROOT = Path(__file__).resolve().parents[2]
 FILE = ROOT / "alerts" / "arc-monitor.rules.yaml"

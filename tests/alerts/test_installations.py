@@ -7,7 +7,7 @@ import pytest
 import yaml
 from alerts.test_alert_rules import FILE, RULES_OF_FILE, promtool
 
-from monitor.report.alerts import shipped
+from monitor.records.alert_names import shipped
 
 A, B = 'installation="a",job="arc-monitor",instance="1"', 'installation="b",job="arc-monitor",instance="2"'
 JOB_A, JOB_B = 'job="a",instance="1"', 'job="b",instance="2"'

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 from assess.values import START as NOW
 
-from monitor.assess.job_place import explain
+from monitor.explain.job_place import explain
 from monitor.model.fleet import Thresholds
 from monitor.model.github import Job, Repository, RunnerGroup, Visibility
 from monitor.model.job_place import (

@@ -20,7 +20,6 @@ import httpx
 
 from monitor.cli.options import Exit
 from monitor.demo.environment import REPOSITORIES, configuration
-from monitor.report.document.schema import MemberDoc, PoolDoc, StatusDocument, decode
 from monitor.sim.build import CANARY, build_world, group_name
 from monitor.sim.server import (
     Places,
@@ -34,6 +33,7 @@ from monitor.sim.server import (
     write_files,
 )
 from monitor.sim.world import World
+from monitor.status.schema import MemberDoc, PoolDoc, StatusDocument, decode
 
 T = TypeVar("T")
 

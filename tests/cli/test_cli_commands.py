@@ -20,8 +20,8 @@ import yaml
 from cli.site import AWAY, HOME, TIMEOUT, UNHURRIED, CommandResult, Served, Site, granted, new_site, poll
 
 from monitor.cli.options import Exit
-from monitor.report.document.schema import StatusDocument
 from monitor.sim.server import held_port
+from monitor.status.schema import StatusDocument
 from monitor.store.sqlite_file import APPLICATION_ID
 
 Here = Callable[..., CommandResult]

@@ -14,7 +14,7 @@ import yaml
 from report.samples.changes import switching
 
 from monitor.cli.options import Exit
-from monitor.report.document.build import document, packed
+from monitor.status.build import document, packed
 from monitor.store.sqlite import SqliteStore
 from monitor.system.clock import SystemClock
 

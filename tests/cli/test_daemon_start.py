@@ -14,8 +14,8 @@ from cli.site import AWAY, HOME, CommandResult, Process, Served, Site, members, 
 from monitor.cli.options import Exit
 from monitor.model.request import Request, Verb
 from monitor.model.verdict import DecisionKind
-from monitor.report.document.schema import StatusDocument, VerdictDoc
 from monitor.sim.server import held_port
+from monitor.status.schema import StatusDocument, VerdictDoc
 from monitor.store.sqlite import SqliteStore
 from monitor.system.clock import SystemClock
 

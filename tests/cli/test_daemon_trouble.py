@@ -29,7 +29,7 @@ from cli.site import (
 )
 
 from monitor.cli.options import Exit
-from monitor.report.document.schema import StatusDocument
+from monitor.status.schema import StatusDocument
 
 pytestmark = [pytest.mark.full, pytest.mark.xdist_group("daemon trouble")]
 

@@ -13,7 +13,6 @@ from monitor.components import Seams
 from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.text import is_command
 from monitor.model.urls import JobAddress
-from monitor.report.explain.text import job_data, job_text
 from monitor.sim.build import build_world, group_name
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.jobs import JobState
@@ -21,6 +20,7 @@ from monitor.sim.server import github_app, held_port, kube_apps
 from monitor.sim.timeline import SimClock
 from monitor.system.http import HttpClient
 from monitor.system.terminal import page
+from monitor.terminal.explain.text import job_data, job_text
 
 EU, US = "eu", "us"
 HOSTED, TENANT, SERVER = "https://github.com", "https://acme.ghe.com", "https://github.example"

@@ -3,8 +3,8 @@
 import pytest
 
 from monitor.cli.options import print_table
-from monitor.report.document.schema import HistoryDoc
-from monitor.report.status_table import history_table
+from monitor.status.schema import HistoryDoc
+from monitor.terminal.status import history_table
 
 SENTENCE = (
     "linux@eu-west is failed: ClusterAccessDenied: the API server lets us in and says no to everything that we ask"

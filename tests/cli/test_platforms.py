@@ -10,7 +10,7 @@ from cli.site import AWAY, HOME, UNHURRIED, new_site
 from report.samples.changes import switching
 
 from monitor.cli.options import Exit
-from monitor.report.document.build import packed
+from monitor.status.build import packed
 from monitor.store.sqlite import SqliteStore
 from monitor.system.clock import SystemClock
 

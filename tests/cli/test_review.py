@@ -10,7 +10,7 @@ from monitor.cli.options import Exit
 from monitor.model.records import Sample, Usage
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import DAY, HOUR
-from monitor.report.records.archive import Archive
+from monitor.records.archive import Archive
 from monitor.store.sqlite import SqliteStore
 from monitor.system.clock import SystemClock
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from report.samples.changes import switching
 
-from monitor.report.document.build import packed
+from monitor.status.build import packed
 from monitor.store.sqlite import SqliteStore
 from monitor.system.clock import SystemClock
 

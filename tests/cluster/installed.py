@@ -19,9 +19,9 @@ from helm.build import helm
 from helm.chart import CHART, NAMESPACE, RELEASE
 from kube.controlplane import GROUP, until
 
-from monitor.report.document.schema import StatusDocument, decode
 from monitor.sim.arc_objects import LISTENER, Installation
 from monitor.sim.kube_objects import API_VERSION
+from monitor.status.schema import StatusDocument, decode
 
 ORGANIZATION: Final = "acme"
 HOST: Final = "ghes.localhost"

@@ -17,7 +17,7 @@ from helm.chart import NAMESPACE, RELEASE
 from integration.daemon import findings, summary
 from kube.controlplane import until
 
-from monitor.report.document.schema import MemberDoc, decode
+from monitor.status.schema import MemberDoc, decode
 
 pytestmark = [pytest.mark.real(each) for each in ("node", "scaleset", "helm", "kubectl")]
 

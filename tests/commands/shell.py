@@ -29,15 +29,15 @@ from monitor.cli.options import UsageError
 from monitor.cli.setup_plan import write_plan
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
+from monitor.records.alert_names import runbook_of
 from monitor.report import discovery
-from monitor.report.alerts import runbook_of
-from monitor.report.document.build import document
-from monitor.report.explain import answer, text
-from monitor.report.explain.text import job_text
-from monitor.report.incident import incident
+from monitor.reports import incident
 from monitor.setup.survey import Choices
 from monitor.sim.server import status_app
+from monitor.status.build import document
 from monitor.system.terminal import page
+from monitor.terminal.explain import answer, text
+from monitor.terminal.explain.text import job_text
 
 FILTERS = {"awk", "grep", "tail", "head", "cut", "sort", "sed"}
 INNER = re.compile(r"\$\(([^()]+)\)")

@@ -9,7 +9,7 @@ from e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.status import Status
 from monitor.model.switch import Pause
-from monitor.report.notify.collect import alerts_of, successful_switches
+from monitor.notify.collect import alerts_of, successful_switches
 from monitor.sim.jobs import Job, JobState
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]

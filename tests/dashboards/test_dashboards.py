@@ -10,7 +10,7 @@ import pytest
 import yaml
 from dashboards.queries import FILES, ROOT, panels, substituted
 
-from monitor.report.metrics import METRICS, Kind
+from monitor.metrics import METRICS, Kind
 from tools.dashboards import DASHBOARDS
 
 OTHERS = {"process_cpu_seconds_total", "process_resident_memory_bytes", "gha_job_startup_duration_seconds_bucket"}

@@ -11,10 +11,10 @@ from monitor.config import parse
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
 from monitor.report import discovery
-from monitor.report.explain.text import job_text
 from monitor.sim.runner import EphemeralRunner
 from monitor.sim.scale_set import RunnerScaleSet
 from monitor.system.terminal import page
+from monitor.terminal.explain.text import job_text
 
 MINUTE = 60.0
 

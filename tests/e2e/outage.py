@@ -7,8 +7,8 @@ from e2e.rig import AWAY, HOME, SETTLED, Rig
 from e2e.test_verbs import submit
 
 from monitor.model.request import Verb
-from monitor.report.document.headline import headline
 from monitor.sim.jobs import Job
+from monitor.status.headline import headline
 
 NO_TRAFFIC = 1e6
 

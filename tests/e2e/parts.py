@@ -19,8 +19,8 @@ from monitor.model.ports import Store
 from monitor.model.request import Request
 from monitor.model.status import Status, Takeover
 from monitor.model.switch import HistoryEntry, Intent, Pause, PoolState, Proposal
+from monitor.records import learned
 from monitor.replay.takeover import Present, Takeovers
-from monitor.report.records import learned
 from monitor.store.sqlite import SqliteStore
 from monitor.system.http import USER_AGENT, AsgiApp, HttpClient, HttpResponse
 

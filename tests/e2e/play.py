@@ -21,9 +21,9 @@ from monitor.demo.scenario.schema import (
 )
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.status import Status
-from monitor.report.document.build import document
 from monitor.sim.build import Layout
 from monitor.sim.webhooks import Webhooks
+from monitor.status.build import document
 
 GITHUB_COM = "https://github.com/acme"
 """Has GitHub-hosted runners, which no GitHub Enterprise Server has."""

@@ -15,7 +15,7 @@ from web.test_web_app import publish
 
 from monitor.components import Seams
 from monitor.model.flow import FlowState
-from monitor.report.actions import Links
+from monitor.status.actions import Links
 from monitor.system.http import AsgiApp
 from monitor.web.actions import Actions
 from monitor.web.app import app

@@ -9,8 +9,8 @@ from e2e.test_verbs import SETTLED, ask
 from monitor.decide.stranded_jobs import shut_members
 from monitor.model.request import Verb
 from monitor.model.switch import Intent, SwitchKind
-from monitor.report.document.build import document
-from monitor.report.incident import incident
+from monitor.reports import incident
+from monitor.status.build import document
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 

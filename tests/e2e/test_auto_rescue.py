@@ -12,9 +12,9 @@ from monitor.decide.rescue import MOST_TRIES
 from monitor.model.errors import Unauthorised
 from monitor.model.request import Verb
 from monitor.observe.github.workflows import GitHubJobs
-from monitor.report.document.headline import headline
 from monitor.sim.build import Layout, scale_set_name
 from monitor.sim.jobs import JobState
+from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
 

@@ -8,9 +8,9 @@ from e2e.rig import AWAY, HOME, SETTLED, Rig
 from e2e.test_verbs import ask
 
 from monitor.model.request import Verb
-from monitor.report.document.switches import switch_doc
-from monitor.report.incident.report import incident
+from monitor.reports.report import incident
 from monitor.sim.build import CANARY
+from monitor.status.switches import switch_doc
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 

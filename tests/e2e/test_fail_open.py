@@ -7,7 +7,7 @@ from harm.judge import JobLog
 
 from monitor.demo.scenario.schema import Event, FleetPart
 from monitor.model.switch import SwitchKind
-from monitor.report.document.build import document
+from monitor.status.build import document
 
 pytestmark = pytest.mark.anyio
 

@@ -3,7 +3,7 @@
 import pytest
 from e2e.installation import MINUTE, Installation
 
-from monitor.report.document.headline import headline
+from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
 

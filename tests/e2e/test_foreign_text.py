@@ -18,10 +18,10 @@ from web.test_guard import TOKEN
 
 from monitor.model.request import Request, Verb
 from monitor.model.text import plain
-from monitor.report.actions import Links
-from monitor.report.incident.html import rendered
-from monitor.report.incident.report import remarked
-from monitor.report.notify.collect import alerts_of
+from monitor.notify.collect import alerts_of
+from monitor.reports.html import rendered
+from monitor.reports.report import remarked
+from monitor.status.actions import Links
 from monitor.system.terminal import Line, page
 
 BREAKS = ["\n", "\r\n", "\r", "\x0b", "\x85", "\u2028"]

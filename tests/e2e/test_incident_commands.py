@@ -8,7 +8,7 @@ from e2e.rig import HOME
 from e2e.test_verbs import ask, ready
 
 from monitor.model.request import Verb
-from monitor.report.incident import incident
+from monitor.reports import incident
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 COMMAND = re.compile(r"`arc-monitor (switchover --back|resume|stranded) ([^`]+)`")

@@ -7,8 +7,8 @@ from e2e.rig import AWAY, HOME, REGIONS, START, Rig
 
 from monitor.model.status import Status
 from monitor.replay import replay_frames
-from monitor.report.document.build import document
-from monitor.report.document.schema import PoolFlowDoc
+from monitor.status.build import document
+from monitor.status.schema import PoolFlowDoc
 from monitor.store.recording import frames
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]

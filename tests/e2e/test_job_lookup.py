@@ -12,11 +12,11 @@ from monitor import job_lookup
 from monitor.cli.job import Sources, find
 from monitor.model.github import RateBudget
 from monitor.model.urls import JobAddress
-from monitor.report.document.build import document
-from monitor.report.explain.job_answer import PATH
-from monitor.report.explain.job_records import member_records
 from monitor.sim.jobs import JobState
+from monitor.status.build import document
 from monitor.system.http import HttpClient
+from monitor.terminal.explain.job_answer import PATH
+from monitor.terminal.explain.job_records import member_records
 from monitor.web.app import app
 from monitor.web.auth import AccessRules
 

@@ -17,12 +17,12 @@ from monitor.model.request import Verb
 from monitor.model.status import Status
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.verdict import Severity
-from monitor.report.document.build import document
-from monitor.report.explain import answer, page, text
-from monitor.report.notify.collect import successful_switches
-from monitor.report.status_table import overview, status_table
+from monitor.notify.collect import successful_switches
 from monitor.sim.build import Layout
 from monitor.sim.dispatch import HOSTED_GROUP
+from monitor.status.build import document
+from monitor.terminal.explain import answer, page, text
+from monitor.terminal.status import overview, status_table
 
 pytestmark = pytest.mark.anyio
 

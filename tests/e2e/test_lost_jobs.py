@@ -5,7 +5,7 @@ from e2e.outage import Outage
 from e2e.rig import HOME
 
 from monitor.model.losses import by_cause
-from monitor.report.records.overview import impact_sentence
+from monitor.records.overview import impact_sentence
 from monitor.sim.workflows import Workflow, WorkflowJob
 
 pytestmark = pytest.mark.anyio

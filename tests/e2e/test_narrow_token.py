@@ -3,9 +3,9 @@
 import pytest
 from e2e.rig import AWAY, HOME, SETTLED, Rig
 
-from monitor.report.document.headline import headline
-from monitor.report.notify.collect import successful_switches
+from monitor.notify.collect import successful_switches
 from monitor.sim.organization import Token
+from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
 

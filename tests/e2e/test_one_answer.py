@@ -14,9 +14,9 @@ from monitor.model.errors import MonitorError
 from monitor.model.urls import JobAddress
 from monitor.model.verdict import Health
 from monitor.report.discovery import problems
-from monitor.report.document.build import document
-from monitor.report.explain.job_records import member_records
 from monitor.sim.jobs import JobState
+from monitor.status.build import document
+from monitor.terminal.explain.job_records import member_records
 
 pytestmark = pytest.mark.anyio
 

@@ -8,7 +8,7 @@ from e2e.play import play
 from monitor.demo.scenario import named
 from monitor.model.status import Status
 from monitor.model.verdict import Health, Subject, SubjectKind
-from monitor.report.document.headline import headline
+from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
 LOST = Subject(SubjectKind.CLUSTER, "eu-west")

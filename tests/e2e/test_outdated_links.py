@@ -15,8 +15,8 @@ from web.test_web_app import publish
 from monitor.model.ports import Store
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.verdict import Health
-from monitor.report.actions import VALID_FOR, Links
 from monitor.sim.management import ManagementApi
+from monitor.status.actions import VALID_FOR, Links
 from monitor.store.kubernetes.store import ANSWERED_BYTES, ANSWERED_KEPT
 from monitor.web.actions import SHOWN_FOR, Actions
 from monitor.web.app import app

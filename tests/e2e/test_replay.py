@@ -13,8 +13,8 @@ from monitor.model.signal import Answer, Signal
 from monitor.model.status import Status
 from monitor.model.verdict import BlockCode, Decision, DecisionKind, GateState
 from monitor.replay import DecisionChange, changes, replay_changing_frames, replay_frames
-from monitor.report.incident import course, incident
-from monitor.report.incident.timeline import span_of
+from monitor.reports import course, incident
+from monitor.reports.timeline import span_of
 from monitor.store.recording import frames
 
 pytestmark = pytest.mark.full

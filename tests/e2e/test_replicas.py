@@ -8,11 +8,11 @@ from e2e.replicas import Replica, Replicas
 from e2e.rig import AWAY, HOME, about_to_switch
 from store.management import management_store
 
+from monitor.metrics import render
 from monitor.model.errors import Transient
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.switch import Outcome, PoolState
-from monitor.report.document.build import document
-from monitor.report.metrics import render
+from monitor.status.build import document
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 

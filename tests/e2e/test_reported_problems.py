@@ -12,7 +12,7 @@ from sim import published
 from monitor.cli.check_facts import gather
 from monitor.cli.discovery import Wanted, discover
 from monitor.demo.scenario import named
-from monitor.report.notify.collect import alerts_of
+from monitor.notify.collect import alerts_of
 from monitor.report.preflight import preflight
 from monitor.sim import shapes
 from monitor.sim.in_process import InProcessKube

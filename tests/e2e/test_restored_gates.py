@@ -8,8 +8,8 @@ from e2e.rig import AWAY, HOME, SETTLED, Rig
 from monitor.act.enforce import MAX_REVERTS
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.switch import Phase
-from monitor.report.document.headline import headline
-from monitor.report.document.pools import Capacity, pool_doc
+from monitor.status.headline import headline
+from monitor.status.pools import Capacity, pool_doc
 
 pytestmark = pytest.mark.anyio
 

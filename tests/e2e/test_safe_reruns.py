@@ -8,8 +8,8 @@ from e2e.rig import AWAY, HOME
 from e2e.test_verbs import ask, submit
 
 from monitor.model.request import Verb
-from monitor.report.alerts import RERUN_OVERDUE
-from monitor.report.notify.collect import alerts_of
+from monitor.notify.collect import alerts_of
+from monitor.records.alert_names import RERUN_OVERDUE
 from monitor.sim.build import Layout, group_name, variable_name
 from monitor.sim.workflows import Workflow, WorkflowJob
 

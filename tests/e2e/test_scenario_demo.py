@@ -21,7 +21,7 @@ from monitor.demo import scenario_player
 from monitor.demo.environment import Stage
 from monitor.demo.scenario import library, named, read
 from monitor.model.status import Status
-from monitor.report.document.build import packed
+from monitor.status.build import packed
 
 pytestmark = pytest.mark.full
 

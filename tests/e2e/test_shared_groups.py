@@ -12,7 +12,7 @@ from monitor.model.flow import FlowState
 from monitor.model.request import Verb
 from monitor.model.status import Status
 from monitor.model.verdict import BlockCode, DecisionKind, GateState
-from monitor.report.document.headline import headline
+from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
 BUILDS = f"builds@{AWAY}"

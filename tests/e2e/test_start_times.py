@@ -13,8 +13,8 @@ from monitor.model.errors import Transient
 from monitor.model.flow import StartTimes
 from monitor.model.service import Service
 from monitor.model.verdict import BlockCode, DecisionKind, Health
-from monitor.report.document.build import packed
-from monitor.report.records.learned import LEARNED
+from monitor.records.learned import LEARNED
+from monitor.status.build import packed
 
 pytestmark = pytest.mark.anyio
 

@@ -9,9 +9,9 @@ from e2e.rig import REGIONS, Rig
 from guides.steps import select
 from rich.console import Console
 
-from monitor.report.document.build import document
-from monitor.report.status_table import overview
 from monitor.sim.build import Layout, build_world
+from monitor.status.build import document
+from monitor.terminal.status import overview
 
 pytestmark = pytest.mark.anyio
 

@@ -16,7 +16,7 @@ from harm.play import Comparison, compare
 from monitor.config.units import parse_duration
 from monitor.demo.scenario import Scenario, library, named
 from monitor.model.status import Status
-from monitor.report.document.headline import headline
+from monitor.status.headline import headline
 
 _RECOMMENDED = "+"
 """Follows the id of a scenario that is played with the recommended settings."""

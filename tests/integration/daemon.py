@@ -14,9 +14,9 @@ import yaml
 
 from integration.region import SCALE_SET
 from integration.scene import REPOSITORIES, Scene
-from monitor.report.document.schema import FindingDoc, MemberDoc, PoolDoc, StatusDocument, decode
 from monitor.sim.build import CANARY
 from monitor.sim.server import held_port
+from monitor.status.schema import FindingDoc, MemberDoc, PoolDoc, StatusDocument, decode
 
 T = TypeVar("T")
 

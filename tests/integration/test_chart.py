@@ -21,7 +21,7 @@ from kube.kubelet import NODE, Kubelet
 from integration.daemon import patient, pool, write_configuration
 from integration.region import Region
 from integration.scene import Scene
-from monitor.report.document.schema import StatusDocument
+from monitor.status.schema import StatusDocument
 
 pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.real("helm")]
 

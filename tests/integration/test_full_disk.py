@@ -19,8 +19,8 @@ from cli.site import AWAY, HOME, Process, Served, Site, codes, new_site, new_wor
 from integration.disk import Disk, Limit, file_system, mountable
 from monitor.cli.options import Exit
 from monitor.model.switch import Intent, Phase
-from monitor.report.document.schema import StatusDocument
 from monitor.sim.build import group_name
+from monitor.status.schema import StatusDocument
 from monitor.store.codec import decode
 
 pytestmark = pytest.mark.full

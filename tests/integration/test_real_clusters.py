@@ -20,7 +20,7 @@ from integration.daemon import (
 )
 from integration.region import SCALE_SET
 from integration.scene import Scene
-from monitor.report.document.schema import ClusterDoc, FindingDoc, StatusDocument, SwitchDoc
+from monitor.status.schema import ClusterDoc, FindingDoc, StatusDocument, SwitchDoc
 
 HOME, AWAY = "eu-west", "us-east"
 

@@ -10,7 +10,7 @@ from integration.daemon import CONFIRM_READINGS, Daemon, found, polls, pool, wri
 from integration.processes import ListenerPod, configuration, environment, listener_pod
 from integration.region import SCALE_SET, Region
 from integration.scene import Scene
-from monitor.report.document.schema import FindingDoc, StatusDocument
+from monitor.status.schema import FindingDoc, StatusDocument
 
 HOME, AWAY = "eu-west", "us-east"
 

@@ -17,10 +17,10 @@ from integration.scene import scene
 from monitor.cli.check_facts.environment import store_tried
 from monitor.cli.options import Exit
 from monitor.model.settings import ManagementAccess, StoreSettings
-from monitor.report.document.schema import ClusterDoc, StatusDocument
 from monitor.report.preflight.access import check_of
 from monitor.report.preflight.results import Tried
 from monitor.sim.server import held_port
+from monitor.status.schema import ClusterDoc, StatusDocument
 
 DEPLOY = Path(__file__).resolve().parents[2] / "deploy"
 ROLE = "/apis/rbac.authorization.k8s.io/v1/namespaces/arc-monitor/roles/arc-monitor-state"

@@ -14,11 +14,11 @@ from proof.holds import HOLDS
 from proof.house import CLUSTERS, POOL, Fate
 from proof.stories import TIMEOUT, Story
 
+from monitor.metrics import render
 from monitor.model.fleet import Mode
 from monitor.model.request import RequestState, Verb
 from monitor.model.switch import Intent, Outcome, Phase
 from monitor.model.verdict import BlockCode, Severity
-from monitor.report.metrics import render
 from monitor.report.preflight.time_to_switch import terms
 
 CLUSTER = st.sampled_from(CLUSTERS)

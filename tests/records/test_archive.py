@@ -14,12 +14,12 @@ from store.management import MANAGEMENT, management_store
 from monitor.model.errors import Transient
 from monitor.model.records import Cause, Impact, IncidentState, JobIncident, Mark, Records, Sample, Usage
 from monitor.model.text import DAY, HOUR
-from monitor.report.records import archive as archive_module
-from monitor.report.records.archive import DAYS, Archive
-from monitor.report.records.keeper import Keeper
-from monitor.report.records.review import review
-from monitor.report.records.series import series
-from monitor.report.review_text import review_text
+from monitor.records import archive as archive_module
+from monitor.records.archive import DAYS, Archive
+from monitor.records.keeper import Keeper
+from monitor.records.review import review
+from monitor.records.series import series
+from monitor.reports.review import review_text
 from monitor.sim.management import ManagementApi
 from monitor.store.sqlite import SqliteStore
 

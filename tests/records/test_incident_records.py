@@ -8,11 +8,11 @@ from e2e.rig import AWAY, HOME
 from records.rigs import MINUTE, RecordingRig
 from rich.console import Console
 
+from monitor.metrics import render, samples
 from monitor.model.records import IncidentState
-from monitor.report.document.build import document, packed
-from monitor.report.metrics import render, samples
-from monitor.report.status_table import overview
+from monitor.status.build import document, packed
 from monitor.system.http import HttpClient
+from monitor.terminal.status import overview
 from monitor.web.app import app
 from monitor.web.publisher import Publisher
 

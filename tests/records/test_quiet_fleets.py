@@ -8,8 +8,8 @@ from records.rigs import MINUTE, PAGERDUTY, RecordingRig
 from rich.console import Console
 
 from monitor.model.switch import IncidentEvent
-from monitor.report.document.build import document
-from monitor.report.status_table import overview
+from monitor.status.build import document
+from monitor.terminal.status import overview
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 

@@ -19,9 +19,9 @@ from redaction.receiver import NAMES, receiver
 
 from monitor.config import load
 from monitor.observe.kubernetes import credentials
-from monitor.report.document.schema import StatusDocument
 from monitor.sim.server import held_port
 from monitor.sim.world import World
+from monitor.status.schema import StatusDocument
 from monitor.store.recording import frames
 
 # One worker plays the story, once.

@@ -9,9 +9,9 @@ from report import samples
 
 from monitor.model.errors import Transient
 from monitor.model.status import Status
-from monitor.report.notify.collect import alerts_of
-from monitor.report.notify.notifier import Ledger, Receiver
-from monitor.report.notify.receivers import RESEND
+from monitor.notify.collect import alerts_of
+from monitor.notify.notifier import Ledger, Receiver
+from monitor.notify.receivers import RESEND
 
 NOW = samples.NOW
 

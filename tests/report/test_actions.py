@@ -18,10 +18,10 @@ from monitor.model.request import Request, RequestState
 from monitor.model.settings import AlertmanagerAccess, NotifySettings, PagerDutyAccess, SlackAccess, WebhookAccess
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
-from monitor.report.actions import Links, OfferedCommand, action_of, confirmable, offers
-from monitor.report.notify.alert import Alert, AlertUpdate, with_action_link
-from monitor.report.notify.notifier import Notifications
-from monitor.report.notify.slack import message
+from monitor.notify.alert import Alert, AlertUpdate, with_action_link
+from monitor.notify.notifier import Notifications
+from monitor.notify.slack import message
+from monitor.status.actions import Links, OfferedCommand, action_of, confirmable, offers
 from monitor.store.sqlite import SqliteStore
 
 PAGE = "https://monitor.example.com"

@@ -14,8 +14,8 @@ from report.receivers import NOW, Peer, Sender, without_patience
 from monitor.model.settings import AlertmanagerAccess
 from monitor.model.status import Delivery, Status
 from monitor.model.verdict import Block, BlockCode, Health, Reaction, Subject, SubjectKind
-from monitor.report.notify.collect import alerts_of
-from monitor.report.notify.receivers import ALERTS_PATH, ENDS_AFTER, RESEND, Alertmanager
+from monitor.notify.collect import alerts_of
+from monitor.notify.receivers import ALERTS_PATH, ENDS_AFTER, RESEND, Alertmanager
 from monitor.system.http import HttpClient
 
 

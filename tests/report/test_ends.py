@@ -6,7 +6,7 @@ from report.samples import NOW, ended
 
 from monitor.model.status import SwitchTotals
 from monitor.model.switch import Outcome
-from monitor.report.history import with_ended
+from monitor.records.history import with_ended
 
 DAY = 86_400.0
 ONE = replace(ended(NOW), id="s-1", pools=("linux",), created_at=NOW, finished_at=NOW + 60.0)

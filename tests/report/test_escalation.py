@@ -14,10 +14,10 @@ from monitor.model.request import Request, Verb
 from monitor.model.status import SwitchEnd, SwitchTotals
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.verdict import Severity
-from monitor.report.actions import OfferedCommand
-from monitor.report.notify.alert import Alert, Thread
-from monitor.report.notify.collect import alerts_of
-from monitor.report.notify.escalation import Escalations
+from monitor.notify.alert import Alert, Thread
+from monitor.notify.collect import alerts_of
+from monitor.notify.escalation import Escalations
+from monitor.status.actions import OfferedCommand
 
 pytestmark = pytest.mark.anyio
 

@@ -9,9 +9,9 @@ from report import samples
 from monitor.model.errors import Permanent
 from monitor.model.status import Status
 from monitor.model.verdict import Check, Health, Subject, SubjectKind
-from monitor.report.document.build import document
-from monitor.report.document.schema import StatusDocument
-from monitor.report.explain import Line, answer, data, page, text
+from monitor.status.build import document
+from monitor.status.schema import StatusDocument
+from monitor.terminal.explain import Line, answer, data, page, text
 
 SITUATIONS = (
     "all_healthy",

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from monitor.report.metrics import METRICS
+from monitor.metrics import METRICS
 from tools import generate
 
 

@@ -17,9 +17,9 @@ from monitor.model.service import Relief
 from monitor.model.status import Status
 from monitor.model.switch import Fence, Pause
 from monitor.model.verdict import Health, Reaction, Subject, SubjectKind
-from monitor.report.document.build import document
-from monitor.report.explain import answer, page, text
-from monitor.report.status_table import status_table
+from monitor.status.build import document
+from monitor.terminal.explain import answer, page, text
+from monitor.terminal.status import status_table
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from report.samples.healthy import with_job_record
 from monitor.decide.rescue_rules import NOT_ALLOWED
 from monitor.decide.stranded_jobs import TOO_SOON
 from monitor.model.switch import Fence, LeftBehind, PoolState, StrandedJob, SwitchKind
-from monitor.report.document.headline import headline
+from monitor.status.headline import headline
 
 NOW = samples.all_healthy().at
 JOB = StrandedJob(

@@ -5,8 +5,8 @@ import re
 import pytest
 
 from monitor.model.verdict import GateState, Health
-from monitor.report.incident import html
-from monitor.report.incident.timeline import RecordedTimeline, Sample
+from monitor.reports import html
+from monitor.reports.timeline import RecordedTimeline, Sample
 
 
 @pytest.mark.parametrize(

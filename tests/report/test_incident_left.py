@@ -21,7 +21,7 @@ from monitor.model.switch import (
     StepRecord,
     SwitchKind,
 )
-from monitor.report.incident import incident
+from monitor.reports import incident
 
 T = samples.NOW
 WEST, EAST = gate_of("west-1"), gate_of("east-1")

@@ -10,9 +10,9 @@ from hypothesis import strategies as st
 from report import samples
 
 from monitor.model.verdict import GateState, Health
-from monitor.report.incident import RecordedTimeline, incident, page
-from monitor.report.incident.html import job_starts, plots
-from monitor.report.incident.timeline import Sample
+from monitor.reports import RecordedTimeline, incident, page
+from monitor.reports.html import job_starts, plots
+from monitor.reports.timeline import Sample
 
 T = samples.NOW
 

@@ -7,8 +7,8 @@ from report import samples
 from report.test_incident_left import BOTH, OUT, PROOF, switch
 
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, SwitchKind
-from monitor.report.incident import incident, page
-from monitor.report.incident.timeline import RecordedTimeline as Walk
+from monitor.reports import incident, page
+from monitor.reports.timeline import RecordedTimeline as Walk
 
 T = samples.NOW
 FAILOVER = switch(SwitchKind.FAILOVER, **BOTH)

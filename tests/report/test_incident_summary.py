@@ -8,8 +8,8 @@ from report import samples
 from report.test_incident_left import BOTH, OPEN, OUT, PROOF, SHUT, T, switch
 
 from monitor.model.switch import Course, Intent, Outcome, SwitchKind
-from monitor.report.incident import RecordedTimeline
-from monitor.report.incident.report import summary
+from monitor.reports import RecordedTimeline
+from monitor.reports.report import summary
 
 LEFT = switch(SwitchKind.FAILOVER, **BOTH, created_at=T - 30.0)
 FOUND = replace(samples.runners_pending(T), since=T - 78.0)

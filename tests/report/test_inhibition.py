@@ -15,7 +15,9 @@ from sim_clock import FakeClock
 from monitor.model.settings import AlertmanagerAccess, NotifySettings, WebhookAccess
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
-from monitor.report.alerts import (
+from monitor.notify.alert import GROUP_BY, INHIBITIONS, Alert, unexplained
+from monitor.notify.notifier import Notifications
+from monitor.records.alert_names import (
     INCIDENT,
     NEEDS_HUMAN,
     OBSERVER_BLIND,
@@ -25,8 +27,6 @@ from monitor.report.alerts import (
     SWITCH_INCOMPLETE,
     SWITCH_PROPOSED,
 )
-from monitor.report.notify.alert import GROUP_BY, INHIBITIONS, Alert, unexplained
-from monitor.report.notify.notifier import Notifications
 from monitor.store.sqlite import SqliteStore
 
 EXAMPLE = Path(__file__).resolve().parents[2] / "alerts" / "alertmanager.example.yaml"

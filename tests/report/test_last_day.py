@@ -9,8 +9,8 @@ from report import samples
 from monitor.model.flow import Flow, FlowState
 from monitor.model.status import Service, Status, Stretch
 from monitor.model.verdict import Health, Subject, SubjectKind
-from monitor.report.document.build import packed
-from monitor.report.history import DAY, GAP, MOST, EarlierStatus, LastDay, read_back, with_present
+from monitor.records.history import DAY, GAP, MOST, EarlierStatus, LastDay, read_back, with_present
+from monitor.status.build import packed
 
 T = samples.NOW
 ALL_HEALTHY = samples.all_healthy(T)

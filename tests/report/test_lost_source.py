@@ -7,8 +7,8 @@ from report import samples
 
 from monitor.model.signal import Gap, UnknownCause
 from monitor.model.status import Status
-from monitor.report.document.headline import headline
-from monitor.report.records.checklist import LOST_AFTER, Checklist
+from monitor.records.checklist import LOST_AFTER, Checklist
+from monitor.status.headline import headline
 
 OVER_LIMIT = Gap("listener_gauges", "response exceeds 512 MiB", UnknownCause.UNREADABLE)
 

@@ -21,13 +21,13 @@ from prometheus_client.openmetrics.exposition import generate_latest as generate
 from prometheus_client.openmetrics.parser import text_string_to_metric_families
 from report import samples as sample
 
+from monitor.metrics import METRICS, Kind, Metric, render, samples
+from monitor.metrics.exposition import expose
+from monitor.metrics.health import DRIFT
 from monitor.model.github import JobFeed, ScaleSetReading, ServiceScaleSet, ServiceStatistics
 from monitor.model.kubernetes import RunnerTrouble
 from monitor.model.status import Status
 from monitor.model.verdict import Check, GateState
-from monitor.report.metrics import METRICS, Kind, Metric, render, samples
-from monitor.report.metrics.exposition import expose
-from monitor.report.metrics.health import DRIFT
 
 ROOT = Path(__file__).resolve().parents[2]
 encode: Callable[[CollectorRegistry], bytes] = generate_latest

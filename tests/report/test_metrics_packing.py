@@ -7,7 +7,7 @@ from itertools import chain
 from hypothesis import given
 from hypothesis import strategies as st
 
-from monitor.report.metrics.exposition import Piece, gzipped
+from monitor.metrics.exposition import Piece, gzipped
 
 LARGE = b"".join(b'arc_monitor_epoch{pool="%d"} %d\n' % (number, number % 7) for number in range(9_000))
 

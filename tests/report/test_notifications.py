@@ -16,7 +16,7 @@ from monitor.model.errors import Transient
 from monitor.model.settings import AlertmanagerAccess, NotifySettings, PagerDutyAccess
 from monitor.model.status import Notice, Status
 from monitor.model.verdict import Severity
-from monitor.report.notify.notifier import Notifications
+from monitor.notify.notifier import Notifications
 from monitor.store.sqlite import SqliteStore
 
 pytestmark = pytest.mark.anyio

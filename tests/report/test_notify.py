@@ -30,13 +30,13 @@ from monitor.model.verdict import (
     SubjectKind,
     Verdict,
 )
-from monitor.report.alerts import headline, severity_of
-from monitor.report.notify.alert import Alert, AlertUpdate, identity_of, links
-from monitor.report.notify.collect import DAILY, alerts_of, successful_switches
-from monitor.report.notify.delivery import BATCH, EventReceiver, Outbox, secret
-from monitor.report.notify.notifier import Ledger, Receiver
-from monitor.report.notify.receivers import RESEND, PagerDuty, Webhook, event
-from monitor.report.notify.slack import Slack, message
+from monitor.notify.alert import Alert, AlertUpdate, identity_of, links
+from monitor.notify.collect import DAILY, alerts_of, successful_switches
+from monitor.notify.delivery import BATCH, EventReceiver, Outbox, secret
+from monitor.notify.notifier import Ledger, Receiver
+from monitor.notify.receivers import RESEND, PagerDuty, Webhook, event
+from monitor.notify.slack import Slack, message
+from monitor.records.alert_names import headline, severity_of
 
 pytestmark = pytest.mark.anyio
 KEY = "R0123456789ABCDEF0123456789ABCDE"

@@ -9,10 +9,10 @@ from report.samples.healthy import queued
 from monitor.model.flow import QUARTER, WINDOW, Flow, FlowState, JobCounts, StartTimes, Tally, waited
 from monitor.model.service import Service
 from monitor.model.switch import Fence, PoolState
-from monitor.report.document.build import packed
-from monitor.report.document.pools import pool_flow_doc
-from monitor.report.history import read_back
-from monitor.report.records.jobs import record_jobs
+from monitor.records.history import read_back
+from monitor.records.jobs import record_jobs
+from monitor.status.build import packed
+from monitor.status.pools import pool_flow_doc
 
 T = samples.NOW
 HEALTHY = samples.all_healthy(T)

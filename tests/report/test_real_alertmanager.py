@@ -14,10 +14,10 @@ from report.receivers import Sender, at_once
 from sim_clock import FakeClock
 
 from monitor.model.settings import AlertmanagerAccess, NotifySettings
-from monitor.report.alerts import INCIDENT
-from monitor.report.notify.collect import alerts_of
-from monitor.report.notify.notifier import Notifications
-from monitor.report.notify.receivers import RESEND, Alertmanager
+from monitor.notify.collect import alerts_of
+from monitor.notify.notifier import Notifications
+from monitor.notify.receivers import RESEND, Alertmanager
+from monitor.records.alert_names import INCIDENT
 from monitor.store.sqlite import SqliteStore
 from monitor.system.http import HttpClient
 

@@ -12,9 +12,9 @@ from report.receivers import NOW, Answer
 from report.test_notify import failed
 
 from monitor.model.settings import SlackAccess, SlackBot
-from monitor.report.notify.alert import Alert, AlertUpdate, Thread, group_of
-from monitor.report.notify.delivery import EventReceiver
-from monitor.report.notify.slack import Slack, message
+from monitor.notify.alert import Alert, AlertUpdate, Thread, group_of
+from monitor.notify.delivery import EventReceiver
+from monitor.notify.slack import Slack, message
 
 pytestmark = pytest.mark.anyio
 TOKEN = "xoxb-planted-secret"

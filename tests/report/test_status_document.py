@@ -15,10 +15,10 @@ from monitor.model.fleet import GateRef, GateStrategy
 from monitor.model.status import Status
 from monitor.model.switch import Outcome, StepRecord, SwitchKind
 from monitor.model.verdict import Check, GateState, Health, Readiness, Subject, SubjectKind
-from monitor.report.document.build import document, packed
-from monitor.report.document.schema import DrillDoc, MemberDoc, PoolDoc, ServiceDoc, StatusDocument, decode, written_by
-from monitor.report.explain import answer, page, text
-from monitor.report.status_table import status_table
+from monitor.status.build import document, packed
+from monitor.status.schema import DrillDoc, MemberDoc, PoolDoc, ServiceDoc, StatusDocument, decode, written_by
+from monitor.terminal.explain import answer, page, text
+from monitor.terminal.status import status_table
 
 SAMPLES = [
     samples.all_healthy,

@@ -7,8 +7,8 @@ import pytest
 from report import samples
 from rich.console import Console
 
-from monitor.report.document.build import document
-from monitor.report.status_table import overview, status_table
+from monitor.status.build import document
+from monitor.terminal.status import overview, status_table
 
 
 @pytest.mark.parametrize("width", [60, 80, 120])

@@ -11,12 +11,12 @@ from rich.console import Console, RenderableType
 
 from monitor.model.switch import HistoryEntry, Outcome
 from monitor.model.text import ago, duration, plain, span_ago
-from monitor.report.document.build import document
-from monitor.report.explain import answer, page
-from monitor.report.explain import text as explained
-from monitor.report.incident import incident
-from monitor.report.status_table import history_table, status_table
+from monitor.reports import incident
+from monitor.status.build import document
 from monitor.system.terminal import date
+from monitor.terminal.explain import answer, page
+from monitor.terminal.explain import text as explained
+from monitor.terminal.status import history_table, status_table
 
 
 def printed(thing: RenderableType) -> str:

@@ -21,11 +21,11 @@ from typer.testing import CliRunner
 from monitor.cli.main import app
 from monitor.components import Seams
 from monitor.config import load
-from monitor.report.document.build import document
 from monitor.sim.build import WorldPart, build
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app
 from monitor.sim.timeline import SimClock
+from monitor.status.build import document
 from monitor.store.sqlite import SqliteStore
 
 CONFLICT = """

@@ -8,7 +8,7 @@ import pytest
 
 from monitor.demo.scenario.pages import Page
 from monitor.model.verdict import Subject, SubjectKind
-from monitor.report.notify.alert import Alert
+from monitor.notify.alert import Alert
 from monitor.sim.build import CANARY
 from monitor.sim.jobs import JobState
 from soak import bounds

@@ -22,7 +22,7 @@ from supply.lock import LOCKS, extras, pins, text
 
 from monitor import __version__
 from monitor.cli.setup_folder import shipped_files
-from monitor.report.alerts import FOLDERS
+from monitor.records.alert_names import FOLDERS
 from tools import audit
 
 BIN = Path(sys.executable).parent

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from harm.judge import Wait
 
-from monitor.report.document.schema import HeadlineDoc
-from monitor.report.records.schema import IncidentDoc, OverviewDoc
+from monitor.records.schema import IncidentDoc, OverviewDoc
+from monitor.status.schema import HeadlineDoc
 
 LATE, SEVERAL = 600.0, 3
 """Users suffer when so many jobs have waited for so many seconds."""

@@ -12,10 +12,10 @@ from monitor.demo.scenario.schema import FleetPart
 from monitor.model.flow import waited
 from monitor.model.records import NO_SAMPLE, Sample
 from monitor.model.request import Request, Verb
-from monitor.report.alerts import JOBS_STRANDED
-from monitor.report.document.headline import headline
-from monitor.report.notify.collect import alerts_of
-from monitor.report.records.overview import overview
+from monitor.notify.collect import alerts_of
+from monitor.records.alert_names import JOBS_STRANDED
+from monitor.records.overview import overview
+from monitor.status.headline import headline
 from truth.judge import Happened, contradictions
 
 pytestmark = pytest.mark.anyio

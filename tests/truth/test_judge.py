@@ -7,8 +7,8 @@ import pytest
 from harm.judge import Wait
 from msgspec import structs
 
-from monitor.report.document.schema import HeadlineDoc
-from monitor.report.records.schema import ImpactDoc, IncidentDoc, OverviewDoc
+from monitor.records.schema import ImpactDoc, IncidentDoc, OverviewDoc
+from monitor.status.schema import HeadlineDoc
 from truth.judge import Happened, Page, QueueTimes, Said, Statement, contradictions
 
 END = 1800.0

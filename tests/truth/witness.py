@@ -8,8 +8,8 @@ from typing import Any
 from monitor.demo.scenario import Scenario
 from monitor.model.records import NO_SAMPLE
 from monitor.model.status import Status
-from monitor.report.document.headline import headline
-from monitor.report.records.overview import incident_doc, overview
+from monitor.records.overview import incident_doc, overview
+from monitor.status.headline import headline
 from truth.judge import Page, QueueTimes, Said, Statement
 
 PAGERDUTY = "http://127.0.0.1:1"

@@ -1,7 +1,7 @@
 """A job lookup that knows one stranded job."""
 
 from monitor.model.errors import Unauthorised
-from monitor.report.explain.job_answer import PATH, JobAnswer
+from monitor.terminal.explain.job_answer import PATH, JobAnswer
 from monitor.web.auth import AccessRules
 
 OPEN = AccessRules(open_paths=(PATH,))

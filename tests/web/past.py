@@ -13,7 +13,7 @@ from monitor.model.flow import WAITS
 from monitor.model.records import SLOT, Cause, Impact, IncidentState, JobIncident, Mark, Sample, Trend
 from monitor.model.status import Status
 from monitor.model.text import DAY, HOUR
-from monitor.report.records.archive import Archive
+from monitor.records.archive import Archive
 from monitor.store.sqlite import SqliteStore
 
 LIMIT = 20

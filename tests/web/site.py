@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 
 import uvicorn
 
+from monitor.metrics import render
 from monitor.model.ports import Clock, Store
 from monitor.model.status import Status
-from monitor.report.actions import Links
-from monitor.report.document.build import packed
-from monitor.report.metrics import render
+from monitor.status.actions import Links
+from monitor.status.build import packed
 from monitor.system.clock import SystemClock
 from monitor.web.actions import Actions
 from monitor.web.app import app

@@ -22,7 +22,7 @@ from monitor.model.request import Request, Verb
 from monitor.model.status import Status
 from monitor.model.switch import Pause, Routine
 from monitor.model.verdict import GateState
-from monitor.report.actions import VALID_FOR, Links
+from monitor.status.actions import VALID_FOR, Links
 from monitor.web.actions import LONGEST_NAME, MAX_BYTES, MOST_WAITING, VIA_LINK, Actions
 from monitor.web.app import app
 from monitor.web.auth import AccessRules

@@ -7,8 +7,8 @@ import pytest
 from report import samples
 from web.test_web_app import Clock
 
-from monitor.report.document.build import packed
-from monitor.report.metrics import render
+from monitor.metrics import render
+from monitor.status.build import packed
 from monitor.store.sqlite import SqliteStore
 from monitor.web import records
 from monitor.web.app import app

@@ -13,10 +13,10 @@ from web.test_web_app import Clock, get, publish
 
 from monitor.model.records import Sample
 from monitor.model.status import Status
-from monitor.report.explain.job_answer import PATH as EXPLAIN
-from monitor.report.records.archive import Archive
+from monitor.records.archive import Archive
 from monitor.store.sqlite import SqliteStore
 from monitor.system.http import HttpClient
+from monitor.terminal.explain.job_answer import PATH as EXPLAIN
 from monitor.web import records
 from monitor.web.app import app, openapi
 from monitor.web.publisher import Publisher

@@ -22,7 +22,7 @@ from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry
 from monitor.model.text import COMMANDS
 from monitor.model.verdict import Subject, SubjectKind
-from monitor.report.document.outlook import IF_IT_CONTINUES
+from monitor.status.outlook import IF_IT_CONTINUES
 from monitor.store.sqlite import SqliteStore
 from monitor.web.auth import AccessRules
 

@@ -7,8 +7,8 @@ import pytest
 from report import samples
 from web.test_web_app import Clock
 
-from monitor.report.alerts import LOCAL_PAGE, runbook_of, shipped
-from monitor.report.notify.collect import alerts_of
+from monitor.notify.collect import alerts_of
+from monitor.records.alert_names import LOCAL_PAGE, runbook_of, shipped
 from monitor.web.app import app
 from monitor.web.publisher import Publisher
 

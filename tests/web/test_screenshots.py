@@ -10,7 +10,7 @@ from web.browser import SCREENSHOTS, SIZES, browser, visit
 from web.nights import NIGHTS
 from web.site import serving
 
-from monitor.report.document.build import document
+from monitor.status.build import document
 
 __all__ = ["browser"]
 pytestmark = pytest.mark.real("chromium")

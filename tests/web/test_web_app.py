@@ -13,12 +13,12 @@ import pytest
 from report import samples
 from starlette.applications import Starlette
 
+from monitor.metrics import render
 from monitor.model.errors import Transient
 from monitor.model.status import Status
 from monitor.model.switch import HistoryEntry, IncidentEvent
-from monitor.report.document.build import document, packed
-from monitor.report.document.schema import decode
-from monitor.report.metrics import render
+from monitor.status.build import document, packed
+from monitor.status.schema import decode
 from monitor.store.sqlite import SqliteStore
 from monitor.system.http import HttpClient, HttpResponse
 from monitor.web.app import app

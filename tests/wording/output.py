@@ -5,10 +5,10 @@ from collections.abc import Iterator
 import msgspec
 
 from monitor.model.status import Status
-from monitor.report.document.build import document
-from monitor.report.explain.text import answer, text
-from monitor.report.incident.report import incident
-from monitor.report.notify.collect import alerts_of
+from monitor.notify.collect import alerts_of
+from monitor.reports.report import incident
+from monitor.status.build import document
+from monitor.terminal.explain.text import answer, text
 
 _CODES = frozenset({"attention", "name", "state", "what"})
 """Fields of the status document whose values are for programs, and can't change."""

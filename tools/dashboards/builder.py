@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from monitor.report import alerts
+from monitor.records import alert_names as alerts
 from tools.dashboards.words import SEVERITY
 
 FOLDER = f"{alerts.LOCAL_PAGE}/{alerts.FOLDER}/"

@@ -16,10 +16,10 @@ from monitor.model.github import StatusObservation
 from monitor.model.ports import Clock
 from monitor.model.settings import AlertmanagerAccess, ManagementAccess, Settings, StoreSettings, TlsFiles, WebSettings
 from monitor.model.signal import UnknownCause
+from monitor.notify.delivery import authorization
 from monitor.observe.kubernetes.management import ManagementTransport, connect_management
 from monitor.observe.kubernetes.transport import NAMES_ONLY
 from monitor.observe.status_page import StatusPageProbe
-from monitor.report.notify.delivery import authorization
 from monitor.report.preflight.results import Surroundings, Tried
 from monitor.web.auth import tokens
 from monitor.web.server import Certificate

@@ -8,8 +8,8 @@ from monitor.demo.scenario.pages import Page
 from monitor.demo.scenario.schema import DecidedPart, FoundPart, Scenario, SwitchPart
 from monitor.demo.scenario.users import Users, open_clusters
 from monitor.model.switch import SwitchKind
-from monitor.report.document.schema import DecisionDoc, FindingDoc, StatusDocument, SwitchDoc
 from monitor.sim.world import World
+from monitor.status.schema import DecisionDoc, FindingDoc, StatusDocument, SwitchDoc
 
 ROUTINE = frozenset(kind.value for kind in SwitchKind if kind.routine)
 """Kinds of switches that are harmless, so a scenario need not list them."""

@@ -5,11 +5,11 @@ from dataclasses import dataclass
 
 from monitor.model.status import Status
 from monitor.model.verdict import Severity
-from monitor.report.alerts import INCIDENT
-from monitor.report.notify.alert import Alert, Key, identity_of, unexplained
-from monitor.report.notify.collect import alerts_of, stand_ins
-from monitor.report.notify.notifier import Ledger
-from monitor.report.notify.threads import Threads, with_incidents
+from monitor.notify.alert import Alert, Key, identity_of, unexplained
+from monitor.notify.collect import alerts_of, stand_ins
+from monitor.notify.notifier import Ledger
+from monitor.notify.threads import Threads, with_incidents
+from monitor.records.alert_names import INCIDENT
 
 
 @dataclass(frozen=True, slots=True)

@@ -37,8 +37,8 @@ from monitor.model.verdict import (
     Subject,
     SubjectKind,
 )
-from monitor.report.history import with_ended
-from monitor.report.records.jobs import record_jobs
+from monitor.records.history import with_ended
+from monitor.records.jobs import record_jobs
 
 
 def all_healthy(at: float = NOW, a_fleet: Fleet | None = None) -> Status:

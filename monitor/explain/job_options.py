@@ -1,0 +1,298 @@
+"""Describe the scale sets that may take a job: what each of them does now, and what helps if it starts no runners."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+
+from monitor.assess.jobs import OFFERED_FOR, Candidate, queued_at
+from monitor.assess.matching import group_of, in_group, same_name
+from monitor.assess.rule import REMOVE_IDLE
+from monitor.assess.runner_causes import cause, main_trouble, short_cause
+from monitor.assess.stranding import Alternative, Holding
+from monitor.explain.job_routing import Refusal, refusal
+from monitor.model.fleet import Fleet, Member, Thresholds
+from monitor.model.flow import Demand, at_limit
+from monitor.model.github import Job, folded
+from monitor.model.job_place import Fault, InstalledScaleSet, JobReading, MemberRecord, Option
+from monitor.model.kubernetes import (
+    CREATING,
+    NO_POD,
+    POD_FAILED,
+    PULLING,
+    SCALING_UP,
+    ClusterObservation,
+    RunnerTrouble,
+    ScaleSet,
+)
+from monitor.model.text import count, is_command, quoted
+from monitor.model.verdict import Assessment, Health
+
+_PROGRESS = frozenset({SCALING_UP, PULLING})
+_STARTING = frozenset({"", CREATING})
+
+RAN_RECENTLY = 3600.0
+"""A group that ran a similar job this many seconds before a job was queued may have been open to that job too."""
+
+
+class Condition(Enum):
+    """What a scale set does now, from the best to the worst.
+
+    READY: nothing is wrong, and no runner is missing. IDLE: it has runners, and none of them gets a job.
+    SHORT: some runners do not start, but jobs do. FAILED: no runner starts.
+    """
+
+    READY = auto()
+    STARTING = auto()
+    PROGRESSING = auto()
+    FULL = auto()
+    IDLE = auto()
+    SHORT = auto()
+    FAILED = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Prospect:
+    """A scale set that shares a label with a job.
+
+    Attributes:
+        refusal: why it does not get the job; None if it may.
+        cause: its condition as a clause; empty if it is ready. ``trouble`` is the runners' part in that.
+    """
+
+    installed: InstalledScaleSet
+    refusal: Refusal | None
+    condition: Condition
+    cause: str = ""
+    trouble: RunnerTrouble | None = None
+
+    @property
+    def key(self) -> str:
+        """A name that no other scale set has."""
+        return f"{self.installed.cluster}/{self.installed.scale_set.namespace}/{self.installed.scale_set.name}"
+
+    @property
+    def option(self) -> Option:
+        """It as a row of the answer."""
+        scale_set, refused = self.installed.scale_set, self.refusal.text if self.refusal else ""
+        trouble = "" if refused or self.condition is Condition.STARTING else self.cause
+        return Option(self.installed.cluster, scale_set.scale_set_name, group_of(scale_set), refused, trouble)
+
+
+def prospects(
+    reading: JobReading, job: Job, scale_sets: Sequence[InstalledScaleSet], limits: Thresholds, now: float
+) -> list[Prospect]:
+    """Return the scale sets that share a label with the job: first those that may take it, the best of them first."""
+    found = []
+    for installed in scale_sets:
+        scale_set = installed.scale_set
+        if not job.labels or folded(job.labels) & folded((scale_set.scale_set_name, *scale_set.labels)):
+            active = (other.completed_at or other.started_at or 0.0 for other in _ran_in(reading, scale_set))
+            active_at = max((installed.started_at or 0.0, *active))
+            found.append(_prospect(installed, refusal(reading, job, installed), active_at, limits, now))
+    admitted = sorted((one for one in found if one.refusal is None), key=lambda one: one.condition.value)
+    refused = (one for one in found if one.refusal)
+    return [*admitted, *sorted(refused, key=lambda one: not _ran_in(reading, one.installed.scale_set))]
+
+
+def _prospect(
+    installed: InstalledScaleSet, refused: Refusal | None, active_at: float, limits: Thresholds, now: float
+) -> Prospect:
+    """Return the condition of a scale set; ``active_at`` is when a job last started or ended there."""
+
+    def result(condition: Condition, text: str = "", trouble: RunnerTrouble | None = None) -> Prospect:
+        return Prospect(installed, refused, condition, text, trouble)
+
+    limit = installed.scale_set.max_runners
+    stuck = main_trouble(trouble for trouble in installed.troubles if not is_temporary(trouble, limits, now))
+    if failure := _failure(installed):
+        # A finding about the runners has their cause in its sentence, among numbers that a job's owner does not need.
+        failure = cause(stuck) if stuck and short_cause(stuck) in failure else failure
+        return result(Condition.FAILED, failure, stuck if installed.listens is not False else None)
+    if stuck:
+        starts_jobs = now - (installed.started_at or 0.0) < limits.pending_after
+        return result(Condition.SHORT if starts_jobs else Condition.FAILED, cause(stuck), stuck)
+    if installed.running and installed.busy == 0 and now - active_at >= limits.pending_after and not installed.troubles:
+        return result(Condition.IDLE, f"{count(installed.running, 'runner')} idle but not getting jobs")
+    if installed.running and at_limit(max(installed.running, installed.wanted or 0), limit):
+        busy = "" if installed.busy is None else f" ({installed.busy} busy)"
+        return result(Condition.FULL, f"the scale set is at its limit of {count(limit or 0, 'runner')}{busy}")
+    if slow := next((trouble for trouble in installed.troubles if trouble.reason in _PROGRESS), None):
+        return result(Condition.PROGRESSING, short_cause(slow), slow)
+    if (installed.wanted or 0) > installed.running:
+        return result(Condition.STARTING, "a runner is starting")
+    return result(Condition.READY)
+
+
+def _failure(installed: InstalledScaleSet) -> str:
+    """Return why a scale set starts no runner at all; empty if only its pods can show that."""
+    if installed.silent:
+        return "the cluster is unreachable"
+    if installed.scale_set.max_runners == 0:
+        return "maxRunners is 0"
+    if installed.fault:
+        return installed.fault.sentence.rstrip(".")
+    return "the listener that receives jobs from GitHub is not running" if installed.listens is False else ""
+
+
+def is_temporary(trouble: RunnerTrouble, limits: Thresholds, now: float) -> bool:
+    """Return whether pods are on their way, and have not taken longer than such a step does."""
+    if trouble.reason in _PROGRESS:
+        return now - trouble.since < OFFERED_FOR
+    starting = trouble.phase == "Pending" and trouble.reason in _STARTING and not trouble.message
+    return starting and now - trouble.since < limits.queue_age
+
+
+def _ran_in(reading: JobReading, scale_set: ScaleSet) -> list[Job]:
+    return [other for other in reading.similar if other.group.casefold() == group_of(scale_set).casefold()]
+
+
+def candidates(
+    reading: JobReading, job: Job, found: Sequence[Prospect], silent: Sequence[str], now: float
+) -> Iterator[Candidate]:
+    """Yield the scale sets that admit the job, or may have when it was queued, and the ``silent`` clusters."""
+    alternatives = {
+        prospect.key: Alternative(
+            prospect.key,
+            opened_at=prospect.installed.record.opened_at,
+            overtaken=max((other.created_at for other in _ran_in(reading, prospect.installed.scale_set)), default=None),
+            demand=_demand(prospect, now),
+        )
+        for prospect in found
+        if prospect.refusal is None
+    }
+    # While every open scale set has failed too, an earlier search does not show which of them has the job.
+    any_works = any(one.refusal is None and one.condition is not Condition.FAILED for one in found)
+    previous = next((other for other in reading.similar if 0 <= job.created_at - other.created_at < RAN_RECENTLY), None)
+    for prospect in found:
+        installed, refused, record = prospect.installed, prospect.refusal, prospect.installed.record
+        if refused and not refused.obstacle.is_gate:
+            continue
+        stranded = record.stranded if any_works else frozenset()
+        holding = Holding(
+            name=prospect.key,
+            group=group_of(installed.scale_set),
+            serves=refused is None,
+            failed=prospect.condition is Condition.FAILED or record.failed or job.id in stranded,
+            closed_at=record.closed_at,
+            started_at=installed.started_at,
+            kept_up=record.kept_up,
+            assigned_at=record.assigned_at,
+            demand=_demand(prospect, now),
+        )
+        # Without the daemon's record, signs that it had work suggest that it was closed after the job was queued.
+        abandoned = holding.failed and (installed.silent or Candidate(holding).has_backlog)
+        had_work = abandoned or previous in _ran_in(reading, installed.scale_set)
+        if refused and record.closed_at is None and alternatives and had_work:
+            holding = replace(holding, closed_at=queued_at(job))
+        yield Candidate(holding, [other for key, other in alternatives.items() if key != prospect.key], stranded)
+    for name in silent:
+        yield Candidate(Holding(name, "", False, True, closed_at=queued_at(job)), list(alternatives.values()))
+
+
+def _demand(prospect: Prospect, now: float) -> Demand | None:
+    installed = prospect.installed
+    if installed.wanted is None:
+        return None
+    warm, limit = installed.scale_set.min_runners, installed.scale_set.max_runners
+    return Demand.of(now, installed.wanted, installed.running, installed.busy, warm=warm, limit=limit)
+
+
+def remedy(prospect: Prospect) -> tuple[str, ...]:
+    """Return what the platform team should do about a scale set that does not start the job."""
+    installed, trouble = prospect.installed, prospect.trouble
+    scale_set, team = installed.scale_set, "Ask the platform team to investigate with:"
+    home = f"{installed.kubectl} -n {quoted(scale_set.namespace)}"
+    if installed.fault and (steps := installed.fault.remedy):
+        return (team, *steps) if is_command(steps[0]) else steps
+    if installed.silent:
+        return (f"Notify the platform team that cluster {installed.cluster} is down.",)
+    if scale_set.max_runners == 0 or prospect.condition is Condition.FULL:
+        return (f"Ask the platform team to raise maxRunners for {installed.title}.",)
+    if prospect.condition is Condition.IDLE:
+        command = REMOVE_IDLE.replace("kubectl --context {context}", "{kubectl}").format(
+            kubectl=installed.kubectl, namespace=quoted(scale_set.namespace), runner_set=quoted(installed.runner_set)
+        )
+        return (
+            (
+                "The runners may have stale registrations. Ask the platform team to replace them (running jobs are "
+                "not affected):"
+            ),
+            command,
+        )
+    if trouble is None:
+        return team, f"{installed.kubectl} get pods -A -l actions.github.com/scale-set-name={quoted(scale_set.name)}"
+    if trouble.reason == NO_POD:
+        return team, f"{home} get resourcequota"
+    if trouble.examples and trouble.phase == "Pending" and trouble.reason != POD_FAILED:
+        return team, f"{home} describe pod {quoted(trouble.examples[0])}"
+    return team, f"{home} describe ephemeralrunner {quoted(trouble.examples[0]) if trouble.examples else ''}".strip()
+
+
+def installed_in(
+    seen: ClusterObservation, kubectl: str, fleet: Fleet | None, assessment: Assessment | None
+) -> Iterator[InstalledScaleSet]:
+    """Yield the scale sets of a cluster.
+
+    Args:
+        seen: the cluster's observation.
+        kubectl: the command with the options for this cluster.
+        fleet: used to find the scale sets' members; None to leave out findings, as without ``assessment``.
+        assessment: with the findings about them.
+    """
+    members = [member for member in fleet.members if member.cluster == seen.cluster] if fleet else []
+    for scale_set in seen.scale_sets or ():
+        if scale_set.deleting:
+            continue
+        key = scale_set.namespace, scale_set.name
+        sets = [runners for runners in seen.runner_sets or () if (runners.namespace, runners.scale_set) == key]
+        jobs = next((jobs for jobs in seen.runner_jobs or () if (jobs.namespace, jobs.scale_set) == key), None)
+        member = next((one for one in members if same_name(scale_set, one) and in_group(scale_set, one)), None)
+        running = sum(runners.running for runners in sets)
+        yield InstalledScaleSet(
+            cluster=seen.cluster,
+            scale_set=scale_set,
+            kubectl=kubectl,
+            listens=_listens(seen, scale_set),
+            wanted=None if seen.runner_sets is None else sum(runners.desired for runners in sets),
+            running=running,
+            busy=min(jobs.busy, running) if jobs else None,
+            started_at=jobs.started_at if jobs else None,
+            runner_set=next((runners.name for runners in sets if not runners.deleting), ""),
+            troubles=tuple(one for one in seen.runner_troubles or () if (one.namespace, one.scale_set) == key),
+            fault=fault_of(member, assessment) if member and assessment else None,
+            member=member.name if member else "",
+        )
+
+
+def configured(member: Member, url: str, labels: Sequence[str], kubectl: str, *, silent: bool) -> InstalledScaleSet:
+    """Return the scale set of a member whose cluster can't be read, registered at ``url``."""
+    name, group = member.scale_set, member.gate.group
+    scale_set = ScaleSet(name, member.namespace, 0.0, None, name, group, group, url, "", "", labels=tuple(labels))
+    return InstalledScaleSet(member.cluster, scale_set, kubectl, wanted=None, member=member.name, silent=silent)
+
+
+def with_records(
+    scale_sets: Sequence[InstalledScaleSet], records: Mapping[str, MemberRecord]
+) -> tuple[InstalledScaleSet, ...]:
+    """Return the scale sets with the daemon's records. Its findings rest on more than one poll, so they come first."""
+    return tuple(
+        replace(installed, record=record, fault=record.fault or installed.fault)
+        if (record := records.get(installed.member))
+        else installed
+        for installed in scale_sets
+    )
+
+
+def _listens(seen: ClusterObservation, scale_set: ScaleSet) -> bool | None:
+    """Return whether a listener of the scale set runs; None if unknown."""
+    if seen.listeners is None or seen.listener_pods is None:
+        return None
+    key = scale_set.namespace, scale_set.name
+    names = {one.name for one in seen.listeners if (one.scale_set_namespace, one.scale_set_name) == key}
+    return any(pod.runs for pod in seen.listener_pods if pod.listener in names)
+
+
+def fault_of(member: Member, assessment: Assessment) -> Fault | None:
+    """Return the first finding that says that a member, or its cluster, has failed."""
+    failed = (finding for finding in assessment.member(member.name).findings if finding.health is Health.FAILED)
+    return next((Fault.of(finding.code, finding.sentence, finding.hints) for finding in failed), None)

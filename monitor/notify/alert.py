@@ -1,0 +1,280 @@
+"""Alerts as values, and which of them another alert suppresses.
+
+Labels are those of the Prometheus rules. Suppression is for receivers without an Alertmanager; its rules are those of
+the shipped Alertmanager example, and a test compares them.
+"""
+
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from functools import lru_cache
+from typing import TypeAlias
+from urllib.parse import quote, urljoin
+
+from monitor.metrics.health import FINDING
+from monitor.model.verdict import Severity
+from monitor.records.alert_names import FOLLOWER_BLIND, LOUDNESS, OBSERVER_BLIND, headline
+from monitor.status.actions import Links, OfferedCommand
+
+ACTION_URL = "action_url"
+"""Annotation with the link to an action that an operator can confirm; only if ``web.actions`` is on."""
+
+TAKE_ACTION = "Take action"
+"""Text of that link."""
+
+Key: TypeAlias = tuple[tuple[str, str], ...]
+
+GROUP_BY = ("alertname", "cluster")
+"""Labels that all alerts of one fault share, in whatever pools; the Alertmanager example groups by the same."""
+
+_OF_MEMBERS = {*FINDING.labels} - {*GROUP_BY}
+_CHANGING = {"code", "reaction", "severity"}
+"""Labels that may change while the same fault continues."""
+
+
+@dataclass(frozen=True, slots=True)
+class Thread:
+    """The alerts that receivers show together.
+
+    Attributes:
+        id: that of the incident with which it began, or else one of the same form.
+        group: what ``group_of`` returned for its first alert; its key at the receivers is made from it.
+        message: its message at Slack, as ``CHANNEL/TS``; empty if there is none that can be changed.
+    """
+
+    id: str
+    group: Key
+    message: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Alert:
+    """One alert that is active now.
+
+    Attributes:
+        settles: seconds that it must last before it is sent.
+        lingers: seconds that it must be gone before its end is sent.
+        repeats: seconds after which an active alert is sent again; 0.0 for never.
+        ends: whether its end is worth a message; False for an event, such as a finished switch.
+        title: what is wrong, without where; empty for an alert that was read back from the store.
+        incident: id of the open incident that it is about; empty if no job is affected.
+        thread: None for a chore or a mere notice, and before it was grouped.
+        action: what its link does; None if it has none.
+        escalation: how often its thread has become worse; only counted for PagerDuty.
+    """
+
+    labels: Mapping[str, str]
+    annotations: Mapping[str, str]
+    since: float
+    settles: float = 0.0
+    lingers: float = 0.0
+    repeats: float = 0.0
+    ends: bool = True
+    title: str = ""
+    incident: str = ""
+    thread: Thread | None = None
+    action: OfferedCommand | None = None
+    escalation: int = 0
+
+    @property
+    def key(self) -> Key:
+        """Its identity: the labels as sorted pairs of strings, which are the same after storing and reading."""
+        return tuple(sorted(map(_pair, self.labels.keys(), self.labels.values())))
+
+    @property
+    def severity(self) -> Severity:
+        """The label ``severity`` as a value of the enum."""
+        return Severity(self.labels["severity"])
+
+
+@lru_cache(maxsize=4096)
+def _pair(name: str, value: str) -> tuple[str, str]:
+    """Return a label as plain strings. Several tables hold the key of each alert, so equal pairs are shared."""
+    return name, str(value)
+
+
+def identity_of(key: Key) -> Key:
+    """Return the part of an alert's key that stays the same when its severity, code or reaction changes."""
+    return tuple((name, value) for name, value in key if name not in _CHANGING)
+
+
+def group_of(key: Key) -> Key:
+    """Return the part of an alert's key that all alerts of one fault share."""
+    return tuple((name, value) for name, value in key if name not in _OF_MEMBERS)
+
+
+def fault_of(alert: Alert) -> Key:
+    """Return what all alerts of one fault share."""
+    return group_of(alert.key)
+
+
+def thread_of(alert: Alert) -> Key:
+    """Return what all alerts of one thread share."""
+    return alert.thread.group if alert.thread else group_of(alert.key)
+
+
+def loudest(alerts: Iterable[Alert]) -> Severity:
+    """Return the highest severity of some alerts."""
+    return max((alert.severity for alert in alerts), key=LOUDNESS.index)
+
+
+def urgency(alert: Alert) -> tuple[int, bool, bool]:
+    """Return a key that sorts the most urgent alerts first, and among them those with an action or a way out."""
+    return -LOUDNESS.index(alert.severity), ACTION_URL not in alert.annotations, "remedy" not in alert.annotations
+
+
+@dataclass(frozen=True, slots=True)
+class AlertUpdate:
+    """An alert as it is passed to receivers.
+
+    Attributes:
+        over: it has ended.
+        again: it was passed before, by this process or, if it is over, by an earlier one.
+        at: the cycle's time.
+        was: its previous severity, if that has changed.
+    """
+
+    alert: Alert
+    at: float
+    over: bool = False
+    again: bool = False
+    was: Severity | None = None
+
+
+def summary_of(alerts: Sequence[Alert]) -> str:
+    """Return one line for alerts with the same title."""
+    first = alerts[0]
+    if len(alerts) == 1 or not first.title:
+        return first.annotations["summary"]
+    return headline(first.title, [alert.labels for alert in alerts])
+
+
+def links(alerts: Sequence[Alert]) -> dict[str, str]:
+    """Return URLs by name for alerts of one fault; without Grafana's URL there is none of the dashboard."""
+    annotations = alerts[0].annotations
+    found = {
+        TAKE_ACTION: annotations.get(ACTION_URL, ""),
+        "Incident": annotations.get("incident", ""),
+        "Runbook": annotations["runbook_url"],
+        "Dashboard": _dashboard(alerts),
+    }
+    return {word: url for word, url in found.items() if url.startswith("http")}
+
+
+def _dashboard(alerts: Sequence[Alert]) -> str:
+    """Return the URL of the first alert's dashboard, with the pools and clusters of all; with every pool if many."""
+    url, _, _ = alerts[0].annotations.get("dashboard", "").partition("?")
+    asked = [one.annotations.get("dashboard", "").partition("?")[2].split("&") for one in alerts]
+    chosen = dict.fromkeys(item for items in asked for item in items if item)
+    if len(chosen) > _MOST_CHOSEN:
+        chosen = {item: None for item in chosen if not item.startswith("var-pool=")}
+    return f"{url}?{'&'.join(chosen)}" if chosen else url
+
+
+def place(alert: Alert, page_url: str) -> str:
+    """Return the URL of the alert's incident, or of its pool or cluster on the status page; empty without a page."""
+    if page_url and alert.incident and "incident" in alert.labels:
+        return f"{page_url.rstrip('/')}/incidents/{alert.incident}"
+    for kind in ("pool", "cluster"):
+        if page_url and alert.labels.get(kind):
+            return f"{page_url}#{kind}/{quote(str(alert.labels[kind]), safe='')}"
+    return page_url
+
+
+@lru_cache(maxsize=256)  # all evidence from one poll has the same time
+def rfc3339(at: float) -> str:
+    """Format a time in UTC, to the millisecond."""
+    return datetime.fromtimestamp(at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+_MOST_CHOSEN = 20
+"""Pools and clusters that the URL of a dashboard names."""
+
+_BLIND = "ArcMonitorDown|ArcMonitorObserverBlind"
+_MEMBER_FAULTS = "MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady"
+
+
+@dataclass(frozen=True, slots=True)
+class Inhibition:
+    """While an alert named like ``source`` is active, those named like ``target`` but not like ``but`` are suppressed.
+
+    Attributes:
+        source: pattern for the whole name, as are ``target`` and ``but``.
+        equal: label that must have the same value in both, or be missing in both; empty for none.
+        severity: required severity of ``source``; empty for any.
+    """
+
+    source: str
+    target: str
+    but: str = ""
+    equal: str = ""
+    severity: str = ""
+
+    def places(self, active: Collection[Alert]) -> frozenset[str]:
+        """Return the values of the label ``equal`` for which the rule applies now."""
+        names = {name for name in {alert.labels["alertname"] for alert in active} if re.fullmatch(self.source, name)}
+        sources = (
+            alert
+            for alert in active
+            if alert.labels["alertname"] in names and self.severity in {"", alert.labels["severity"]}
+        )
+        return frozenset(alert.labels.get(self.equal, "") for alert in sources)
+
+    def quiets(self, alert: Alert, places: frozenset[str]) -> bool:
+        """Return whether the rule suppresses an alert, given the result of ``places``."""
+        name = alert.labels["alertname"]
+        return (
+            alert.labels.get(self.equal, "") in places
+            and re.fullmatch(self.target, name) is not None
+            and re.fullmatch(self.but, name) is None
+        )
+
+
+INHIBITIONS = (
+    Inhibition(
+        _BLIND,
+        "ArcMonitor.*",
+        but=f"{_BLIND}|ArcMonitorWatchdog|ArcMonitorStoreUnwritable|ArcMonitorNeedsHuman",
+    ),
+    Inhibition(
+        "ArcMonitorGitHubUnwell",
+        "ArcMonitor(SameFaultEverywhere|MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady|SwitchBlocked"
+        "|SwitchWanted|PollStale|BudgetShrinking|Finding)",
+        severity=Severity.TICKET,
+    ),
+    Inhibition("ArcMonitorSameFaultEverywhere", f"ArcMonitor({_MEMBER_FAULTS}|SwitchBlocked)", equal="pool"),
+    Inhibition("ArcMonitorRegionFailed", f"ArcMonitor({_MEMBER_FAULTS}|ClusterUnreachable)", equal="cluster"),
+    Inhibition("ArcMonitorSwitchRunning", "ArcMonitor(GateNotAsWanted|GateDiffers|SwitchBlocked)", equal="pool"),
+)
+"""In the order of the example."""
+
+
+def unexplained(active: Collection[Alert], coming: Collection[Alert] = ()) -> list[Alert]:
+    """Return the active alerts that no other one suppresses, whether it is active or has to last before it is."""
+    holding = [(rule, places) for rule in INHIBITIONS if (places := rule.places((*active, *coming)))]
+    return [alert for alert in active if not any(rule.quiets(alert, places) for rule, places in holding)]
+
+
+def without_lead(active: Collection[Alert]) -> list[Alert]:
+    """Return the alerts of a follower: its own blindness is a ticket and suppresses no alerts of other processes."""
+    return [_as_ticket(one) if one.labels["alertname"] == OBSERVER_BLIND else one for one in unexplained(active)]
+
+
+def _as_ticket(blind: Alert) -> Alert:
+    return replace(
+        blind,
+        labels={**blind.labels, "alertname": FOLLOWER_BLIND, "severity": Severity.TICKET},
+        annotations={
+            **blind.annotations,
+            "runbook_url": urljoin(blind.annotations["runbook_url"], "follower-blind.md"),
+        },
+    )
+
+
+def with_action_link(update: AlertUpdate, links: Links) -> AlertUpdate:
+    """Return the update with a new link to its alert's action, if it has one and is still active."""
+    action = update.alert.action
+    if update.over or action is None or not (url := links.url(action)):
+        return update
+    return replace(update, alert=replace(update.alert, annotations={**update.alert.annotations, ACTION_URL: url}))

@@ -1,0 +1,46 @@
+"""Send one ticket for each kind of chore, and end it only when the chore is known to be done."""
+
+from collections.abc import Iterable, Mapping
+
+from monitor.model.status import Status
+from monitor.model.verdict import Severity
+from monitor.notify.alert import Alert
+from monitor.records.alert_names import OTHER, is_chore
+from monitor.records.overview import chore_doc
+
+CHECKLIST = "checklist"
+"""Label of such a ticket, with the code of its findings."""
+
+
+def of_chore(alert: Alert) -> bool:
+    """Return whether an alert is a ticket for upkeep, so that it belongs to no incident."""
+    return alert.severity is Severity.TICKET and is_chore(alert.labels.get("code", ""))
+
+
+class ChoreTickets:
+    """Keeps the ticket of each kind of chore. Chores with an alert name of their own stay as they are.
+
+    Args:
+        labels: configured for every alert.
+    """
+
+    def __init__(self, labels: Mapping[str, str]) -> None:
+        self._labels = labels
+        self._tickets: dict[str, Alert] = {}
+
+    def merged(self, alerts: Iterable[Alert], status: Status) -> list[Alert]:
+        """Return the alerts with one ticket in place of those of each kind of chore."""
+        others, first = [], dict[str, Alert]()
+        for alert in alerts:
+            if alert.labels["alertname"] == OTHER and of_chore(alert):
+                first.setdefault(alert.labels["code"], alert)
+            else:
+                others.append(alert)
+        listed = {chore.code: chore for chore in status.records.checklist}
+        for code, alert in first.items():
+            summary = chore_doc(listed[code]).summary if code in listed else alert.annotations["summary"]
+            own = {"alertname": OTHER, CHECKLIST: code, "code": code, "severity": alert.severity}
+            ticket = Alert({**self._labels, **own}, {**alert.annotations, "summary": summary}, alert.since)
+            self._tickets[code] = ticket
+        self._tickets = {code: ticket for code, ticket in self._tickets.items() if code in listed or code in first}
+        return [*others, *self._tickets.values()]

@@ -1,0 +1,432 @@
+"""Derive alerts from the status of a cycle: current faults and the results of switches."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from monitor.decide.manual import joint_remedy
+from monitor.metrics.health import FINDING, finding_labels
+from monitor.model.fleet import HOSTED, Fleet
+from monitor.model.records import UnfinishedJob
+from monitor.model.status import Status, SwitchEnd
+from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
+from monitor.model.text import count, date, duration, full_stop, inline, is_command, listed, one_line, quoted, reach
+from monitor.model.verdict import Decision, Evidence, Finding, Health, Reaction, Severity, Subject, SubjectKind, Verdict
+from monitor.notify.alert import Alert, Key, rfc3339
+from monitor.records import owed_runs
+from monitor.records.alert_names import (
+    EXPLAINS_OTHERS,
+    INCIDENT,
+    JOBS_STRANDED,
+    LASTS,
+    LOCAL_PAGE,
+    NEEDS_HUMAN,
+    REPAIRABLE,
+    RERUN_OVERDUE,
+    STANDBY_NOT_READY,
+    SWITCH_BLOCKED,
+    SWITCH_INCOMPLETE,
+    SWITCH_PROPOSED,
+    alert_of_decision,
+    alert_of_finding,
+    awaits_switch,
+    dashboard_path,
+    finding_title,
+    headline,
+    moved_to,
+    runbook_url,
+    severity_of,
+    slug_of,
+)
+from monitor.records.overview import impact_sentence, incident_title
+from monitor.records.urgency import LATE, SEVERAL, rerun_step
+from monitor.records.wording import hidden_repositories, kind_name
+from monitor.status.actions import confirmable, offered
+
+SWITCH_DONE = "ArcMonitorSwitchDone"
+
+SLUGS = {
+    SWITCH_BLOCKED: "switch-blocked",
+    SWITCH_PROPOSED: "switch-proposed",
+    NEEDS_HUMAN: "needs-human",
+    RERUN_OVERDUE: "rerun-overdue",
+    JOBS_STRANDED: "jobs-stranded",
+    SWITCH_INCOMPLETE: "switch-incomplete",
+}
+
+REMEMBERED = 3600.0
+"""Seconds for which a switch that did not succeed stays an alert, as in the Prometheus rule."""
+
+DAILY = 86_400.0
+
+NEWS = 60.0
+"""Seconds after its end in which a successful switch is reported."""
+
+_ROUTINE = frozenset({"drill", "overflow", "overflow-end", "shed", "shed-end"})
+"""Kinds of switches that leave the active cluster as it is, so that no outcome of theirs is a page."""
+
+_MOST_RUNS = 5
+"""Most runs that an alert names."""
+
+_TITLES = {SWITCH_BLOCKED: "Failover blocked", SWITCH_PROPOSED: "Approval needed"}
+
+_ENDED = {
+    Outcome.INCOMPLETE: (
+        "{Kind} not verified",
+        "The {kind} for {pool} ended after {took}. The gates were updated, but no job was seen starting on the target.",
+    ),
+    Outcome.ROLLED_BACK: (
+        "{Kind} rolled back",
+        "The {kind} for {pool} was rolled back after {took}. Job routing is unchanged.",
+    ),
+    Outcome.ABANDONED: (
+        "{Kind} abandoned",
+        "The {kind} for {pool} was abandoned after {took}. Check which clusters are accepting jobs.",
+    ),
+}
+"""Title and description for each outcome except ``done``."""
+
+
+def alerts_of(
+    status: Status, labels: Mapping[str, str], now: float, grafana_url: str = "", page_url: str = ""
+) -> tuple[Alert, ...]:
+    """Return the current alerts, without unconfirmed faults and those that another fault explains.
+
+    A fault that people can repair in place is a ticket before it is confirmed; the switch comes after that. What the
+    next reading may end, such as a hint, a blocked switch or an error of GitHub, must last before it is sent, as in the
+    Prometheus rules. An alert that explains others ends after them: it stays for ``clear_after``.
+
+    Without ``grafana_url`` the link to the dashboard is a path, and without ``page_url`` that to the runbook is
+    local, as in the rules.
+    """
+    found: dict[Key, Alert] = {}
+    delays = _delays(status.fleet)
+
+    def add(alert: Alert, *, passing: bool) -> None:
+        name = alert.labels["alertname"]
+        confirm_after, clear_after = delays.get(alert.labels.get("pool", ""), (0.0, 0.0))
+        settles = LASTS.get(name, 1.0) * confirm_after if passing else 0.0
+        lingers = clear_after if name in EXPLAINS_OTHERS else 0.0
+        dashboard = grafana_url + dashboard_path(name, alert.labels)
+        annotations = {**_at_page(alert, page_url).annotations, "dashboard": dashboard}
+        repeats = DAILY if name == STANDBY_NOT_READY else 0.0
+        found[alert.key] = replace(alert, annotations=annotations, settles=settles, lingers=lingers, repeats=repeats)
+
+    targets = {f"{pool}@{name}" for one in status.running for pool in one.pools for name in one.target}
+    for verdict in status.assessment.verdicts.values():
+        finding = verdict.finding
+        if finding is None:
+            continue
+        early = awaits_switch(verdict, finding)
+        if early or _reportable(verdict, finding):
+            target = finding.subject.name in targets
+            add(
+                _with_remedy(_of_finding(finding, status, labels, now), _concerned(finding, status), status),
+                passing=_passes(verdict, finding, early=early, target=target),
+            )
+    overflows = (one.relief for one in status.decisions.values() if one.relief and one.relief.proposal)
+    for decision in (*status.decisions.values(), *overflows):
+        if name := alert_of_decision(decision):
+            expires_at = next((one.expires_at for one in status.proposals if one.id == decision.proposal), None)
+            approval = offered(f"approve {decision.proposal}", decision.pool, status) if decision.proposal else None
+            alert = replace(_of_decision(name, decision, labels, expires_at), action=approval)
+            add(_with_remedy(alert, [decision], status), passing=name == SWITCH_BLOCKED)
+    for alert in (
+        *_stuck(status, labels, now),
+        *_unsuccessful_switches(status, labels, now),
+        *_overdue(status, labels),
+    ):
+        add(alert, passing=False)
+    for alert in _stranded(status, labels):
+        add(alert, passing=True)
+    return tuple(found.values())
+
+
+def _concerned(finding: Finding, status: Status) -> list[Decision]:
+    """Return the decisions to leave the member or cluster with this finding, or that on its pool."""
+    pool, _, cluster = finding.subject.name.rpartition("@")
+    if finding.subject.kind is SubjectKind.POOL:
+        return [status.decisions[finding.subject.name]] if finding.subject.name in status.decisions else []
+    decisions = filter(None, [status.decisions.get(pool)]) if pool else status.decisions.values()
+    return [one for one in decisions if cluster in one.source]
+
+
+def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) -> Alert:
+    """Return the alert with what lets the waiting jobs run before everything else.
+
+    A command for all pools that leave the cluster comes first, as receivers show the alerts of one fault together.
+    """
+    own = next((one for one in decisions if one.command), None)
+    if own is None:
+        return alert
+    together = [one for one in status.decisions.values() if one.source == own.source]
+    chosen = joint_remedy(status.fleet, status.pools, together) or own
+    remedy = one_line(chosen.remedy)
+    description = f"{remedy}\n{alert.annotations['description']}"
+    annotations = {**alert.annotations, "remedy": remedy, "description": description}
+    command = confirmable(chosen)
+    return replace(
+        alert, annotations=annotations, action=offered(command, own.pool, status) if command else alert.action
+    )
+
+
+def _moving(finding: Finding, running: Sequence[Intent]) -> str:
+    """Return a sentence about the running switch that moves jobs away from the fault; empty if there is none."""
+    target = moved_to(finding, running)
+    return f" Moving jobs to {listed(target)}." if target else ""
+
+
+def _stuck(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Alert]:
+    for pool, state in status.pools.items():
+        if state.phase is Phase.NEEDS_HUMAN and pool in status.fleet.pools:
+            yield _needs_human(state, labels, now)
+
+
+def _unsuccessful_switches(status: Status, labels: Mapping[str, str], now: float) -> Iterator[Alert]:
+    for pool, end in status.ends.newest.items():
+        if end.outcome is not Outcome.DONE and now - end.at < REMEMBERED:
+            yield _incomplete(end, pool, labels)
+
+
+def _at_page(alert: Alert, page_url: str) -> Alert:
+    """Return the alert with its runbook on the public status page, if there is one."""
+    if not page_url:
+        return alert
+    runbook = page_url.rstrip("/") + alert.annotations["runbook_url"].removeprefix(LOCAL_PAGE)
+    return replace(alert, annotations={**alert.annotations, "runbook_url": runbook})
+
+
+def _overdue(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
+    for pool, runs in owed_runs.by_pool(status, overdue=True).items():
+        own = {"alertname": RERUN_OVERDUE, "severity": Severity.PAGE} | ({"pool": pool} if pool else {})
+        sentence = f"The re-run of {count(len(runs), 'workflow run')} with stranded or lost jobs has not started."
+        details = [f"- {owed.run}: {owed.run.progress}" for owed in runs[:_MOST_RUNS]]
+        since = min(owed.run.since for owed in runs) + owed_runs.OVERDUE_AFTER
+        description = _description(sentence, (), ("arc-monitor stranded",), details)
+        yield _alert({**labels, **own}, "Re-run overdue", description, since)
+
+
+def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
+    """Yield an alert for each member with stranded jobs that the daemon is not re-running; urgency is by cluster."""
+    in_cluster = Counter(job.cluster for record in status.records.jobs.values() for job in record.for_operator)
+    for pool, record in status.records.jobs.items():
+        by_cluster: dict[str, list[UnfinishedJob]] = defaultdict(list)
+        for job in record.for_operator:
+            by_cluster[job.cluster].append(job)
+        for cluster, jobs in by_cluster.items():
+            severity = Severity.PAGE if in_cluster[cluster] >= SEVERAL else Severity.TICKET
+            own = {"alertname": JOBS_STRANDED, "pool": pool, "cluster": cluster, "severity": severity}
+            step = rerun_step(jobs)
+            sentence = f"At least {count(len(jobs), f'{pool} job')} assigned to {cluster} must be re-run."
+            alert = _alert({**labels, **own}, "Jobs are stranded", f"{inline(sentence)}\n{step}", jobs[0].since)
+            yield replace(alert, annotations={**alert.annotations, "next_step": step})
+
+
+def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", page_url: str = "") -> list[Alert]:
+    """Return a page for each incident whose jobs have been queued for too long, in case none of its alerts pages."""
+    if status.assessment.observer.health is Health.BLIND:
+        return []  # that has a page of its own, which inhibits all others
+    alerts = []
+    urgent = (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued)
+    for incident in (one for one in urgent if one.impact.longest_wait >= LATE):
+        own = {"alertname": INCIDENT, "incident": incident.id, "severity": incident.severity}
+        cause = f"Cause: {incident.cause.title}." if incident.cause.title else "The cause is unknown."
+        lines = (f"{incident_title(incident)}. {cause}", impact_sentence(incident.impact))
+        places = [{"pool": pool, "cluster": ", ".join(incident.clusters)} for pool in incident.open_pools]
+        annotations = {
+            "summary": one_line(headline("Jobs are queued", places)),
+            "description": "\n".join((*map(inline, lines), incident.next_step)),
+            "next_step": incident.next_step,
+            "runbook_url": runbook_url("jobs-wait"),
+            "dashboard": grafana_url + dashboard_path(INCIDENT, {}),
+        }
+        alerts.append(_at_page(Alert({**labels, **own}, annotations, incident.started_at), page_url))
+    return alerts
+
+
+def runs_again(alert: Alert, status: Status) -> bool:
+    """Return whether an alert is about a switch without proof, and a job has started since where its pool is open."""
+    pool = alert.labels.get("pool", "")
+    if alert.labels["alertname"] != SWITCH_INCOMPLETE or pool not in status.pools:
+        return False
+    starts = (status.assessment.last_job_at.get(f"{pool}@{cluster}") for cluster in status.pools[pool].open)
+    return any(at is not None and at > alert.since for at in starts)
+
+
+def successful_switches(status: Status, labels: Mapping[str, str], page_url: str = "") -> tuple[Alert, ...]:
+    """Return an alert for each failover and failback that has just succeeded."""
+    intents = {intent.id: intent for intent in status.switches}
+    return tuple(
+        _at_page(_done(end, intents[end.id], status, labels), page_url)
+        for end in status.ends.counted
+        if end.outcome is Outcome.DONE
+        and end.kind in {SwitchKind.FAILOVER, SwitchKind.FAILBACK}
+        and status.at - end.at < NEWS
+        and end.id in intents
+    )
+
+
+def _needs_human(state: PoolState, labels: Mapping[str, str], now: float) -> Alert:
+    pool = state.pool
+    why = (
+        f"Another process has reverted its runner groups {count(state.reverts, 'time')}. Find the source (Terraform, "
+        "a script or an administrator) before you switch the pool."
+        if state.reverts
+        else "Its last switch failed to complete."
+    )
+    sentence = f"Automatic failover is disabled for {pool} until a manual switch succeeds. {why}"
+    own = {"alertname": NEEDS_HUMAN, "pool": pool, "severity": Severity.PAGE}
+    commands = (f"arc-monitor explain {quoted(pool)}", f"arc-monitor history {quoted(pool)}")
+    return _alert({**labels, **own}, "Automation has stopped", _description(sentence, (), commands), now)
+
+
+def severity_of_end(end: SwitchEnd) -> Severity:
+    """Return the severity of a switch that did not succeed, as in the Prometheus rule.
+
+    A planned move may end without proof only because no job came. If jobs are queued, their own finding pages.
+    """
+    planned_without_proof = end.outcome is Outcome.INCOMPLETE and end.kind is not SwitchKind.FAILOVER
+    return Severity.TICKET if end.kind in _ROUTINE or planned_without_proof else Severity.PAGE
+
+
+def _incomplete(end: SwitchEnd, pool: str, labels: Mapping[str, str]) -> Alert:
+    own = {"pool": pool, "kind": end.kind.value, "outcome": end.outcome.value, "severity": severity_of_end(end)}
+    kind = kind_name(end.kind)
+    title, sentence = (
+        text.format(Kind=kind.capitalize(), kind=kind, pool=pool, took=duration(end.took))
+        for text in _ENDED[end.outcome]
+    )
+    return _alert(
+        {**labels, "alertname": SWITCH_INCOMPLETE, **own},
+        title,
+        _description(sentence, (), (f"arc-monitor report {end.id}",)),
+        end.at,
+    )
+
+
+def _done(end: SwitchEnd, intent: Intent, status: Status, labels: Mapping[str, str]) -> Alert:
+    """Return the message for one switch: source, target, how long jobs waited, and what is left to do."""
+    pool, hosted = status.fleet.pools.get(end.pools[0]), HOSTED in intent.target
+    pools, source = listed(end.pools), listed(intent.source)
+    target = listed([pool.called(cluster) if pool else cluster for cluster in intent.target])
+    left = {f"{pool}@{cluster}" for pool in end.pools for cluster in intent.source}
+    faults = [one for one in status.assessment.findings if one.subject.name in left and one.code == intent.code]
+    begun = [one.since for one in faults if one.since is not None]
+    waited = f"No jobs started for {duration(end.at - min(begun))}. " if begun else ""
+    verdicts = status.assessment.verdicts
+    members = (verdicts.get(Subject(SubjectKind.MEMBER, name)) for name in left)
+    stuck = sorted({one.subject.name.rpartition("@")[2] for one in members if one and one.seen is not Health.HEALTHY})
+    hints = (
+        *([f"Jobs already assigned to {listed(stuck)} may be stuck. To list and re-run them:"] if stuck else []),
+        *(f"arc-monitor stranded {quoted(cluster)}" for cluster in stuck),
+        "Full timeline:",
+        f"arc-monitor report {end.id}",
+    )
+    labels = {**labels, "alertname": SWITCH_DONE, "cluster": source, "switch": end.id, "severity": Severity.TICKET}
+    moved = f"{pools} failed {'back' if end.kind is SwitchKind.FAILBACK else 'over'} from {source} to {target}"
+    summary = moved if hosted else f"{moved}; jobs are running there"
+    details = f"{waited}The {end.kind} took {duration(end.took)}."
+    if intent.may_miss_repositories:
+        summary, details = (
+            f"{moved}; some repositories may still use {source}",
+            f"{details} {hidden_repositories(source)}",
+        )
+    return Alert(
+        labels,
+        {
+            "summary": summary,
+            "description": _description(details, (), hints),
+            "runbook_url": runbook_url("README"),
+        },
+        end.at,
+        ends=False,
+    )
+
+
+def _alert(labels: Mapping[str, str], title: str, description: str, since: float, runbook: str = "") -> Alert:
+    return Alert(
+        labels,
+        {
+            "summary": one_line(headline(title, [labels])),
+            "description": description,
+            "runbook_url": runbook or runbook_url(SLUGS[labels["alertname"]]),
+        },
+        since,
+        title=title,
+    )
+
+
+def _delays(fleet: Fleet) -> dict[str, tuple[float, float]]:
+    """Return ``confirm_after`` and ``clear_after`` by pool, and the longest of all pools under the empty name."""
+    delays = {name: (pool.policy.confirm_after, pool.policy.clear_after) for name, pool in fleet.pools.items()}
+    confirm_after = max((seconds for seconds, _ in delays.values()), default=0.0)
+    clear_after = max((seconds for _, seconds in delays.values()), default=0.0)
+    return delays | {"": (confirm_after, clear_after)}
+
+
+def _passes(verdict: Verdict, finding: Finding, *, early: bool, target: bool) -> bool:
+    """Return whether the next reading may clear it, as with faults that only delay the first jobs after a switch."""
+    if early or finding.code in REPAIRABLE:
+        return target
+    # The verdicts of GitHub and of the daemon itself fail with their first reading.
+    at_once = finding.subject.kind in {SubjectKind.GITHUB, SubjectKind.OBSERVER}
+    return at_once or {finding.health, verdict.health} != {Health.FAILED}
+
+
+def _reportable(verdict: Verdict, finding: Finding) -> bool:
+    if finding.reaction is Reaction.NONE:
+        return False
+    return verdict.health is not Health.HEALTHY or finding.health is Health.HEALTHY
+
+
+def _of_finding(finding: Finding, status: Status, labels: Mapping[str, str], now: float) -> Alert:
+    named = dict(zip(FINDING.labels, finding_labels(finding, severity_of(finding, status)), strict=False))
+    own = {"alertname": alert_of_finding(finding.code)} | {name: value for name, value in named.items() if value}
+    description = _description(finding.sentence + _moving(finding, status.running), finding.evidence, finding.hints)
+    since = now if finding.since is None else min(finding.since, now)
+    return _alert(
+        {**labels, **own},
+        finding_title(finding),
+        description,
+        since,
+        runbook_url(slug_of(finding.code)),
+    )
+
+
+def _of_decision(name: str, decision: Decision, labels: Mapping[str, str], expires_at: float | None) -> Alert:
+    details = [f"- {block.code}: {block.sentence}" for block in decision.blocks]
+    hints: tuple[str, ...] = decision.hints
+    if decision.proposal:
+        details.append(
+            _effect(decision) + (f" The proposal expires at {date(expires_at)}." if expires_at is not None else "")
+        )
+        hints = (
+            f"arc-monitor approve {decision.proposal}",
+            f"arc-monitor deny {decision.proposal}",
+            "To undo it later, run arc-monitor undo with the ID that approve prints.",
+            *hints,
+        )
+    leaves = {"cluster": ",".join(decision.source)} if decision.source else {}
+    severity = Severity.PAGE if decision.wanted and not decision.back else Severity.TICKET
+    own = {"alertname": name, "pool": decision.pool, **leaves, "severity": severity}
+    title = "Failback blocked" if name == SWITCH_BLOCKED and decision.back else _TITLES[name]
+    description = _description(decision.sentence, decision.evidence, hints, details)
+    return _alert({**labels, **own}, title, description, decision.at)
+
+
+def _effect(decision: Decision) -> str:
+    """Return what approving a proposal does, in whole sentences."""
+    source, target = listed(decision.source), listed(decision.target)
+    others = f" This also applies to {listed(decision.scope)} (same gate)." if decision.scope else ""
+    if not source:
+        return f"Approving opens {target} until the active cluster catches up.{others}"
+    change = f"opens {target} and closes {source}" if target else f"closes {source}"
+    side_effects = map(full_stop, reach(decision.loses, decision.gets, decision.cut_off))
+    return " ".join((f"Approving {change}.{others}", *side_effects))
+
+
+def _description(sentence: str, evidence: Sequence[Evidence], hints: Sequence[str], details: Sequence[str] = ()) -> str:
+    """Return one line for each part. Any of them may quote users' text, which must not start a line of its own."""
+    facts = [f"- {item.text} ({item.path}, {rfc3339(item.at)})" for item in evidence]
+    steps = [f"$ {one_line(hint)}" if is_command(hint) else f"- {inline(hint)}" for hint in hints]
+    return "\n".join([*map(inline, (sentence, *details, *facts)), *steps])

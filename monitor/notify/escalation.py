@@ -1,0 +1,150 @@
+"""Decide when an incident has become worse, so that PagerDuty pages again.
+
+PagerDuty sends no notification for a further event with the same key, and an acknowledged incident stays silent
+(https://support.pagerduty.com/main/docs/event-management). So each incident counts its escalations, and that number is
+part of the key.
+"""
+
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass, replace
+
+from monitor.model.status import Notice
+from monitor.model.verdict import Severity
+from monitor.notify.alert import Alert, AlertUpdate, Key, loudest, thread_of, urgency
+from monitor.records.alert_names import LOUDNESS
+
+SAME_PAGE = 300.0
+"""Seconds after a page in which jobs that start to queue are no reason for another one."""
+
+NO_COMMAND_FOR = 180.0
+"""Seconds for which the offered command must be unusable, unless a new alert names the cause sooner.
+
+A standby may be unready for a single reading.
+"""
+
+RECALLED_FOR = 900.0
+"""Seconds for which a new leader keeps the stored severity, because it has to confirm each finding again."""
+
+
+@dataclass(slots=True)
+class _Page:
+    """What the on-call engineer knows about one incident.
+
+    Attributes:
+        queued: whether jobs were queued.
+        has_command: whether a command was offered that lets jobs run.
+        no_command_since: since when only a repair helps; None while that is not so.
+        paged_for_repair: whether that was paged already; a flapping standby pages once.
+        kept_until: until when the severity is kept without alerts to support it.
+    """
+
+    escalation: int
+    severity: Severity
+    paged_at: float
+    queued: bool = False
+    has_command: bool = False
+    no_command_since: float | None = None
+    paged_for_repair: bool = False
+    kept_until: float = 0.0
+
+
+class Escalations:
+    """Counts how often each open incident has become worse.
+
+    Args:
+        least: the lowest severity that PagerDuty gets.
+    """
+
+    def __init__(self, least: Severity) -> None:
+        self._least = LOUDNESS.index(least)
+        self._pages: dict[Key, _Page] = {}
+        self.recalled = False
+
+    def recall(self, notices: Iterable[Notice], now: float) -> None:
+        """Continue with the pages of an earlier process."""
+        self.recalled = True
+        for notice in notices:
+            severity = Severity(notice.labels["severity"])
+            if notice.incident and LOUDNESS.index(severity) >= self._least:
+                page = self._pages.setdefault(tuple(sorted(notice.group.items())), _Page(0, severity, now))
+                page.escalation = max(page.escalation, notice.escalation)
+                page.severity = max(page.severity, severity, key=LOUDNESS.index)
+                page.kept_until = now + RECALLED_FOR
+
+    def forget(self) -> None:
+        """Forget all pages, because another process sends them now."""
+        self._pages, self.recalled = {}, False
+
+    def update(
+        self, active: Iterable[Alert], updates: Sequence[AlertUpdate], queued: Collection[str], now: float
+    ) -> tuple[AlertUpdate, ...]:
+        """Return this cycle's updates for PagerDuty, with a trigger for each incident that has become worse.
+
+        Args:
+            active: alerts that have begun and not ended.
+            updates: those that are new, due again, changed or over in this cycle.
+            queued: ids of the incidents in which jobs are queued now.
+            now: the cycle's time.
+        """
+        incidents: dict[Key, list[Alert]] = {}
+        for alert in active:
+            if alert.thread and alert.ends and LOUDNESS.index(alert.severity) >= self._least:
+                incidents.setdefault(alert.thread.group, []).append(alert)
+        news = {
+            (thread_of(update.alert), update.alert.severity)
+            for update in updates
+            if update.alert.ends and not update.over and (update.was or not update.again)
+        }
+        triggers = []
+        for group, alerts in incidents.items():
+            severity = loudest(alerts)
+            urgent = [alert for alert in alerts if alert.severity is severity]
+            page = self._pages.setdefault(group, _Page(0, severity, now))
+            has_news = (group, severity) in news
+            is_queued = any(alert.incident in queued for alert in urgent)
+            if _escalate(page, urgent, now, queued=is_queued, has_news=has_news) and not has_news:
+                triggers.append(AlertUpdate(min(urgent, key=urgency), now))
+        numbered = tuple(replace(update, alert=self.numbered(update.alert)) for update in (*updates, *triggers))
+        self._pages = {
+            group: page for group, page in self._pages.items() if group in incidents or now < page.kept_until
+        }
+        return numbered
+
+    def numbered(self, alert: Alert) -> Alert:
+        """Return the alert with the number of its incident's escalations."""
+        page = self._pages.get(alert.thread.group) if alert.thread else None
+        if page is None or page.escalation <= alert.escalation:
+            return alert
+        return replace(alert, escalation=page.escalation)
+
+
+def _escalate(page: _Page, urgent: Sequence[Alert], now: float, *, queued: bool, has_news: bool) -> bool:
+    """Update a page from its incident's most severe alerts; return whether the incident has become worse."""
+    severity = urgent[0].severity
+    rise = LOUDNESS.index(severity) - LOUDNESS.index(page.severity)
+    if rise > 0 or (rise < 0 and now >= page.kept_until):
+        page.severity, page.no_command_since = severity, None
+        page.queued = page.has_command = page.paged_for_repair = False
+    worse = rise > 0
+    if severity is Severity.PAGE:
+        worse |= queued and not page.queued and now - page.paged_at >= SAME_PAGE
+        page.queued |= queued
+        worse |= _lost_its_command(page, urgent, now, has_news=has_news)
+    if worse:
+        page.escalation, page.paged_at = page.escalation + 1, now
+    return worse
+
+
+def _lost_its_command(page: _Page, urgent: Sequence[Alert], now: float, *, has_news: bool) -> bool:
+    """Return True, once, when a command was offered and now only a repair helps."""
+    offered = any(alert.action for alert in urgent)
+    page.has_command |= offered
+    if offered or not page.has_command or not any("remedy" in alert.annotations for alert in urgent):
+        page.no_command_since = None
+        return False
+    if page.no_command_since is None:
+        page.no_command_since = now
+    if page.paged_for_repair or not (has_news or now - page.no_command_since >= NO_COMMAND_FOR):
+        return False
+    page.paged_for_repair = True
+    return True

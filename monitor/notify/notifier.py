@@ -1,0 +1,385 @@
+"""Send the alerts of each cycle to all configured receivers, and remember across restarts which were sent."""
+
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Protocol
+
+from monitor.model.errors import MonitorError
+from monitor.model.ports import Store
+from monitor.model.settings import Settings
+from monitor.model.status import Delivery, Notice, Status
+from monitor.model.verdict import Severity
+from monitor.notify.alert import (
+    Alert,
+    AlertUpdate,
+    Key,
+    Thread,
+    group_of,
+    identity_of,
+    unexplained,
+    with_action_link,
+    without_lead,
+)
+from monitor.notify.chores import CHECKLIST, ChoreTickets
+from monitor.notify.collect import alerts_of, runs_again, stand_ins, successful_switches
+from monitor.notify.delivery import Channel, EventReceiver, OpenHttp
+from monitor.notify.escalation import Escalations
+from monitor.notify.receivers import RESEND, Alertmanager, PagerDuty, Webhook
+from monitor.notify.slack import Slack
+from monitor.notify.threads import Threads, merged, with_incidents
+from monitor.records.alert_names import LOUDNESS
+from monitor.status.actions import Links
+
+
+def _itself(key: Key) -> Key:
+    return key
+
+
+class Ledger:
+    """Keeps the active alerts, and returns for each cycle those that are new, due again, changed or over.
+
+    Args:
+        resend: seconds after which an active alert is due again.
+        identity: returns the part of a key that identifies an alert; by default the whole key.
+    """
+
+    def __init__(self, resend: float, identity: Callable[[Key], Key] = _itself) -> None:
+        self._resend = resend
+        self._identity = identity
+        self._active: dict[Key, Alert] = {}
+        self._began_at: dict[Key, float] = {}
+        self._seen_at: dict[Key, float] = {}
+        self._sent_at: dict[Key, float] = {}
+        self._waits_since: dict[Key, float] = {}
+
+    @property
+    def active(self) -> Mapping[Key, Alert]:
+        """Alerts that were returned as new and have not ended."""
+        return self._active
+
+    def update(
+        self, alerts: Sequence[Alert], now: float, moving: Collection[str] = (), gather: float = 0.0
+    ) -> tuple[AlertUpdate, ...]:
+        """Take the alerts that are active now, and return those to send.
+
+        New alerts wait for ``gather`` seconds, so that alerts of one fault that begin close together are sent together.
+        While a pool or an incident is ``moving``, the severity of its alerts is not lowered: the result shows when the
+        switch ends, or the jobs run.
+        """
+        settled = self._gathered(self._settled(self._distinct(alerts), now), now, gather)
+        before, self._active = self._active, {}
+        updates = []
+        for key, alert in settled.items():
+            known = before.pop(key, None)
+            if known is None:
+                self._active[key], self._sent_at[key] = alert, now
+                updates.append(AlertUpdate(alert, now))
+                continue
+            quieter = LOUDNESS.index(alert.severity) < LOUDNESS.index(known.severity)
+            if quieter and (alert.labels.get("pool", "") in moving or alert.incident in moving):
+                alert = known  # noqa: PLW2901 - unchanged for now
+            # A changed start would look like a new alert, so the first one is kept.
+            active = self._active[key] = alert if alert.since == known.since else replace(alert, since=known.since)
+            was = known.severity if known.severity is not alert.severity else None
+            if was is not None or now - self._sent_at[key] >= self._resend:
+                self._sent_at[key] = now
+                updates.append(AlertUpdate(active, now, again=True, was=was))
+        for key, alert in before.items():
+            del self._sent_at[key]
+            updates.append(AlertUpdate(alert, now, over=True))
+        return tuple(updates)
+
+    def _distinct(self, alerts: Iterable[Alert]) -> dict[Key, Alert]:
+        """Return the alerts by identity; of several with the same one, the most severe."""
+        found: dict[Key, Alert] = {}
+        for alert in alerts:
+            key = self._identity(alert.key)
+            if key not in found or LOUDNESS.index(alert.severity) > LOUDNESS.index(found[key].severity):
+                found[key] = alert
+        return found
+
+    def _gathered(self, alerts: dict[Key, Alert], now: float, gather: float) -> dict[Key, Alert]:
+        """Return the alerts, without new ones that still wait for others of their fault."""
+        new = {key: group_of(alert.key) for key, alert in alerts.items() if key not in self._active and alert.ends}
+        self._waits_since = {group: self._waits_since.get(group, now) for group in new.values()}
+        self._waits_since = {group: at for group, at in self._waits_since.items() if now - at < gather}
+        early = {key for key, group in new.items() if group in self._waits_since}
+        return {key: alert for key, alert in alerts.items() if key not in early}
+
+    def _settled(self, alerts: Mapping[Key, Alert], now: float) -> dict[Key, Alert]:
+        """Return alerts that have lasted for long enough, and active ones that have not been gone for long enough."""
+        self._began_at = {key: self._began_at.get(key, now) for key in alerts}
+        self._seen_at = {key: at for key, at in self._seen_at.items() if key in self._active} | dict.fromkeys(
+            self._began_at, now
+        )
+        late = {
+            key: alert
+            for key, alert in self._active.items()
+            if key not in self._began_at and now - self._seen_at[key] < alert.lingers
+        }
+        return {key: alert for key, alert in alerts.items() if now - self._began_at[key] >= alert.settles} | late
+
+
+class NoticeStore:
+    """The notices in the store, and those that an earlier process left there.
+
+    A fault that continues is found and sent again; one that has not come back after some time is over.
+    """
+
+    def __init__(self, store: Store) -> None:
+        self._store = store
+        self._written: dict[Key, Alert] | None = None
+        self._left: dict[Key, Alert] = {}
+        self._unsure: frozenset[Key] = frozenset()
+        self._opened_at = 0.0
+        self._continued: set[Key] = set()
+
+    async def inherited(self, now: float) -> Collection[Alert]:
+        """Return the alerts that an earlier process has sent, and that this one has neither continued nor ended."""
+        with suppress(MonitorError):  # the next cycle tries again
+            await self._open(now)
+        return self._left.values()
+
+    def as_known(self, update: AlertUpdate) -> AlertUpdate:
+        """Return the update marked as sent before if it is about a chore that an earlier process has sent."""
+        return replace(update, again=True) if identity_of(update.alert.key) in self._continued else update
+
+    def stop(self, active: Iterable[Key]) -> None:
+        """Stop writing, as another process sends now; ``keep`` later checks whether it has sent ``active``."""
+        self._written, self._left, self._unsure = None, {}, frozenset(active)
+
+    async def keep(
+        self, active: Mapping[Key, Alert], now: float, *, grace: float, delivered: bool, chores: Collection[str] = ()
+    ) -> tuple[AlertUpdate, ...]:
+        """Store the alerts that are about to be sent; return those and ends that an earlier process did not send.
+
+        Args:
+            active: alerts that have begun and not ended.
+            now: the cycle's time.
+            grace: seconds in which a continuing fault must be found again.
+            delivered: no message is pending; otherwise alerts that have ended meanwhile stay stored.
+            chores: codes on the checklist, whose tickets do not end.
+        """
+        try:
+            await self._write(active, now, delivered=delivered)
+        except MonitorError:
+            # Sending does not wait for the store; the cycle reports its failure, and the next call tries again.
+            return ()
+        unsent, self._unsure = self._unsure, frozenset()
+        begun = tuple(AlertUpdate(alert, now) for key, alert in active.items() if key in unsent)
+        if now - self._opened_at < grace:
+            return begun
+        over = {key: alert for key, alert in self._left.items() if alert.labels.get(CHECKLIST) not in chores}
+        self._left = {key: alert for key, alert in self._left.items() if key not in over}
+        return (*begun, *(AlertUpdate(alert, now, over=True, again=True) for alert in over.values()))
+
+    async def _open(self, now: float) -> Mapping[Key, Alert]:
+        if self._written is None:
+            self._written = {identity_of(alert.key): alert for alert in map(_alert, await self._store.notices())}
+            self._left, self._opened_at = self._written, now
+            self._unsure -= self._written.keys()
+        return self._written
+
+    async def _write(self, active: Mapping[Key, Alert], now: float, *, delivered: bool) -> None:
+        written = await self._open(now)
+        self._continued &= written.keys()
+        self._continued |= {key for key, one in self._left.items() if key in active and CHECKLIST in one.labels}
+        self._left = {key: alert for key, alert in self._left.items() if key not in active}
+        wanted = {**({} if delivered else written), **self._left, **active}
+        if _threads(wanted) != _threads(written):
+            await self._store.save_notices([_notice(alert) for alert in wanted.values()])
+            self._written = wanted
+
+
+def _threads(alerts: Mapping[Key, Alert]) -> Mapping[Key, tuple[Thread | None, str, int]]:
+    """Return what the next process needs to know of each alert."""
+    return {key: (alert.thread, alert.labels["severity"], alert.escalation) for key, alert in alerts.items()}
+
+
+def _notice(alert: Alert) -> Notice:
+    thread = alert.thread
+    return Notice(
+        alert.labels,
+        alert.annotations["summary"],
+        alert.since,
+        incident=thread.id if thread else "",
+        group=dict(thread.group) if thread else {},
+        thread=thread.message if thread else "",
+        escalation=alert.escalation,
+    )
+
+
+def _alert(notice: Notice) -> Alert:
+    thread = Thread(notice.incident, tuple(sorted(notice.group.items())), notice.thread) if notice.incident else None
+    return Alert(notice.labels, {"summary": notice.summary}, notice.since, thread=thread, escalation=notice.escalation)
+
+
+GATHERED = 2
+"""Cycles for which a new alert waits for others of its fault, like Alertmanager's ``group_wait``."""
+
+
+class Receiver(Protocol):
+    """Destination of alerts. ``push`` never blocks and never raises; ``sends`` is False while another process sends."""
+
+    def push(self, updates: Sequence[AlertUpdate], *, sends: bool) -> None:
+        """Queue alerts that are new, due again or over; they are sent in the background."""
+
+    @property
+    def delivery(self) -> Delivery:
+        """Statistics of the deliveries."""
+
+    async def settle(self) -> None:
+        """Wait until nothing is being sent; failed alerts wait for the next ``push``."""
+
+    async def close(self) -> None:
+        """Stop sending and close the connections."""
+
+
+class Notifications:
+    """Implements ``ports.Notifier``.
+
+    Args:
+        settings: the receivers, and labels for every alert.
+        http: returns a client for (base URL, certificates).
+        store: keeps sent alerts until their ends are sent.
+        links: adds links to actions that operators can confirm; None for none.
+    """
+
+    def __init__(self, settings: Settings, http: OpenHttp, store: Store, links: Links | None = None) -> None:
+        self._links = links
+        self._labels = settings.alertmanager.labels
+        self._grafana_url, self._page_url = settings.alertmanager.grafana_url, settings.alertmanager.page_url
+        self._ledger = Ledger(RESEND)
+        self._merges = settings.alertmanager.incidents
+        self._merged = Ledger(RESEND)
+        self._peers = peers(settings, http)
+        self._direct = direct(settings, http)
+        self._direct_ledger = Ledger(RESEND, identity_of)
+        self._threads = Threads()
+        self._chores = ChoreTickets(self._labels)
+        pagerduty = settings.notify.pagerduty
+        self._escalations = Escalations(pagerduty.severity if pagerduty else Severity.PAGE)
+        self._store = store
+        self._notices = NoticeStore(store)
+        self._receivers = (*self._peers, *self._direct)
+
+    async def notify(self, status: Status) -> None:
+        """Queue alerts that are new, due again or over; they are sent in the background."""
+        # If the leader is unknown, there may be none, so every process sends.
+        sends = not status.follows
+        alerts: Sequence[Alert] = alerts_of(status, self._labels, status.at, self._grafana_url, self._page_url)
+        if not status.leader:
+            alerts = without_lead(alerts)
+        alerts = with_incidents(alerts, status, self._page_url)
+        updates = self._ledger.update(alerts, status.at)
+        inherited = await self._notices.inherited(status.at) if sends and self._direct else ()
+        direct = self._by_thread(alerts, with_incidents([*inherited], status), status)
+        self._push_to_peers(updates, status.at, sends=sends)
+        if self._direct:
+            await self._push_directly(direct, status, sends=sends)
+
+    def _by_thread(
+        self, alerts: Sequence[Alert], inherited: Sequence[Alert], status: Status
+    ) -> tuple[AlertUpdate, ...]:
+        """Return the updates for receivers that get threads, without alerts that another one explains."""
+        for receiver in self._direct:
+            if isinstance(receiver.channel, Slack):
+                self._threads.messages = receiver.channel.messages
+        switched = successful_switches(status, self._labels, self._page_url) if status.leader else ()
+        events, spare = (
+            with_incidents(found, status, self._page_url)
+            for found in (switched, stand_ins(status, self._labels, self._grafana_url, self._page_url))
+        )
+        loud = self._chores.merged((one for one in self._unexplained(alerts) if not runs_again(one, status)), status)
+        attached = self._threads.attach([*loud, *events], self._direct_ledger.active.values(), inherited, spare, status)
+        moving = {pool for intent in status.running for pool in intent.pools}
+        moving.update(incident.id for incident in status.records.incidents if incident.jobs_wait)
+        return self._direct_ledger.update(attached, status.at, moving, GATHERED * status.fleet.timing.cycle)
+
+    def _push_to_peers(self, updates: Sequence[AlertUpdate], now: float, *, sends: bool) -> None:
+        """Queue alerts, or one for each incident if that is configured, for every Alertmanager."""
+        if self._merges and sends:
+            updates = self._merged.update(merged(self._direct_ledger.active.values(), self._labels), now)
+        else:
+            self._merged = Ledger(RESEND)
+        updates = self._linked(updates)
+        for peer in self._peers:
+            peer.push(updates, sends=sends)
+
+    async def _push_directly(self, updates: tuple[AlertUpdate, ...], status: Status, *, sends: bool) -> None:
+        """Queue updates for the other receivers, with what an earlier process did not send."""
+        pages = updates
+        if sends:
+            pages = await self._escalated(updates, status)
+            left = await self._left_behind(status, news=bool(pages))
+            updates, pages = (tuple(map(self._notices.as_known, found)) for found in (updates, pages))
+            updates += left
+            pages += tuple(replace(one, alert=self._escalations.numbered(one.alert)) for one in left)
+        else:
+            self._notices.stop(self._direct_ledger.active)
+            self._escalations.forget()
+        for receiver in self._direct:
+            receiver.push(self._linked(pages if isinstance(receiver.channel, PagerDuty) else updates), sends=sends)
+
+    async def _escalated(self, updates: Sequence[AlertUpdate], status: Status) -> tuple[AlertUpdate, ...]:
+        """Return the updates for PagerDuty, which pages again when an incident becomes worse."""
+        if not self._escalations.recalled:
+            with suppress(MonitorError):  # the next cycle tries again
+                self._escalations.recall(await self._store.notices(), status.at)
+        queued = {incident.id for incident in status.records.incidents if incident.impact.queued}
+        return self._escalations.update(self._direct_ledger.active.values(), updates, queued, status.at)
+
+    def _linked(self, updates: Sequence[AlertUpdate]) -> tuple[AlertUpdate, ...]:
+        """Return the alerts with fresh links to actions, if they are allowed."""
+        return tuple(with_action_link(update, self._links) if self._links else update for update in updates)
+
+    async def _left_behind(self, status: Status, *, news: bool) -> tuple[AlertUpdate, ...]:
+        """Return what an earlier process did not send, and store what this one sends."""
+        policies = [pool.policy for pool in status.fleet.pools.values()]
+        grace = max((policy.confirm_after + policy.clear_after for policy in policies), default=0.0)
+        chores = {chore.code for chore in status.records.checklist}
+        delivered = not news and not any(receiver.delivery.pending for receiver in self._direct)
+        active = {key: self._escalations.numbered(alert) for key, alert in self._direct_ledger.active.items()}
+        return await self._notices.keep(active, status.at, grace=grace, delivered=delivered, chores=chores)
+
+    def _unexplained(self, alerts: Sequence[Alert]) -> list[Alert]:
+        """Return the alerts for receivers without an Alertmanager: not suppressed by others, or sent already."""
+        active, known = self._ledger.active, self._direct_ledger.active
+        loud = {alert.key: alert for alert in unexplained(active.values(), alerts)}
+        loud |= {key: alert for key, alert in active.items() if identity_of(key) in known}
+        return [replace(alert, settles=0.0, lingers=0.0) for alert in loud.values()]
+
+    @property
+    def deliveries(self) -> tuple[Delivery, ...]:
+        """Statistics since start, one for each receiver."""
+        return tuple(receiver.delivery for receiver in self._receivers)
+
+    async def settle(self) -> None:
+        """Wait until nothing is being sent."""
+        for receiver in self._receivers:
+            await receiver.settle()
+
+    async def close(self) -> None:
+        """Close all receivers."""
+        for receiver in self._receivers:
+            await receiver.close()
+
+
+def peers(settings: Settings, http: OpenHttp) -> tuple[Receiver, ...]:
+    """Return one receiver for each Alertmanager; it groups and inhibits by itself."""
+    access = settings.alertmanager
+    return tuple(Alertmanager(access, url, http(url, access.tls)) for url in access.urls)
+
+
+def direct(settings: Settings, http: OpenHttp) -> tuple[EventReceiver, ...]:
+    """Return the other configured receivers."""
+    page, notify = settings.alertmanager.page_url, settings.notify
+    found: list[Channel] = []
+    if notify.slack is not None:
+        found.append(Slack(notify.slack, page, http))
+    if notify.pagerduty is not None:
+        found.append(PagerDuty(notify.pagerduty, page, http))
+    if notify.webhook is not None:
+        found.append(Webhook(notify.webhook, page, http))
+    return tuple(map(EventReceiver, found))

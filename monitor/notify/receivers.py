@@ -1,0 +1,233 @@
+"""Receivers that take each alert as it is: Alertmanager, webhooks and PagerDuty.
+
+Alertmanager gets active alerts again and again, each time with a later end. So it receives them again after a restart,
+and they end by themselves if this process stops. Ends are sent until they are accepted. Labels are those of the
+Prometheus rules, so Alertmanager treats a pushed and a scraped alert as the same one.
+
+Webhooks get the messages that Alertmanager sends to its own webhook receivers
+(https://prometheus.io/docs/alerting/latest/configuration/#webhook_config).
+
+PagerDuty gets a deduplication key from the first alert of the incident: the labels that all alerts of its fault share.
+PagerDuty adds later events with the same key to the open incident and sends no new notification
+(https://developer.pagerduty.com/docs/events-api-v2/trigger-events,
+https://support.pagerduty.com/main/docs/event-management). An incident that becomes worse therefore gets a new key, and
+the previous one is resolved; see ``escalation``.
+"""
+
+import hashlib
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+from urllib.parse import urlsplit
+
+from monitor.model.settings import AlertmanagerAccess, PagerDutyAccess, TlsFiles, WebhookAccess
+from monitor.model.status import Delivery
+from monitor.notify.alert import (
+    AlertUpdate,
+    Key,
+    fault_of,
+    identity_of,
+    links,
+    place,
+    rfc3339,
+    summary_of,
+    thread_of,
+    urgency,
+)
+from monitor.notify.delivery import BATCH, Http, OpenHttp, Outbox, authorization, judge, secret
+from monitor.records.alert_names import FOLLOWER_BLIND
+
+ALERTS_PATH = "/api/v2/alerts"
+RESEND = 60.0
+ENDS_AFTER = 5 * RESEND
+
+
+class Alertmanager:
+    """One Alertmanager; every peer of a cluster gets all alerts, as Alertmanager requires."""
+
+    def __init__(self, access: AlertmanagerAccess, url: str, http: Http) -> None:
+        self._access = access
+        self._url = url
+        self._http = http
+        self._outbox = Outbox(url, self._deliver)
+
+    def push(self, updates: Sequence[AlertUpdate], *, sends: bool) -> None:
+        """Queue alerts. A follower sends only that it is blind, which no other process reports."""
+        if not sends:
+            self._outbox.forget()
+        self._outbox.push([one for one in updates if sends or one.alert.labels["alertname"] == FOLLOWER_BLIND])
+
+    @property
+    def delivery(self) -> Delivery:
+        """Statistics of the deliveries."""
+        return self._outbox.delivery
+
+    async def settle(self) -> None:
+        """Wait until nothing is being sent."""
+        await self._outbox.settle()
+
+    async def close(self) -> None:
+        """Stop sending and close the connection; active alerts end by themselves."""
+        await self._outbox.close()
+        await self._http.close()
+
+    async def _deliver(self, updates: Sequence[AlertUpdate]) -> None:
+        access = self._access
+        headers = authorization(access.token_file, access.basic_auth)
+        payloads = [self._payload(one) for one in updates]
+        answer = await self._http.request("POST", ALERTS_PATH, headers=headers, json=payloads)
+        judge(self._url, answer)
+
+    def _payload(self, update: AlertUpdate) -> dict[str, Any]:
+        """Return the JSON for one alert; Alertmanager resolves it if its end is not in the future."""
+        return {
+            "labels": dict(update.alert.labels),
+            "annotations": dict(update.alert.annotations),
+            "startsAt": rfc3339(update.alert.since),
+            "endsAt": rfc3339(update.at if update.over else update.at + ENDS_AFTER),
+            "generatorURL": place(update.alert, self._access.page_url),
+        }
+
+
+_NEVER = "0001-01-01T00:00:00Z"
+
+
+class Webhook:
+    """One receiver."""
+
+    at_a_time = 0
+    group = staticmethod(fault_of)
+
+    def __init__(self, access: WebhookAccess, page_url: str, http: OpenHttp) -> None:
+        self._access = access
+        self._page_url = page_url
+        parts = urlsplit(access.url)
+        self._path = parts.path + (f"?{parts.query}" if parts.query else "")
+        self.name = f"webhook {parts.netloc}"
+        self.severity = access.severity
+        self._http = http(f"{parts.scheme}://{parts.netloc}", access.tls)
+
+    async def close(self) -> None:
+        """Close the connection."""
+        await self._http.close()
+
+    async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
+        """Send all alerts of the group; as from Alertmanager, so that it shows whether any is still active."""
+        headers = authorization(self._access.token_file, self._access.basic_auth)
+        group = self.group(updates[0].alert)
+        alerts = {key: one for key, one in begun.items() if self.group(one.alert) == group}
+        alerts |= {identity_of(one.alert.key): one for one in updates}
+        message = body(group, alerts.values(), self._page_url)
+        judge(self.name, await self._http.request("POST", self._path, headers=headers, json=message))
+
+
+def body(group: Key, updates: Iterable[AlertUpdate], page_url: str) -> dict[str, Any]:
+    """Return the message for one group: its active alerts, and those that have just ended.
+
+    Only the newest ``BATCH`` are in it, as receivers refuse large messages.
+    """
+    updates = tuple(updates)
+    shown = updates[-BATCH:]
+    return {
+        "version": "4",
+        "groupKey": f"arc-monitor:{{{', '.join(f'{name}={value!r}' for name, value in group)}}}",
+        "truncatedAlerts": len(updates) - len(shown),
+        "status": "resolved" if all(one.over for one in updates) else "firing",
+        "receiver": "arc-monitor",
+        "groupLabels": dict(group),
+        "commonLabels": _common([one.alert.labels for one in updates]),
+        "commonAnnotations": _common([one.alert.annotations for one in updates]),
+        "externalURL": page_url,
+        "alerts": [
+            {
+                "status": "resolved" if one.over else "firing",
+                "labels": dict(one.alert.labels),
+                "annotations": dict(one.alert.annotations),
+                "startsAt": rfc3339(one.alert.since),
+                "endsAt": rfc3339(one.at) if one.over else _NEVER,
+                "generatorURL": place(one.alert, page_url),
+                "fingerprint": hashlib.sha256(repr(identity_of(one.alert.key)).encode()).hexdigest()[:16],
+            }
+            for one in shown
+        ],
+    }
+
+
+def _common(labels: Sequence[Any]) -> dict[str, str]:
+    first, *rest = labels
+    return {name: value for name, value in first.items() if all(other.get(name) == value for other in rest)}
+
+
+EVENTS_PATH = "/v2/enqueue"
+_LONGEST_SUMMARY = 1024
+_SEVERITY = {"page": "critical", "ticket": "warning", "info": "info"}
+
+
+class PagerDuty:
+    """One integration of a PagerDuty service."""
+
+    name = "pagerduty"
+    at_a_time = 0
+    group = staticmethod(thread_of)
+
+    def __init__(self, access: PagerDutyAccess, page_url: str, http: OpenHttp) -> None:
+        self.severity = access.severity
+        self._access = access
+        self._page_url = page_url
+        self._http = http(access.url, TlsFiles())
+
+    async def close(self) -> None:
+        """Close the connection; open incidents stay open."""
+        await self._http.close()
+
+    async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
+        """Send an event if the incident of these alerts begins, goes on or ends; the end of some is no event."""
+        key, group = secret(self._access.key_file), thread_of(updates[0].alert)
+        if not any(one.alert.ends for one in (*updates, *begun.values()) if thread_of(one.alert) == group):
+            return  # good news alone would open an incident that nothing ends
+        ended = {identity_of(one.alert.key) for one in updates if one.over}
+        others = (one for identity, one in begun.items() if identity not in ended)
+        over = len(ended) == len(updates) and all(thread_of(one.alert) != group for one in others)
+        sent = [one for one in updates if one.over == over]
+        if not sent:
+            return
+        current = max(one.alert.escalation for one in sent)
+        known = (one.alert.escalation for one in begun.values() if thread_of(one.alert) == group)
+        # Without a record, an earlier process may have left the previous page open.
+        last = max(known, default=max(current - 1, 0))
+        replaced = (number for number in range(min(last, current), max(last, current) + 1) if number != current)
+        for message in (event(sent, key, self._page_url), *(_envelope(key, "resolve", group, one) for one in replaced)):
+            judge("pagerduty", await self._http.request("POST", EVENTS_PATH, headers={}, json=message), hide=key)
+
+
+def _envelope(routing_key: str, action: str, group: Key, escalation: int) -> dict[str, Any]:
+    """Return the fields that every event has."""
+    identity = repr((group, escalation) if escalation else group)
+    dedup_key = hashlib.sha256(identity.encode()).hexdigest()
+    return {"routing_key": routing_key, "event_action": action, "dedup_key": dedup_key}
+
+
+def event(same: Sequence[AlertUpdate], routing_key: str, page_url: str) -> dict[str, Any]:
+    """Return the event for alerts of one incident, with the description of the most urgent one."""
+    update = min(same, key=lambda one: urgency(one.alert))
+    alert = update.alert
+    alike = [one.alert for one in same if one.alert.title == alert.title]
+    escalation = max(one.alert.escalation for one in same)
+    ours = _envelope(routing_key, "resolve" if update.over else "trigger", thread_of(alert), escalation)
+    if update.over:
+        return ours
+    labels = dict(alert.labels)
+    remedy = (alert.annotations.get("remedy") or alert.annotations.get("next_step", "")).replace("`", "")
+    return ours | {
+        "client": "arc-monitor",
+        **({"client_url": place(alert, page_url)} if page_url else {}),
+        "links": [{"href": url, "text": word} for word, url in links(alike).items()],
+        "payload": {
+            "summary": ". ".join(filter(None, (summary_of(alike), remedy)))[:_LONGEST_SUMMARY],
+            "source": labels.get("cluster") or labels.get("subject") or "arc-monitor",
+            "severity": _SEVERITY[alert.severity],
+            "timestamp": rfc3339(alert.since),
+            "component": labels.get("pool", ""),
+            "class": labels.get("code", labels["alertname"]),
+            "custom_details": {"description": alert.annotations["description"], "labels": labels},
+        },
+    }

@@ -1,0 +1,328 @@
+"""Send to Slack: through an incoming webhook, or as a bot that keeps one message for each incident up to date.
+
+The webhook gets one message for all that began or ended in a cycle. Its URL is a secret; it is read from its file for
+each message (https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks).
+
+The bot edits the incident's message, which sends no notification, and posts updates in its thread. A reply that makes
+the incident more urgent is also shown in the channel (https://docs.slack.dev/reference/methods/chat.update,
+https://docs.slack.dev/reference/methods/chat.postMessage).
+"""
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from urllib.parse import urlsplit
+
+import msgspec
+import structlog
+
+from monitor.model.errors import MonitorError, Permanent, Transient
+from monitor.model.settings import SlackAccess, SlackBot, TlsFiles
+from monitor.model.verdict import Severity
+from monitor.notify.alert import (
+    ACTION_URL,
+    TAKE_ACTION,
+    AlertUpdate,
+    Key,
+    group_of,
+    identity_of,
+    links,
+    loudest,
+    place,
+    summary_of,
+    thread_of,
+    urgency,
+)
+from monitor.notify.delivery import Http, OpenHttp, judge, secret
+from monitor.records.alert_names import LOUDNESS
+from monitor.system.log import clean
+
+_log = structlog.get_logger(__name__)
+
+_AT_A_TIME = 100
+_LONGEST = 4000
+"""Bytes of a message after escaping. Slack splits a longer post, and ``chat.update`` refuses a longer text."""
+_LONGEST_SUMMARY = 400
+_LONGEST_DETAILS = 2000
+_LONGEST_LINKS = 1400
+_MORE = "... and {} more. Run `arc-monitor status` for the full list."
+_COMMAND = re.compile(r"(`[^`\n]+`)")
+_WHEN = {"page": "Needs attention now", "ticket": "Not urgent", "info": "For information only"}
+_RAISED = {"page": "Escalated: needs attention now", "ticket": "Raised to low urgency"}
+_LOWERED = {"ticket": "Downgraded to low urgency", "info": "Downgraded to informational"}
+_MARKS = {"page": ":rotating_light:", "ticket": ":warning:", "info": ":information_source:"}
+
+
+API = "https://slack.com"
+
+_PLAIN: Mapping[str, object] = {"unfurl_links": False}
+"""Keeps Slack from showing a preview of each link."""
+
+_PASSING = frozenset({"fatal_error", "internal_error", "ratelimited", "request_timeout", "service_unavailable"})
+"""Errors of the web API after which a retry may succeed."""
+
+
+class Slack:
+    """One incoming webhook, or a bot in one channel.
+
+    Attributes:
+        messages: the bot's messages by thread id, as ``CHANNEL/TS``.
+    """
+
+    name = "slack"
+    group = staticmethod(thread_of)
+
+    def __init__(self, access: SlackAccess, page_url: str, http: OpenHttp) -> None:
+        self.severity = access.severity
+        self.at_a_time = 0 if access.bot else _AT_A_TIME
+        self.messages: dict[str, str] = {}
+        self._access = access
+        self._page_url = page_url
+        self._open = http
+        self._client: tuple[str, Http] | None = None
+
+    async def close(self) -> None:
+        """Close the connection."""
+        if self._client is not None:
+            await self._client[1].close()
+
+    async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
+        """Send the news as the bot, or through the webhook without one and if Slack refuses the bot."""
+        known = frozenset(group_of(one.alert.key) for one in begun.values())
+        text = message(news(updates, begun), self._page_url, known)
+        if self._access.bot is not None:
+            try:
+                await self._post_as_bot(self._access.bot, updates, begun, text)
+            except Permanent as error:
+                _log.warning("slack rejected the bot request, falling back to the webhook", reason=str(error))
+            else:
+                return
+        if text:
+            await self._post_to_webhook(text)
+
+    async def _post_as_bot(
+        self, bot: SlackBot, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate], text: str
+    ) -> None:
+        """Bring the incident's message up to date and add the news to its thread; the first news are the message."""
+        thread = updates[0].alert.thread
+        first = (self.messages.get(thread.id) or thread.message) if thread else ""
+        # The change comes first, as it may be repeated if the reply fails.
+        if not first or not await self._changed(bot, first, self._state(updates, begun) or text):
+            if text:
+                answer = await self._call(bot, "chat.postMessage", {"channel": bot.channel, "text": text, **_PLAIN})
+                if thread:
+                    self.messages[thread.id] = f"{answer.channel}/{answer.ts}"
+            return
+        if text:
+            channel, _, ts = first.partition("/")
+            group = thread_of(updates[0].alert)
+            before = (one.alert for one in begun.values() if thread_of(one.alert) == group)
+            known = any(one.severity is Severity.PAGE for one in before)
+            pages = not known and any(one.alert.severity is Severity.PAGE and not one.over for one in updates)
+            reply = {"channel": channel, "thread_ts": ts, "text": text, "reply_broadcast": pages, **_PLAIN}
+            await self._call(bot, "chat.postMessage", reply)
+
+    async def _changed(self, bot: SlackBot, first: str, text: str) -> bool:
+        """Change the message of an incident; return False if Slack refuses, as it does for a deleted message."""
+        channel, _, ts = first.partition("/")
+        try:
+            if text:
+                # Unlike a post, an edit defaults to ``parse: client``, which turns ``<url|label>`` into plain text.
+                await self._call(bot, "chat.update", {"channel": channel, "ts": ts, "text": text, "parse": "none"})
+        except Permanent as error:
+            _log.info("failed to update the slack message, posting a new one", reason=str(error))
+            return False
+        return True
+
+    def _state(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> str:
+        """Return the present text of an incident; empty if none of its alerts is left."""
+        now = {**begun, **{identity_of(one.alert.key): one for one in updates}}
+        group = thread_of(updates[0].alert)
+        left = [one.alert for one in now.values() if not one.over and one.alert.ends and thread_of(one.alert) == group]
+        return message([AlertUpdate(one, updates[0].at) for one in sorted(left, key=urgency)], self._page_url)
+
+    async def _call(self, bot: SlackBot, method: str, body: Mapping[str, object]) -> "_Answer":
+        """Call the web API, which answers most refusals with status 200."""
+        token = secret(bot.token_file)
+        http = await self._http(API)
+        headers = {"Authorization": f"Bearer {token}"}
+        answer = await http.request("POST", f"/api/{method}", headers=headers, json=body)
+        judge("slack", answer, hide=token)
+        try:
+            result = _decoder.decode(answer.body)
+        except msgspec.DecodeError as error:
+            raise Transient(f"slack returned invalid JSON for {method}") from error
+        if result.ok:
+            return result
+        refusal = f"slack {method} failed: {clean(result.error, 100)}"
+        raise Transient(refusal) if result.error in _PASSING else Permanent(refusal)
+
+    async def _post_to_webhook(self, text: str) -> None:
+        url = urlsplit(secret(self._access.url_file))
+        if url.scheme != "https" and url.hostname not in {"127.0.0.1", "localhost"}:
+            raise Transient(f"file {self._access.url_file} does not contain an https URL")
+        http = await self._http(f"{url.scheme}://{url.netloc}")
+        try:
+            answer = await http.request("POST", url.path, headers={}, json={"text": text})
+        except MonitorError as error:
+            # Errors contain the path, which is the secret here.
+            raise Transient(str(error).replace(url.path, "(redacted)")) from None
+        judge("slack", answer, hide=url.path)
+
+    async def _http(self, origin: str) -> Http:
+        if self._client is None or self._client[0] != origin:
+            if self._client is not None:
+                await self._client[1].close()
+            self._client = (origin, self._open(origin, TlsFiles()))
+        return self._client[1]
+
+
+class _Answer(msgspec.Struct):
+    """The used part of the web API's answer."""
+
+    ok: bool = False
+    error: str = ""
+    channel: str = ""
+    ts: str = ""
+
+
+_decoder = msgspec.json.Decoder(_Answer)
+
+
+def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> list[AlertUpdate]:
+    """Return the updates with one end for each incident: that of its most urgent alert, once no other one is left.
+
+    If those that are left are less urgent, the downgrade is reported instead.
+
+    Args:
+        updates: what has begun, changed and ended.
+        begun: alerts that were sent before, by identity.
+    """
+    ended = {identity_of(one.alert.key) for one in updates if one.over}
+    left = [one.alert for key, one in begun.items() if key not in ended and one.alert.ends]
+    left += [one.alert for one in updates if not one.over and one.alert.ends]
+    to_send = [one for one in updates if not one.over or one.alert.thread is None]
+    over: dict[str, list[AlertUpdate]] = {}
+    for one in updates:
+        if one.over and one.alert.thread is not None and one.alert.ends:
+            over.setdefault(one.alert.thread.id, []).append(one)
+    for thread, ends in over.items():
+        others = sorted((one for one in left if one.thread and one.thread.id == thread), key=urgency)
+        before = loudest(one.alert for one in ends)
+        if not others:
+            first = min(ends, key=lambda one: urgency(one.alert)).alert
+            to_send += [one for one in ends if (one.alert.title, one.alert.severity) == (first.title, first.severity)]
+        elif LOUDNESS.index(others[0].severity) < LOUDNESS.index(before):
+            to_send.append(AlertUpdate(others[0], ends[0].at, again=True, was=before))
+    return sorted(to_send, key=lambda one: (one.over, one.alert.ends, urgency(one.alert)))
+
+
+def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key] = ()) -> str:
+    """Return the message in Slack's mrkdwn; empty if nothing is worth one.
+
+    Alerts that differ only in their pool share a paragraph, with a description unless the fault is ``known`` or its
+    incident was described above. Those that do not fit are counted.
+    """
+    alike: dict[object, list[AlertUpdate]] = {}
+    for one in updates:
+        if not one.over or one.alert.ends:
+            what = (group_of(one.alert.key), one.alert.title or one.alert.key, one.alert.severity, one.over, one.was)
+            alike.setdefault(what, []).append(one)
+    explained: set[object] = {*known}
+    parts: list[str] = []
+    left = _LONGEST - len(_MORE.format(len(alike)))
+    for number, same in enumerate(alike.values()):
+        thread = same[0].alert.thread
+        topics = {group_of(same[0].alert.key), thread.id if thread else ""} - {""}
+        new = not topics & explained and not same[0].over and same[0].was is None
+        if new:
+            explained |= topics
+        part = _paragraph(same, min(_LONGEST_DETAILS, left // 2) if new else 0, page_url)
+        left -= _size(part) + 2
+        if left < 0:
+            return "\n\n".join([*parts, _MORE.format(len(alike) - number)])
+        parts.append(part)
+    return "\n\n".join(parts)
+
+
+def _paragraph(same: Sequence[AlertUpdate], longest: int, page_url: str) -> str:
+    first = same[0]
+    alert, summary = first.alert, _shortened(summary_of([one.alert for one in same]), _LONGEST_SUMMARY)
+    if first.over:
+        page = alert.annotations.get("incident")
+        return f":white_check_mark: Resolved: {summary}" + (f" · <{_text(page)}|Incident>" if page else "")
+    line = f"{_MARKS[alert.severity] if alert.ends else ':white_check_mark:'} *{summary}*"
+    if first.was is not None:
+        remedy, url = _details(alert.annotations.get("remedy", ""), _LONGEST_DETAILS), alert.annotations.get(ACTION_URL)
+        remedy += f"\n<{_text(url)}|{TAKE_ACTION}>" if url else ""
+        change = _RAISED if LOUDNESS.index(alert.severity) > LOUDNESS.index(first.was) else _LOWERED
+        return f"{line}\n{change[alert.severity]}. {remedy}".rstrip()
+    if not longest:
+        return line
+    details = _details(outline(alert.annotations["description"]), longest)
+    places = links([one.alert for one in same]) | ({"Status page": place(alert, page_url)} if page_url else {})
+    return f"{line}\n{_WHEN[alert.severity]}. {details}\n{_link_line(places)}"
+
+
+def _link_line(places: Mapping[str, str]) -> str:
+    """Return the links that fit, the most important first."""
+    line = ""
+    for word, url in places.items():
+        longer = f"{line}{' · ' if line else ''}<{_text(url)}|{word}>"
+        if _size(longer) <= _LONGEST_LINKS:
+            line = longer
+    return line
+
+
+def _details(text: str, room: int) -> str:
+    """Return the text escaped and at most ``room`` bytes long. Sentences are shortened; a command is never cut."""
+    if _size(_text(text)) <= room:
+        return _text(text)
+    parts = _COMMAND.split(text)
+    kept = [""] * len(parts)
+    # Commands have odd indexes and get their room first; short sentences leave theirs to the long ones.
+    for index in range(1, len(parts), 2):
+        if _size(_text(parts[index])) <= room:
+            kept[index] = _text(parts[index])
+            room -= _size(kept[index])
+    sentences = sorted(range(0, len(parts), 2), key=lambda index: len(parts[index]))
+    for done, index in enumerate(sentences):
+        kept[index] = _shortened(parts[index], room // (len(sentences) - done))
+        room -= _size(kept[index])
+    return "".join(kept)
+
+
+def _shortened(text: str, room: int) -> str:
+    """Return the text escaped and at most ``room`` bytes long, without its middle if necessary."""
+    shown, keep = _text(text), min(len(text), room) // 2
+    while _size(shown) > room:
+        shown = _text(f"{text[:keep]} ... {text[-keep:]}") if keep else ""
+        keep = keep * 9 // 10
+    return shown
+
+
+def _size(text: str) -> int:
+    return len(text.encode("utf-8", "replace"))
+
+
+def outline(description: str) -> str:
+    """Return what is wrong and the commands of arc-monitor itself; evidence and repair are behind the links.
+
+    Where it has none, the first command of the repair stands there. A command keeps the sentence that introduces it.
+    """
+    lines = description.split("\n")
+    kept = [line for line in lines if not line.startswith(("- ", "$ "))]
+    commands = [
+        (before.removeprefix("- ") if before.startswith("- ") and before.endswith(":") else "", line.removeprefix("$ "))
+        for before, line in zip(["", *lines], lines, strict=False)
+        if line.startswith("$ ")
+    ]
+    ours = [one for one in commands if one[1].startswith("arc-monitor ")]
+    for introduction, command in ours or [one for one in commands if one[0]][:1]:
+        kept += [introduction] if introduction else []
+        kept.append(f"`{command}`")
+    return "\n".join(kept)
+
+
+def _text(text: str) -> str:
+    """Escape Slack's three special characters, so that foreign text can neither mention nor link."""
+    return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")

@@ -1,0 +1,178 @@
+"""Sort alerts into threads. A thread is one incident at PagerDuty, one message at Slack, or one merged alert.
+
+All alerts of an incident share a thread, whatever their faults are called. A fault that affects no job has a thread of
+its own, which its incident takes over if there ever is one. When and why an incident begins and ends is decided in
+``report.records``.
+"""
+
+import hashlib
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from monitor.model.records import JobIncident
+from monitor.model.status import Status
+from monitor.model.switch import incident_id
+from monitor.model.verdict import Severity, SubjectKind
+from monitor.notify.alert import Alert, Key, Thread, fault_of, identity_of, summary_of, urgency
+from monitor.notify.chores import of_chore
+from monitor.records.alert_names import INCIDENT
+from monitor.records.overview import open_incidents
+
+
+def with_incidents(alerts: Sequence[Alert], status: Status, page_url: str = "") -> list[Alert]:
+    """Return the alerts with the open incidents that they are about, and the addresses of their pages."""
+    incidents = open_incidents(status.records.incidents) if alerts else ()
+    if not incidents:
+        return list(alerts)
+    places = _Places(incidents, status)
+    linked = []
+    for alert in alerts:
+        name = "" if of_chore(alert) else places.incident(alert.labels)
+        link = {"incident": f"{page_url.rstrip('/')}/incidents/{name}"} if page_url else {}
+        linked.append(replace(alert, incident=name, annotations={**alert.annotations, **link}) if name else alert)
+    return linked
+
+
+class _Places:
+    """Finds the incident of an alert. Where several fit, it is the worst one."""
+
+    def __init__(self, incidents: Sequence[JobIncident], status: Status) -> None:
+        self._status = status
+        self._open = {incident.id for incident in incidents}
+        self._by_pool = {name: incident.id for incident in incidents for name in incident.open_pools}
+        self._at_github = next((incident.id for incident in incidents if not incident.clusters), "")
+        pools = status.fleet.pools
+        standbys = {
+            member.cluster: incident.id
+            for incident in reversed(incidents)
+            for name in incident.open_pools
+            for member in (pools[name].members if name in pools else ())
+        }
+        self._by_cluster = standbys | {name: one.id for one in reversed(incidents) for name in one.clusters}
+
+    def incident(self, labels: Mapping[str, str]) -> str:
+        if labels["alertname"] == INCIDENT:
+            return labels["incident"] if labels["incident"] in self._open else ""
+        if "switch" in labels:
+            pools = (name for one in self._status.switches if one.id == labels["switch"] for name in one.pools)
+            return next(filter(None, map(self._by_pool.get, pools)), "")
+        if "pool" in labels:
+            return self._by_pool.get(labels["pool"], "")
+        if labels.get("kind") == SubjectKind.GITHUB:
+            return self._at_github
+        return self._by_cluster.get(labels.get("cluster", ""), "")
+
+
+class Threads:
+    """Remembers the thread of each open incident, and the messages at Slack."""
+
+    def __init__(self) -> None:
+        self._of_incident: dict[str, Thread] = {}
+        self.messages: Mapping[str, str] = {}
+        """Slack's message by thread id."""
+
+    def attach(
+        self,
+        alerts: Iterable[Alert],
+        sent: Collection[Alert],
+        inherited: Collection[Alert],
+        stand_ins: Sequence[Alert],
+        status: Status,
+    ) -> list[Alert]:
+        """Return the alerts with their threads, and those that are needed besides.
+
+        While an incident's jobs wait, its most urgent alert stays until another one that is as urgent has been sent.
+
+        Args:
+            alerts: those that are active and that no other one explains, with their incidents.
+            sent: the alerts that this process has sent.
+            inherited: those of an earlier process, which stay open until their faults could be found again.
+            stand_ins: a page for each incident that needs a person. It is sent if no fault of the incident pages.
+            status: result of the cycle.
+        """
+        of_fault = {fault_of(alert): alert.thread for alert in (*sent, *inherited) if alert.thread and alert.ends}
+        known = {incident.id for incident in status.records.incidents if not incident.resolved}
+        self._of_incident = {name: thread for name, thread in self._of_incident.items() if name in known}
+        for alert in sorted(sent, key=urgency):
+            if alert.incident in known and alert.thread:
+                self._of_incident.setdefault(alert.incident, alert.thread)
+        # As a follower, this process may have chosen other threads than the leader.
+        for alert in sorted(inherited, key=urgency, reverse=True):
+            if alert.incident in known and alert.thread:
+                self._of_incident[alert.incident] = alert.thread
+        ordered = sorted(
+            alerts, key=lambda alert: (not alert.incident, fault_of(alert) not in of_fault, urgency(alert))
+        )
+        of_incident = dict(self._of_incident)
+        attached = [self._with_thread(alert, of_fault, of_incident) for alert in ordered]
+        waiting = {incident.id for incident in status.records.incidents if incident.jobs_wait}
+        kept = _kept(attached, [alert for alert in sent if alert.incident in waiting])
+        paged = {alert.incident for alert in (*attached, *kept) if alert.severity is Severity.PAGE}
+        needed = (self._with_thread(one, of_fault, of_incident) for one in stand_ins if one.incident not in paged)
+        return sorted((*attached, *kept, *needed), key=urgency)
+
+    def _with_thread(self, alert: Alert, of_fault: dict[Key, Thread], of_incident: dict[str, Thread]) -> Alert:
+        """Return the alert with its thread. That never changes once the alert was sent."""
+        if of_chore(alert):
+            return alert
+        fault = fault_of(alert)
+        thread = of_fault.get(fault) or of_incident.get(alert.incident)
+        if thread is None and not (alert.incident or _lasts(alert)):
+            return alert
+        if thread is None:
+            # The id follows from the alert, so that all replicas make the same.
+            own_id = incident_id(alert.since, hashlib.sha256(repr(fault).encode()).hexdigest()[:4])
+            thread = Thread(alert.incident or own_id, fault)
+        of_fault[fault] = thread
+        if alert.incident:
+            of_incident.setdefault(alert.incident, thread)
+        return replace(alert, thread=replace(thread, message=self.messages.get(thread.id, thread.message)))
+
+
+def _kept(active: Iterable[Alert], sent: Iterable[Alert]) -> list[Alert]:
+    """Return the sent alerts that must not end yet, because their incident would become less urgent."""
+    still_active = {identity_of(alert.key) for alert in active}
+    by_incident: dict[str, list[Alert]] = {}
+    for alert in filter(_lasts, sent):
+        by_incident.setdefault(alert.incident, []).append(alert)
+    kept = []
+    for alerts in by_incident.values():
+        first = min(alerts, key=urgency)
+        most_urgent = [alert for alert in alerts if alert.severity is first.severity]
+        if still_active.isdisjoint(identity_of(alert.key) for alert in most_urgent):
+            kept += [alert for alert in most_urgent if alert.title == first.title]
+    return kept
+
+
+def merged(alerts: Iterable[Alert], labels: Mapping[str, str]) -> list[Alert]:
+    """Return one alert for each incident or thread, with the text of its most urgent fault, and the other alerts.
+
+    Its labels change with its severity alone, as Alertmanager takes an alert with other labels for another one.
+
+    Args:
+        alerts: what is active; events, which have no end, are left out.
+        labels: configured for every alert.
+    """
+    active = [alert for alert in alerts if alert.ends]
+    incidents = {alert.thread.id: alert.incident for alert in active if alert.thread and alert.incident}
+    found: dict[str, list[Alert]] = {}
+    alone = [alert for alert in active if alert.thread is None]
+    for alert in active:
+        if alert.thread is not None:
+            found.setdefault(alert.incident or incidents.get(alert.thread.id, alert.thread.id), []).append(alert)
+    for same in found.values():
+        first = min(same, key=urgency)
+        if first.severity is Severity.INFO:
+            alone += same
+            continue
+        summary = summary_of([first, *(one for one in same if one.title == first.title and one is not first)])
+        oldest = min(one.thread.id for one in same if one.thread)
+        own = {"alertname": INCIDENT, "incident": oldest, "severity": first.severity}
+        since = min(one.since for one in same)
+        annotations = {**first.annotations, "summary": summary}
+        alone.append(replace(first, labels={**labels, **own}, annotations=annotations, since=since))
+    return alone
+
+
+def _lasts(alert: Alert) -> bool:
+    return alert.ends and alert.severity is not Severity.INFO

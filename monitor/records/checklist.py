@@ -1,0 +1,165 @@
+"""The checklist: everything that needs doing while no job waits for it, one line for each kind."""
+
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from monitor.model.fleet import Mode, Order
+from monitor.model.records import Chore, JobIncident
+from monitor.model.signal import UnknownCause
+from monitor.model.status import Status, TakeoverOutcome
+from monitor.model.text import one_line, quoted
+from monitor.model.verdict import Finding, Health, Reaction, Severity, Subject, SubjectKind
+from monitor.records.alert_names import LOUDNESS, finding_title, is_chore, severity_of
+from monitor.records.urgency import first_step
+
+DRIFT, NO_FAILOVER, NOT_COUNTED = "Drift", "NoFailover", "FailuresNotCounted"
+SOURCE_LOST, UNTESTED = "SourceLost", "StandbyUntested"
+SOURCE_LOST_TITLE = "A job data source is unavailable"
+
+LOST_AFTER = 300.0
+"""Seconds for which a source of job counts must be unreadable to get on the checklist."""
+
+_SOURCES = frozenset({"listener_gauges", "repositories", "runners", "queue"})
+
+
+class _Item(NamedTuple):
+    title: str
+    severity: Severity
+    detail: str
+    next_step: str
+    since: float
+
+
+class Checklist:
+    """Keeps the items of subjects that can't be judged, so that "can't tell" does not tick them off."""
+
+    def __init__(self) -> None:
+        self._items: dict[tuple[str, Subject], _Item] = {}
+
+    def restore(self, stored: Iterable[Chore]) -> None:
+        """Continue with the untested standbys of an earlier process; their rule watches for half an hour first."""
+        for chore in stored:
+            item = _Item(chore.title, chore.severity, chore.detail, chore.next_step, chore.since)
+            for name in chore.subjects if chore.code == UNTESTED else ():
+                self._items.setdefault((chore.code, Subject(SubjectKind.MEMBER, name)), item)
+
+    def update(self, status: Status, incidents: Iterable[JobIncident]) -> tuple[Chore, ...]:
+        """Return the checklist, most urgent first, without what the open ``incidents`` say."""
+        found = dict(_items(status, [incident for incident in incidents if not incident.resolved]))
+        for (code, subject), item in self._items.items():
+            if (new := found.get((code, subject))) is not None:
+                found[code, subject] = new._replace(since=min(item.since, new.since))
+            elif _still_untested(status, subject, item) if code == UNTESTED else _unknown(status, code, subject):
+                found[code, subject] = item
+        self._items = found
+        by_code: dict[str, list[tuple[str, _Item]]] = {}
+        for (code, subject), item in found.items():
+            if code != SOURCE_LOST or status.at - item.since >= LOST_AFTER:
+                by_code.setdefault(code, []).append((subject.name, item))
+        chores = (_chore(code, items) for code, items in by_code.items())
+        return tuple(sorted(chores, key=lambda one: (-LOUDNESS.index(one.severity), is_chore(one.code), one.code)))
+
+
+def _still_untested(status: Status, subject: Subject, item: _Item) -> bool:
+    """Return whether a member is still a standby that a switch would open, and no job has started there since."""
+    name, _, cluster = subject.name.rpartition("@")
+    pool, state = status.fleet.pools.get(name), status.pools.get(name)
+    if pool is None or pool.policy.mode is Mode.OBSERVE or pool.policy.order is Order.FENCE_FIRST:
+        return False
+    if not any(member.cluster == cluster and member.eligible for member in pool.members):
+        return False
+    if state is not None and (cluster in state.active or (state.drill_passed_at or 0.0) > item.since):
+        return False
+    return (status.assessment.last_job_at.get(subject.name) or 0.0) <= item.since
+
+
+def _unknown(status: Status, code: str, subject: Subject) -> bool:
+    """Return whether a chore may have no finding only because its subject could not be checked."""
+    assessment = status.assessment
+    verdict = assessment.verdicts.get(subject)
+    if verdict is None or not is_chore(code):
+        return False
+    readiness = assessment.readiness.get(subject.name) if subject.kind is SubjectKind.MEMBER else None
+    if readiness is not None and any(check.passed is None for check in readiness.checks):
+        return True
+    others = (assessment.observer, *map(assessment.github, status.fleet.connections))
+    return verdict.seen is Health.BLIND or any(one.seen is not Health.HEALTHY for one in others)
+
+
+def _chore(code: str, items: list[tuple[str, _Item]]) -> Chore:
+    items.sort(key=lambda pair: (-LOUDNESS.index(pair[1].severity), pair[0]))
+    first, since = items[0][1], min(item.since for _, item in items)
+    return Chore(
+        code, first.title, first.severity, tuple(name for name, _ in items), first.detail, first.next_step, since
+    )
+
+
+def _items(status: Status, incidents: list[JobIncident]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
+    covered = _covered_by(incidents)
+    for subject, verdict in status.assessment.verdicts.items():
+        for finding in verdict.findings:
+            confirmed = verdict.health is not Health.HEALTHY or finding.health is Health.HEALTHY
+            if finding.subject != subject or not confirmed or finding.reaction is Reaction.NONE:
+                continue
+            if is_chore(finding.code) or (finding is verdict.finding and not {subject.name, finding.code} & covered):
+                yield (finding.code, subject), _of_finding(status, finding)
+    for subject, reason in lost_sources(status):
+        step = f"See what is missing: `arc-monitor explain {quoted(subject.name)}`"
+        yield (SOURCE_LOST, subject), _Item(SOURCE_LOST_TITLE, Severity.TICKET, reason, step, status.at)
+    yield from _without_findings(status, covered)
+
+
+def lost_sources(status: Status) -> Iterator[tuple[Subject, str]]:
+    """Yield the healthy clusters and connections of which a part can't be read, and why; others have a finding."""
+    gaps = {
+        Subject(SubjectKind.CLUSTER, name): seen.gaps for name, seen in status.snapshot.clusters.items() if seen.gaps
+    }
+    gaps |= {Subject(SubjectKind.GITHUB, name): seen.gaps for name, seen in status.snapshot.github.items()}
+    for subject, own in gaps.items():
+        lost = next((gap for gap in own if gap.part in _SOURCES and gap.cause is not UnknownCause.STALE), None)
+        verdict = status.assessment.verdicts.get(subject)
+        if lost is not None and verdict is not None and verdict.health is Health.HEALTHY:
+            yield subject, one_line(lost.reason)
+
+
+def _without_findings(status: Status, covered: set[str]) -> Iterator[tuple[tuple[str, Subject], _Item]]:
+    assessment, now = status.assessment, status.at
+    for cluster, checks in assessment.drift.items():
+        if failing := next((check for check in checks if check.passed is False), None):
+            step = f"See what differs: `arc-monitor explain {quoted(cluster)}`"
+            item = _Item("The installation differs from the configuration", Severity.INFO, failing.text, step, now)
+            yield (DRIFT, Subject(SubjectKind.CLUSTER, cluster)), item
+    for name, takeover in status.takeovers.items():
+        if takeover.barred and takeover.outcome is not TakeoverOutcome.NONE and name not in covered:
+            detail = takeover.sentence.removesuffix(takeover.remedy).strip()
+            item = _Item("Failover is currently unavailable", Severity.TICKET, detail, takeover.remedy, now)
+            yield (NO_FAILOVER, Subject(SubjectKind.POOL, name)), item
+    for name, pool in status.fleet.pools.items():
+        flows = [flow for member in pool.members if (flow := assessment.flows.get(member.name)) is not None]
+        if any(flow.started_at for flow in flows) and all(flow.jobs.read is None for flow in flows):
+            yield (NOT_COUNTED, Subject(SubjectKind.POOL, name)), _NOT_COUNTED._replace(since=now)
+
+
+_NOT_COUNTED = _Item(
+    "Job failures are not tracked",
+    Severity.INFO,
+    "A cluster where jobs start but then fail would still look healthy.",
+    "Set listener_metrics for the clusters. Webhooks also work if the scale set has its own runner group.",
+    0.0,
+)
+
+
+def _covered_by(incidents: Iterable[JobIncident]) -> set[str]:
+    """Return the names of the subjects that open incidents are about, and the codes of causes at GitHub."""
+    covered: set[str] = set()
+    for incident in incidents:
+        covered.update(incident.open_pools)
+        covered.update(f"{pool}@{cluster}" for pool in incident.open_pools for cluster in incident.clusters)
+        if incident.cause.wide:
+            covered.update(incident.clusters or [incident.cause.code])
+    return covered
+
+
+def _of_finding(status: Status, finding: Finding) -> _Item:
+    title, since = finding_title(finding), min(finding.since or status.at, status.at)
+    return _Item(title, severity_of(finding, status), one_line(finding.sentence), first_step(finding.hints), since)

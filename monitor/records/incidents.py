@@ -1,0 +1,268 @@
+"""Follow incidents from cycle to cycle: the times in which jobs are held up or fail, and what that did to them.
+
+This is the only record of incidents. The status page, notifications, metrics and reports render it.
+
+A pool joins an open incident that has the same cause in the same cluster. It leaves once its jobs have been seen to
+start in time for ``RESOLVED_AFTER`` seconds, and the incident ends with its last pool.
+"""
+
+import hashlib
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import zip_longest
+
+from monitor.model.flow import UNKNOWN_FLOW, WAITS
+from monitor.model.losses import LossCounts, count_losses
+from monitor.model.records import DELAYED_AFTER, KEPT_DAYS, Impact, IncidentState, JobIncident, PoolJobs, add_known
+from monitor.model.service import Service
+from monitor.model.status import Status
+from monitor.model.switch import HistoryEntry, IncidentEvent, incident_id
+from monitor.model.text import DAY, listed
+from monitor.model.verdict import Severity
+from monitor.records.causes import SYMPTOMS, Harm, harm_of
+from monitor.records.jobs import BEHIND, open_clusters
+from monitor.records.sampling import Step
+from monitor.records.urgency import needs_operator, next_step
+
+RESOLVED_AFTER = 300.0
+"""Seconds for which a pool's jobs must start in time. A relapse before that belongs to the same incident."""
+
+SAME_ONSET = 300.0
+"""Seconds within which problems in one cluster must begin to be one outage, while their causes have different names."""
+
+URGENT_AFTER = 20.0
+"""Seconds for which a person must be needed. A standby may be unready for a single reading."""
+
+UNWATCHED = 3600.0
+"""Seconds without a running daemon after which jobs that were queued since belong to a new incident."""
+
+MOST_KEPT = 1000
+MOST_SWITCHES = 20
+
+_MOST_POOLS = 50
+"""Pools that a history entry names; with more it counts for all pools."""
+
+_DELAYED = WAITS.index(DELAYED_AFTER) + 1
+"""The first bucket of delayed jobs."""
+
+
+class IncidentTracker:
+    """Keeps the open incidents and those of the last ``KEPT_DAYS``."""
+
+    def __init__(self) -> None:
+        self._resolved: tuple[JobIncident, ...] = ()
+        self._open: dict[str, JobIncident] = {}
+        self._clear_since: dict[str, float] = {}
+        self._started_late: dict[str, int] = {}
+        self._urgent_since: dict[str, float] = {}
+
+    @property
+    def incidents(self) -> tuple[JobIncident, ...]:
+        """The resolved incidents in the order of their ends, then the open ones."""
+        return (*self._resolved, *self._open.values()) if self._open else self._resolved
+
+    def restore(self, stored: Iterable[JobIncident], *, keep_own: bool) -> None:
+        """Continue with stored incidents; ``keep_own`` keeps those that this process has not been able to store."""
+        known = {incident.id: incident for incident in (*stored, *(self.incidents if keep_own else ()))}
+        self._resolved = tuple(incident for incident in known.values() if incident.resolved)
+        self._open = {name: incident for name, incident in known.items() if not incident.resolved}
+
+    def update(self, status: Status, jobs: Mapping[str, PoolJobs], step: Step) -> list[HistoryEntry]:
+        """Add one cycle, and return the history entries for what began, changed and ended."""
+        before, pools = dict(self._open), status.fleet.pools
+        inside = {name: incident.id for incident in self._open.values() for name in incident.open_pools}
+        harms = {name: harm_of(status, pool, jobs[name]) for name, pool in pools.items() if jobs[name].held_up}
+        self._clear_since = {
+            name: status.at if _still_delayed(jobs[name], status.at) else self._clear_since.get(name, status.at)
+            for name in inside.keys() & pools.keys() - harms.keys()
+            if _can_tell(status, name) and not _may_be_stranded(status, jobs[name])
+        }
+        for name, harm in sorted(harms.items(), key=lambda item: item[1].cause.code in SYMPTOMS):
+            if name not in inside or self._left_unwatched(self._open[inside[name]], harm, status.at):
+                self._join(harm, status, step)
+        entries: list[HistoryEntry] = []
+        for incident in tuple(self._open.values()):
+            advanced = self._advanced(incident, harms, jobs, status, step)
+            entries += _history(before.get(incident.id), advanced)
+            self._keep(advanced)
+        if self._resolved and status.at - self._resolved[0].affected_at > KEPT_DAYS * DAY:
+            self._resolved = self._resolved[1:]
+        return entries
+
+    def _left_unwatched(self, incident: JobIncident, harm: Harm, now: float) -> bool:
+        """Take a pool out of an incident if its jobs were all queued long after the daemon last saw that."""
+        if now - incident.updated_at < UNWATCHED or harm.since - incident.affected_at < UNWATCHED:
+            return False
+        others = tuple(name for name in incident.open_pools if name != harm.pool.name)
+        self._open[incident.id] = replace(incident, open_pools=others)
+        return True
+
+    def _join(self, harm: Harm, status: Status, step: Step) -> None:
+        name, now = harm.pool.name, status.at
+        incident = next((one for one in self._open.values() if _explains(one, harm, now)), None)
+        if incident is None:
+            new_id = incident_id(harm.since, hashlib.sha256(f"{name} {now}".encode()).hexdigest()[:4])
+            incident = JobIncident(
+                new_id, IncidentState.ONGOING, harm.since, now, now, (), (), harm.clusters, harm.cause
+            )
+        # Jobs wait for a while before that is an incident.
+        waited = sum(max(0.0, now - step.seconds - job.since) for job in harm.jobs.waiting)
+        self._open[incident.id] = replace(
+            incident,
+            started_at=min(incident.started_at, harm.since),
+            pools=_with(incident.pools, [name]),
+            open_pools=(*incident.open_pools, name),
+            impact=replace(incident.impact, job_seconds=incident.impact.job_seconds + waited),
+        )
+
+    def _advanced(
+        self, incident: JobIncident, harms: Mapping[str, Harm], jobs: Mapping[str, PoolJobs], status: Status, step: Step
+    ) -> JobIncident:
+        now = status.at
+        pools = tuple(
+            name
+            for name in incident.open_pools
+            if name in status.fleet.pools and now - self._clear_since.get(name, now) < RESOLVED_AFTER
+        )
+        own = [harms[name] for name in pools if name in harms]
+        begun = (one.id for one in status.switches if one.created_at >= incident.started_at and {*one.pools} & {*pools})
+        incident = replace(
+            incident,
+            open_pools=pools,
+            updated_at=now,
+            impact=self._impact(incident, own, sum(len(jobs[name].lost) for name in pools), step, status),
+            severity=self._severity(incident, own, status),
+        )
+        if not own:
+            state = _quiet_state(pools, self._clear_since)
+            return replace(incident, state=state, next_step=_QUIET_STEPS[state])
+        worst = max(own, key=lambda harm: (harm.cause.code not in SYMPTOMS, len(harm.jobs.waiting)))
+        weak = worst.cause.code in SYMPTOMS and incident.cause.code not in SYMPTOMS
+        past_peak = worst.cause.code == incident.cause.code and incident.impact.queued < incident.impact.delayed
+        return replace(
+            incident,
+            state=IncidentState.ONGOING,
+            affected_at=now,
+            clusters=_with(incident.clusters, () if weak else (name for harm in own for name in harm.clusters)),
+            cause=incident.cause if weak or past_peak or not worst.cause.code else worst.cause,
+            next_step=next_step(status, own),
+            switches=_with(incident.switches, begun)[:MOST_SWITCHES],
+        )
+
+    def _severity(self, incident: JobIncident, harms: Sequence[Harm], status: Status) -> Severity:
+        """Return ``PAGE`` once a person has been needed, so that the page does not end while jobs still wait."""
+        if incident.severity is Severity.PAGE or not needs_operator(status, harms):
+            self._urgent_since.pop(incident.id, None)
+            return incident.severity
+        lasted = status.at - self._urgent_since.setdefault(incident.id, status.at)
+        return Severity.PAGE if lasted >= URGENT_AFTER else incident.severity
+
+    def _impact(self, incident: JobIncident, harms: Sequence[Harm], cut_off: int, step: Step, status: Status) -> Impact:
+        now = status.at
+        before, waiting = incident.impact, [job for harm in harms for job in harm.jobs.waiting]
+        samples = (step.samples[name] for name in incident.open_pools if name in step.samples)
+        late = sum(sum(sample.waits[_DELAYED:]) for sample in samples if not sample.estimated)
+        late = self._started_late[incident.id] = self._started_late.get(incident.id, 0) + late
+        lost = before.lost
+        for member in (member for harm in harms for member in harm.members):
+            lost = add_known(lost, step.failed.get(member.name))
+        counts = zip_longest(before.runners_lost, _runners_lost(incident, status), fillvalue=0)
+        runners_lost = tuple(map(max, counts))
+        if seen := max(cut_off, sum(runners_lost)):
+            lost = max(lost or 0, seen)
+        waits = [now - job.since for job in waiting]
+        return Impact(
+            delayed=max(before.delayed, late, sum(seconds > DELAYED_AFTER for seconds in waits)),
+            longest_wait=max(before.longest_wait, *waits, 0.0),
+            job_seconds=before.job_seconds + sum(min(seconds, step.seconds) for seconds in waits),
+            lost=lost,
+            queued=len(waiting),
+            stranded=sum(len(harm.jobs.stranded) for harm in harms),
+            queued_in=tuple(sorted({job.cluster for job in waiting})),
+            runners_lost=runners_lost,
+        )
+
+    def _keep(self, incident: JobIncident) -> None:
+        if incident.resolved:
+            del self._open[incident.id], self._started_late[incident.id]
+            self._resolved = (*self._resolved[1 - MOST_KEPT :], incident)
+        else:
+            self._open[incident.id] = incident
+
+
+_QUIET_STEPS = {
+    IncidentState.RESOLVED: "",
+    IncidentState.RECOVERING: "No action needed. Jobs are starting on time again.",
+    IncidentState.UNKNOWN: "Can't tell yet whether jobs are starting again. Run `arc-monitor status --long`",
+}
+
+
+def _runners_lost(incident: JobIncident, status: Status) -> LossCounts:
+    """Return the runners that an incident's pools have lost in its clusters since it began."""
+    names = (f"{pool}@{cluster}" for pool in incident.open_pools for cluster in incident.clusters)
+    flows = (status.assessment.flows.get(name, UNKNOWN_FLOW) for name in names)
+    return count_losses(loss for flow in flows for loss in flow.losses if loss.at >= incident.started_at)
+
+
+def _quiet_state(pools: Sequence[str], clear: Mapping[str, float]) -> IncidentState:
+    if not pools:
+        return IncidentState.RESOLVED
+    return IncidentState.RECOVERING if all(name in clear for name in pools) else IncidentState.UNKNOWN
+
+
+def _can_tell(status: Status, name: str) -> bool:
+    """Return whether enough is known to say that no job of a pool is held up."""
+    assessment, pool = status.assessment, status.fleet.pools[name]
+    opened = open_clusters(assessment, pool, status.pools.get(name))
+    flows = (assessment.flows.get(member.name) for member in pool.members if member.cluster in opened)
+    unclear = any(flow is None or flow.service in {Service.UNKNOWN, Service.DOWN, Service.STALLED} for flow in flows)
+    return bool(opened) and not unclear and not any(name in switch.pools for switch in status.running)
+
+
+def _still_delayed(jobs: PoolJobs, now: float) -> bool:
+    """Return whether a pool has a backlog that is too small for a new incident, and too large to end one."""
+    return jobs.service in BEHIND and (jobs.oldest(now) or 0.0) > DELAYED_AFTER
+
+
+def _may_be_stranded(status: Status, jobs: PoolJobs) -> bool:
+    """Return whether a member that was closed, and starts no jobs, may turn out to have some."""
+    return any(status.assessment.flows[name].service in {Service.DOWN, Service.STALLED} for name in jobs.searching)
+
+
+def _explains(incident: JobIncident, harm: Harm, now: float) -> bool:
+    """Return whether an open incident has the same cause in the same place."""
+    if not incident.open_pools or now - incident.updated_at >= UNWATCHED:
+        return False
+    same = incident.cause.code == harm.cause.code
+    if not harm.clusters:
+        return same
+    if harm.clusters[0] not in incident.clusters:
+        return False
+    vague = harm.cause.wide or not SYMPTOMS.isdisjoint((harm.cause.code, incident.cause.code))
+    return same or incident.cause.wide or (vague and abs(harm.since - incident.started_at) < SAME_ONSET)
+
+
+def _history(before: JobIncident | None, incident: JobIncident) -> Iterator[HistoryEntry]:
+    """Yield the history entries for the changes of one cycle."""
+    names = sorted(incident.pools)
+    pools, what = ", ".join(names if len(names) <= _MOST_POOLS else ()), listed(names[:_MOST_POOLS])
+    cause = incident.cause.title or "Cause unknown"
+    cause += f" in {listed(incident.clusters)}" if incident.clusters else ""
+    events = []
+    if before is None:
+        events.append((IncidentEvent.BEGAN, cause))
+    elif before.cause.code != incident.cause.code:
+        events.append((IncidentEvent.CHANGED, cause))
+    if before is not None and before.state is not incident.state:
+        if incident.state is IncidentState.RESOLVED:
+            events.append((IncidentEvent.OVER, f"{what} jobs are starting on time"))
+        elif incident.state is IncidentState.RECOVERING:
+            events.append((IncidentEvent.EASED, f"{what} jobs are starting again"))
+        elif (before.state, incident.state) == (IncidentState.RECOVERING, IncidentState.ONGOING):
+            events.append((IncidentEvent.WAITS, f"{what} jobs are queuing again"))
+    for event, sentence in events:
+        yield HistoryEntry(incident.updated_at, pools, event, sentence, incident=incident.id)
+
+
+def _with(known: tuple[str, ...], more: Iterable[str]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys((*known, *more)))

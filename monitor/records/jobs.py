@@ -1,0 +1,318 @@
+"""Keep the record of each pool's unfinished jobs. Incidents, alerts, the headline and the reports all read it.
+
+Jobs that the search after a switch has found stranded or lost, and those that are owed a re-run, have a name and are
+stored. Of the others it is only known that a cluster lacks their runners, or that GitHub lists them as queued. They are
+rebuilt from the readings, and keep their age from cycle to cycle on the assumption that the oldest job starts first.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import zip_longest
+
+from monitor.decide.rescue_rules import NOT_ALLOWED
+from monitor.decide.stranded_jobs import shut_members, strands, too_soon
+from monitor.model.fleet import Fleet, Member, Pool
+from monitor.model.flow import UNKNOWN_FLOW, Flow, FlowState
+from monitor.model.job_place import JobState
+from monitor.model.records import UNKNOWN_JOBS, PoolJobs, UnfinishedJob
+from monitor.model.rescue import OwedRun, RescuedRun
+from monitor.model.service import Service
+from monitor.model.switch import Intent, LeftBehind, PoolState, StrandedJob
+from monitor.model.verdict import Assessment, GateState
+from monitor.records.alert_names import is_chore
+from monitor.records.usage import Runners
+
+MOST_JOBS = 10_000
+"""Most jobs without a name that the record holds for one member. The count is a lower bound anyway."""
+
+ENDED_KEPT_FOR = 3600.0
+"""Seconds after it was queued for which an ended job stays in the record although no command would re-run it.
+
+A user may have cancelled it on purpose, and nothing else would ever resolve it.
+"""
+
+RUNNER_REMOVED_WITHIN = 90.0
+"""Seconds for which ARC may go on asking for the runner of a job that has left the queue."""
+
+BEHIND = frozenset({Service.FULL, Service.SLOW, Service.STALLED, Service.DOWN})
+"""States in which jobs do not start within the usual time."""
+
+_KEEPS_UP = frozenset({Service.IDLE, Service.SERVING})
+_STOPPED = frozenset({Service.STALLED, Service.DOWN})
+_HARMED = frozenset({FlowState.PARTLY, FlowState.STOPPED})
+_WORST_FIRST = (
+    Service.DOWN,
+    Service.STALLED,
+    Service.SLOW,
+    Service.FULL,
+    Service.SERVING,
+    Service.UNKNOWN,
+    Service.IDLE,
+)
+
+
+def open_clusters(assessment: Assessment, pool: Pool, state: PoolState | None) -> tuple[str, ...]:
+    """Return the clusters that should get new jobs; without a desired state, those whose gates are open."""
+    if state is not None:
+        return state.open
+    return tuple(member.cluster for member in pool.members if assessment.gates.get(member.name) is GateState.OPEN)
+
+
+def shows_queue(flow: Flow) -> bool:
+    """Return whether a source would show a member's queued jobs. The cluster sees only those within its limit."""
+    if flow.queued is not None:
+        return True
+    return (
+        flow.service in _KEEPS_UP if flow.demand is None else not flow.demand.full and flow.service is not Service.DOWN
+    )
+
+
+def record_jobs(
+    before: Mapping[str, PoolJobs],
+    fleet: Fleet,
+    assessment: Assessment,
+    states: Mapping[str, PoolState],
+    switches: Iterable[Intent] = (),
+    owed: Iterable[OwedRun] = (),
+    runners: Mapping[str, Runners] | None = None,
+) -> dict[str, PoolJobs]:
+    """Return the record of each pool after another cycle.
+
+    Args:
+        before: the result for the previous cycle; empty for the first one.
+        fleet: the configuration.
+        assessment: of this cycle.
+        states: the desired state by pool.
+        switches: those of the last day, oldest first.
+        owed: the runs that were cancelled for a re-run which has not started.
+        runners: the result of ``runners_of``.
+    """
+    stranding: dict[str, list[Intent]] = defaultdict(list)
+    for switch in filter(strands, switches):
+        for name in switch.pools:
+            stranding[name].append(switch)
+    reruns: dict[str, list[RescuedRun]] = defaultdict(list)
+    for debt in (debt for debt in owed if not debt.run.lost):  # a job that had started waits anew, like any other
+        reruns[next(iter(debt.run.pools), "")].append(debt.run)
+    records = {}
+    for name, pool in fleet.pools.items():
+        state = states.get(name)
+        opened = open_clusters(assessment, pool, state)
+        sources = _Sources(fleet, pool, assessment, state, opened, stranding[name], runners or {})
+        records[name] = sources.record(before.get(name, UNKNOWN_JOBS), reruns[name])
+    return records
+
+
+@dataclass(frozen=True, slots=True)
+class _Sources:
+    """What one cycle knows about a pool; ``switches`` are those that may have stranded its jobs."""
+
+    fleet: Fleet
+    pool: Pool
+    assessment: Assessment
+    state: PoolState | None
+    open: tuple[str, ...]
+    switches: Sequence[Intent]
+    runners: Mapping[str, Runners]
+
+    def record(self, before: PoolJobs, reruns: Sequence[RescuedRun]) -> PoolJobs:
+        opened = [member for member in self.pool.members if member.cluster in self.open]
+        named = self._named() if self.switches else []
+        stranded = [job for job in named if job.state is JobState.STRANDED]
+        queued = sorted(self._unnamed(stranded, before), key=_since)
+        again = list(self._being_rerun(reruns, named)) if reruns else []
+        # The re-runs are among the jobs without a name, as far as GitHub has assigned them.
+        waiting = sorted([*stranded, *again, *queued[len(again) :]], key=_since)
+        if blocked := self._blocked(waiting):
+            waiting = sorted([*waiting, *blocked], key=_since)
+        lost = [job for job in named if job.state is JobState.LOST]
+        flows = [self._flow(member) for member in opened]
+        counts = (_busy(self._flow(member), self.runners.get(member.name)) for member in self.pool.members)
+        busy = [count for count in counts if count is not None]
+        limits = [flow.limit for flow in flows if flow.limit is not None]
+        members = dict.fromkeys((*opened, *self.pool.members)) if waiting else opened
+        return PoolJobs(
+            service=min((flow.service for flow in flows), key=_WORST_FIRST.index, default=Service.UNKNOWN),
+            waiting=tuple(waiting),
+            lost=tuple(lost),
+            queue_known=any(map(shows_queue, flows)),
+            held_up=tuple(one.name for one in members if self._held_up(one, waiting, before)),
+            searched=all(job.found for job in waiting if job.state is JobState.STRANDED)
+            and all(left.complete for left in self._searches() if left.standing),
+            searching=self._searching() if self.switches else frozenset(),
+            running=sum(busy) if busy else None,
+            limit=sum(limits) if limits and len(limits) == len(flows) else None,
+        )
+
+    def _flow(self, member: Member) -> Flow:
+        return self.assessment.flows.get(member.name, UNKNOWN_FLOW)
+
+    def _queue_age(self, member: Member) -> float:
+        return self.assessment.thresholds.get(member.name, self.fleet.thresholds).queue_age
+
+    def _searches(self) -> list[LeftBehind]:
+        return [switch.stranded for switch in self.switches if switch.stranded is not None]
+
+    def _found(self) -> list[StrandedJob]:
+        """Return what the searches have found in this pool, with the jobs that were freed since; the newest last."""
+        names = {member.name for member in self.pool.members}
+        return list({job.id: job for left in self._searches() for job in left.jobs if job.member in names}.values())
+
+    def _first_attempts(self) -> dict[tuple[int, str], float]:
+        """Return when each job that a search has found was first queued, by run and name."""
+        newest_first = sorted(self._found(), key=lambda job: -job.since)
+        return {(job.run_id, job.name): job.since for job in newest_first}
+
+    def _being_rerun(self, runs: Iterable[RescuedRun], named: Iterable[UnfinishedJob]) -> Iterator[UnfinishedJob]:
+        """Yield the jobs that were cancelled on a member, and whose new attempt has not started anywhere."""
+        first = self._first_attempts()
+        listed = {(job.found.run_id, job.found.name) for job in named if job.found}
+        for run in runs:
+            for name in (name for name in run.owed if (run.id, name) not in listed):
+                yield UnfinishedJob(min(run.members), JobState.QUEUED, first.get((run.id, name), run.since))
+
+    def _named(self) -> list[UnfinishedJob]:
+        """Return the stranded and the lost jobs. One that was re-run and is stranded again keeps its first time."""
+        found, first, now = self._found(), self._first_attempts(), self.assessment.at
+        jobs = [
+            UnfinishedJob(
+                job.member, JobState.LOST if job.lost else JobState.STRANDED, first[job.run_id, job.name], job
+            )
+            for job in found
+            if _needs_rerun(job, now)
+        ]
+        # Of the jobs beyond the stored ones only the number is known. They are newer, and may be in any of the pools.
+        fullest = max(self._searches(), key=lambda left: left.unlisted, default=None)
+        newest = fullest.standing[-1] if fullest and fullest.unlisted and fullest.standing else None
+        if fullest and newest and any(newest.member == member.name for member in self.pool.members):
+            jobs += [UnfinishedJob(newest.member, JobState.STRANDED, fullest.at, newest)] * fullest.unlisted
+        return jobs
+
+    def _searching(self) -> frozenset[str]:
+        """Return the closed members that may still turn out to have stranded jobs."""
+        unsure = (
+            switch
+            for switch in self.switches
+            if switch.stranded is None or switch.stranded.undecided or too_soon(switch.stranded.unknown)
+        )
+        closed = {name for switch in unsure for name in shut_members(switch)}
+        return frozenset(one.name for one in self.pool.members if one.name in closed and one.cluster not in self.open)
+
+    def _unnamed(self, stranded: Sequence[UnfinishedJob], before: PoolJobs) -> Iterator[UnfinishedJob]:
+        """Yield the jobs that only the readings of the clusters and of GitHub show."""
+        closed = {name for switch in self.switches for name in shut_members(switch)}
+        if self.state is not None:
+            closed.update(f"{self.pool.name}@{cluster}" for cluster in (*self.state.shed, *self.state.fenced))
+        by_queue: dict[str, list[Member]] = defaultdict(list)
+        for member in self.pool.members:
+            flow = self._flow(member)
+            if (member.cluster in self.open or member.name in closed) and (flow.backlog or flow.queued):
+                by_queue[member.queue_name].append(member)
+        named = Counter(job.member for job in stranded)
+        for members in by_queue.values():
+            counts = self._beyond(named, members)
+            # GitHub does not show which scale set has a queued job, so all members that can take it report it.
+            longest = max(members, key=self._listed)
+            listed = self._listed(longest)
+            counts[longest.name] += max(0, listed - len(stranded) - sum(counts.values()))
+            elsewhere = len(stranded) + sum(counts.values()) - counts[longest.name] - named[longest.name]
+            for member in members:
+                times = _queue_times(self._flow(member), listed)[elsewhere:] if member is longest else []
+                ages = self._ages(member, counts[member.name] + named[member.name], times, before)
+                for since in ages[named[member.name] :]:
+                    yield UnfinishedJob(member.name, self._state(member, since), since)
+
+    def _blocked(self, recorded: Sequence[UnfinishedJob]) -> list[UnfinishedJob]:
+        """Return the jobs that GitHub assigns to no open member. They may include those that are recorded for it."""
+        member = max(self.pool.members, key=lambda member: len(self._flow(member).blocked))
+        times = self._flow(member).blocked
+        known = sum(job.member == member.name for job in recorded) if times else 0
+        return [UnfinishedJob(member.name, JobState.QUEUED, since) for since in times[known:]]
+
+    def _beyond(self, named: Counter[str], members: Sequence[Member]) -> dict[str, int]:
+        """Return for each member how many runners it lacks beyond those of the jobs that have a name.
+
+        If several members have stopped, the search can't tell which of them has a job.
+        """
+        counts = {member.name: self._missing(member) - named[member.name] for member in members}
+        misplaced = -sum(counts[one.name] for one in members if counts[one.name] < 0 and self._missing(one))
+        for member in members:
+            own = max(0, counts[member.name])
+            taken = min(misplaced, own) if self._flow(member).service in _STOPPED else 0
+            counts[member.name], misplaced = own - taken, misplaced - taken
+        return {member.name: 0 if self._has_no_others(member) else counts[member.name] for member in members}
+
+    def _missing(self, member: Member) -> int:
+        """Return the jobs for which a member's cluster lacks a runner, without those that are lost or cancelled."""
+        flow, now = self._flow(member), self.assessment.at
+        if flow.backlog is None or (flow.service is Service.DOWN and member.cluster not in self.open):
+            return 0  # without a listener and a controller, the number of runners is never corrected
+        if flow.service in _KEEPS_UP:
+            return min(flow.backlog.missing, flow.queued or 0)  # ARC also lacks the runner of a job that has just ended
+        freed = (job.freed_at for job in self._found() if job.member == member.name and job.freed_at)
+        cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)
+        return max(0, flow.backlog.missing - cancelled - (flow.demand.lost if flow.demand else 0))
+
+    def _has_no_others(self, member: Member) -> bool:
+        """Return whether an idle runner or a complete search shows that a closed member's demand is outdated."""
+        if member.cluster in self.open:
+            return False
+        runners = self.runners.get(member.name)
+        left = next((one.stranded for one in reversed(self.switches) if member.name in shut_members(one)), None)
+        return (runners is not None and runners.idle > 0) or (left is not None and left.complete)
+
+    def _listed(self, member: Member) -> int:
+        """Return the jobs that GitHub lists for a member. Some will never run, so they count only if it is behind."""
+        flow = self._flow(member)
+        if member.cluster in self.open:
+            return flow.queued or 0 if flow.service in BEHIND or flow.state in _HARMED else 0
+        return flow.queued or 0 if flow.service in _STOPPED and member.name in self._searching() else 0
+
+    def _ages(self, member: Member, count: int, listed: Sequence[float], before: PoolJobs) -> list[float]:
+        """Return since when each of a member's ``count`` jobs has waited at the latest, oldest first."""
+        flow, now, count = self._flow(member), self.assessment.at, min(count, MOST_JOBS)
+        if not count:
+            return []
+        oldest = now - flow.backlog.waited if flow.backlog else now
+        kept = [max(job.since, oldest) for job in before.waiting if job.member == member.name][-count:]
+        own = [oldest, *kept[1:], *[now] * (count - max(1, len(kept)))]
+        return [min(pair) for pair in zip_longest(own, listed[:count], fillvalue=now)]
+
+    def _state(self, member: Member, since: float) -> JobState:
+        """Return the state of a job without a name. The search usually finds a stranded one long before this."""
+        stuck = member.cluster not in self.open and self._flow(member).service is Service.STALLED
+        return JobState.STRANDED if stuck and self.assessment.at - since >= self._queue_age(member) else JobState.QUEUED
+
+    def _held_up(self, member: Member, jobs: Iterable[UnfinishedJob], before: PoolJobs) -> bool:
+        """Return whether a member's jobs fail, are stranded, or wait too long. That lasts until the wait has halved."""
+        findings = self.assessment.member(member.name).findings if member.cluster in self.open else ()
+        if any(finding.impact and not is_chore(finding.code) for finding in findings):
+            return True
+        patience = self._queue_age(member)
+        if member.name in before.held_up:
+            patience = 0.0 if self._flow(member).service in _STOPPED else patience / 2
+        own = (job for job in jobs if job.member == member.name)
+        return any(job.state is JobState.STRANDED or self.assessment.at - job.since >= patience for job in own)
+
+
+def _since(job: UnfinishedJob) -> float:
+    return job.since
+
+
+def _needs_rerun(job: StrandedJob, now: float) -> bool:
+    unresolvable = job.status == "completed" and job.obstacle not in {"", NOT_ALLOWED} and not job.automatic
+    return job.freed_at is None and not job.superseded and not (unresolvable and now - job.since > ENDED_KEPT_FOR)
+
+
+def _queue_times(flow: Flow, count: int) -> list[float]:
+    """Return since when each of the jobs that GitHub lists has waited at the latest. Only some times are kept."""
+    times, count = flow.queued_at, min(count, MOST_JOBS)
+    if not times or not flow.queued:
+        return []
+    step = -(-flow.queued // len(times))
+    return [times[index] for number in range(count) if (index := -(-number // step)) < len(times)]
+
+
+def _busy(flow: Flow, runners: Runners | None) -> int | None:
+    return flow.running if runners is None else runners.up - runners.idle

@@ -1,0 +1,204 @@
+"""The overview in the status document: open incidents, approvals, the checklist, and one row for each pool."""
+
+from collections.abc import Iterable, Sequence
+
+from monitor.model.fleet import Pool
+from monitor.model.losses import by_cause, causes_text
+from monitor.model.records import (
+    NO_SAMPLE,
+    NO_TREND,
+    Chore,
+    Impact,
+    IncidentState,
+    JobIncident,
+    Records,
+    Trend,
+)
+from monitor.model.status import Status
+from monitor.model.switch import SwitchKind
+from monitor.model.text import count, listed, name_list, span
+from monitor.model.verdict import Severity
+from monitor.records.alert_names import CODES, runbook_path
+from monitor.records.approvals import approvals
+from monitor.records.causes import JOBS_FAIL
+from monitor.records.checklist import UNTESTED
+from monitor.records.jobs import open_clusters
+from monitor.records.objective import objective_doc
+from monitor.records.schema import ApprovalDoc, ChoreDoc, ImpactDoc, IncidentDoc, ObjectiveDoc, OverviewDoc, PoolRowDoc
+from monitor.records.trends import P95, achieved, objective_since, recent_queue_time, sparkline, with_sample
+
+
+def overview(status: Status) -> OverviewDoc:
+    """Return the overview of one cycle."""
+    waiting = approvals(status)
+    incidents = open_incidents(status.records.incidents)
+    inside = {name: incident.id for incident in incidents for name in incident.open_pools}
+    untested = {name for chore in status.records.checklist if chore.code == UNTESTED for name in chore.subjects}
+    return OverviewDoc(
+        incidents=[incident_doc(incident, waiting) for incident in incidents],
+        approvals=waiting,
+        checklist=[chore_doc(chore) for chore in status.records.checklist],
+        pools=[_row(status, pool, inside.get(name, ""), untested) for name, pool in status.fleet.pools.items()],
+    )
+
+
+def open_incidents(incidents: Iterable[JobIncident]) -> list[JobIncident]:
+    """Return the open incidents, worst first: by state, then urgency, then the number of queued jobs."""
+    states = list(IncidentState)
+    return sorted(
+        (incident for incident in incidents if not incident.resolved),
+        key=lambda one: (
+            states.index(one.state),
+            one.severity is not Severity.PAGE,
+            -one.impact.queued,
+            one.started_at,
+        ),
+    )
+
+
+def incident_doc(incident: JobIncident, waiting: Sequence[ApprovalDoc] = ()) -> IncidentDoc:
+    """Return one incident; ``waiting`` are the switches that wait for approval."""
+    cause, impact = incident.cause, incident.impact
+    return IncidentDoc(
+        id=incident.id,
+        state=incident.state,
+        severity=incident.severity,
+        title=incident_title(incident),
+        started_at=incident.started_at,
+        ended_at=incident.affected_at if incident.resolved else None,
+        duration=incident.affected_at - incident.started_at,
+        pools=sorted(incident.pools),
+        clusters=list(incident.clusters),
+        impact=ImpactDoc(
+            sentence=impact_sentence(impact),
+            jobs_delayed=impact.delayed,
+            longest_wait=round(impact.longest_wait),
+            job_minutes=round(impact.job_seconds / 60, 1),
+            jobs_lost=impact.lost,
+            queued=impact.queued,
+            stranded=impact.stranded,
+            runners_lost=by_cause(impact.runners_lost),
+        ),
+        code=cause.code,
+        cause_title=cause.title or "Cause unknown",
+        cause=cause.sentence,
+        runbook_url=_runbook(cause.code),
+        next_step=incident.next_step,
+        proposal=next((approval.id for approval in waiting if approval.incident == incident.id), ""),
+        switches=list(incident.switches),
+    )
+
+
+def incident_title(incident: JobIncident) -> str:
+    """Return the impact and its place in a few words: ``At least 20 linux jobs queued in eu-west``."""
+    pools, impact = _some(sorted(incident.pools)), incident.impact
+    where = f" in {_some(incident.clusters)}" if incident.clusters else ""
+    ongoing = incident.state is IncidentState.ONGOING
+    if incident.cause.code == JOBS_FAIL:
+        return f"{pools} jobs {'are failing' if ongoing else 'failed'}{where}"
+    jobs = impact.queued if ongoing else impact.delayed
+    if not jobs and impact.lost:
+        return f"At least {count(impact.lost, f'{pools} job')} lost{where}"
+    if not jobs:
+        return f"{pools} jobs can't start{where}" if ongoing else f"{pools} jobs couldn't start{where}"
+    state = "delayed" if not ongoing else "stranded" if impact.stranded == jobs else "queued"
+    if ongoing and where and impact.queued_in and not {*impact.queued_in} & {*incident.clusters}:
+        where = f" in {_some(impact.queued_in)}"
+    if len(incident.pools) == 1:
+        return f"At least {count(jobs, f'{pools} job')} {state}{where}"
+    return f"At least {count(jobs, 'job')} {state}{where} ({pools})"
+
+
+def impact_sentence(impact: Impact) -> str:
+    """Return what an incident did to jobs."""
+    causes = f" ({causes_text(by_cause(impact.runners_lost))})" if impact.runners_lost else ""
+    lost = f" At least {count(impact.lost, 'job')} lost{causes}." if impact.lost else ""
+    if not impact.delayed:
+        return f"No job was seen queued for over a minute.{lost}"
+    minutes, longest = count(int(impact.job_seconds / 60), "job-minute"), span(impact.longest_wait)
+    return f"At least {count(impact.delayed, 'job')} delayed, by {minutes} or more. Longest wait seen: {longest}.{lost}"
+
+
+def _some(names: Sequence[str]) -> str:
+    return listed(list(names)) if len(names) <= 3 else name_list(names, 2)
+
+
+def _runbook(code: str) -> str:
+    return f"/{runbook_path(code)}" if code in CODES else ""
+
+
+def chore_doc(chore: Chore) -> ChoreDoc:
+    """Return one line of the checklist. Its summary leaves out scale sets whose pool is named."""
+    subjects = set(chore.subjects)
+    named = [name for name in chore.subjects if name.rpartition("@")[0] not in subjects]
+    return ChoreDoc(
+        code=chore.code,
+        severity=chore.severity,
+        title=chore.title,
+        summary=f"{chore.title}: {_some(named)}",
+        subjects=list(chore.subjects),
+        detail=chore.detail,
+        next_step=chore.next_step,
+        since=chore.since,
+        runbook_url=_runbook(chore.code),
+    )
+
+
+def current_trend(records: Records, pool: str) -> Trend:
+    """Return a pool's trend with the slot that is not finished."""
+    return with_sample(records.trends.get(pool, NO_TREND), records.slot_at, records.slot.get(pool, NO_SAMPLE))
+
+
+def pool_objective(status: Status, pool: Pool, trend: Trend) -> ObjectiveDoc:
+    """Return a pool's objective with what was achieved in the last days."""
+    estimated = trend.estimated_at >= objective_since(status.at)
+    return objective_doc(status.fleet, pool, *achieved(trend, status.at), estimated=estimated)
+
+
+def _row(status: Status, pool: Pool, incident: str, untested: set[str]) -> PoolRowDoc:
+    state, jobs = status.pools.get(pool.name), status.records.of(pool.name)
+    trend = current_trend(status.records, pool.name)
+    overflow = state.overflow if state else ()
+    active = state.active if state else open_clusters(status.assessment, pool, None)
+    standby, clusters = ("open", list(overflow)) if overflow else _standby(status, pool, active, untested)
+    return PoolRowDoc(
+        name=pool.name,
+        state=jobs.service,
+        active=list(active),
+        overflow=list(overflow),
+        standby=standby,
+        standby_clusters=clusters,
+        queued=jobs.queued,
+        oldest=jobs.oldest(status.at),
+        running=jobs.running,
+        limit=jobs.limit,
+        queue_time=recent_queue_time(trend, P95, status.at),
+        sparkline=sparkline(trend, status.at),
+        objective=pool_objective(status, pool, trend),
+        incident=incident,
+        failed_over_from=[one.cluster for one in (state.fences if state else ()) if one.kind is SwitchKind.FAILOVER],
+    )
+
+
+_BEST_FIRST = ("ready", "untested", "unknown", "not ready", "disabled")
+
+
+def _standby(status: Status, pool: Pool, active: Sequence[str], untested: set[str]) -> tuple[str, list[str]]:
+    """Return the state of a pool's best standby, and the clusters that have it."""
+    state = status.pools.get(pool.name)
+    found: dict[str, list[str]] = {}
+    for member in pool.members:
+        if member.cluster in active or not member.eligible:
+            continue
+        readiness = status.assessment.readiness.get(member.name)
+        if state is not None and state.disabled(pool, member.cluster):
+            word = "disabled"
+        elif readiness is not None and readiness.ready:
+            word = "untested" if member.name in untested else "ready"
+        elif readiness is not None and any(check.passed is False for check in readiness.checks):
+            word = "not ready"
+        else:
+            word = "unknown"
+        found.setdefault(word, []).append(member.cluster)
+    best = min(found, key=_BEST_FIRST.index, default="none")
+    return best, found.get(best, [])

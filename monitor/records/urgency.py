@@ -1,0 +1,90 @@
+"""Decide whether an incident needs a person now, and what that person should do next."""
+
+from collections.abc import Collection, Sequence
+
+from monitor.decide.manual import joint_remedy
+from monitor.decide.rescue_rules import NOT_ALLOWED
+from monitor.model.fleet import Mode
+from monitor.model.records import UnfinishedJob
+from monitor.model.service import Service
+from monitor.model.status import Status
+from monitor.model.text import is_command, listed, one_line, quoted
+from monitor.model.verdict import Health, Severity
+from monitor.records.alert_names import NOT_NEEDED, severity_of
+from monitor.records.causes import Harm
+from monitor.records.wording import kind_name, opening_step
+
+SEVERAL = 3
+"""Fewest stranded or late jobs for which a person is paged."""
+
+LATE = 540.0
+"""Seconds in the queue after which the daemon's own remedies have evidently not helped."""
+
+
+def needs_operator(status: Status, harms: Sequence[Harm]) -> bool:
+    """Return whether jobs wait or fail, and an operator can help, which excludes a GitHub outage."""
+    ours = [harm for harm in harms if status.assessment.github(harm.pool.connection).health is not Health.FAILED]
+    stranded = sum(job.needs_operator for harm in ours for job in harm.jobs.waiting)
+    # A pool at its own limit is worth a ticket.
+    late = sum(len(harm.jobs.older_than(LATE, status.at)) for harm in ours if harm.jobs.service != Service.FULL)
+    return max(stranded, late) >= SEVERAL or any(_blocked_or_broken(status, harm) for harm in ours)
+
+
+def _blocked_or_broken(status: Status, harm: Harm) -> bool:
+    """Return whether a pool's switch waits for an operator, or its confirmed cause is worth a page."""
+    decision, finding = status.decisions.get(harm.pool.name), harm.finding
+    if decision is not None and decision.needs_operator and NOT_NEEDED.isdisjoint(one.code for one in decision.blocks):
+        return True
+    verdict = status.assessment.verdicts.get(finding.subject) if finding else None
+    confirmed = verdict is not None and verdict.health is not Health.HEALTHY
+    return finding is not None and confirmed and severity_of(finding, status) is Severity.PAGE
+
+
+def next_step(status: Status, harms: Sequence[Harm]) -> str:
+    """Return the one thing to do next about an incident's pools."""
+    names = {harm.pool.name for harm in harms}
+    decisions = [status.decisions[name] for name in status.decisions if name in names]
+    if remedies := [decision for decision in decisions if decision.command]:
+        return one_line((joint_remedy(status.fleet, status.pools, remedies) or remedies[0]).remedy)
+    if running := next((switch for switch in status.running if switch.target and names & {*switch.pools}), None):
+        return f"No action needed yet. The {kind_name(running.kind)} to {listed(running.target)} is in progress."
+    if step := next(filter(None, map(opening_step, decisions)), ""):
+        return step
+    wanted = next((one for one in decisions if one.wanted and one.target and not one.needs_operator), None)
+    if wanted is not None and status.fleet.pools[wanted.pool].policy.mode is Mode.AUTO:
+        return f"No action needed yet. Jobs will move to {listed(wanted.target)} automatically if this continues."
+    first = max(harms, key=lambda harm: len(harm.jobs.waiting))
+    left = [job for harm in harms for job in harm.jobs.stranded]
+    if any(job.member == first.members[0].name for job in left):
+        return rerun_step(left) or "No action needed. arc-monitor is re-running the stranded jobs."
+    return first_step(first.finding.hints if first.finding else ()) or (
+        f"See the evidence: `arc-monitor explain {quoted(first.pool.name)}`"
+    )
+
+
+def rerun_step(jobs: Collection[UnfinishedJob]) -> str:
+    """Return how to re-run stranded and lost jobs with the present configuration; empty if the daemon does it."""
+    manual = [job for job in jobs if not (job.found and job.found.automatic)]
+    if not manual:
+        return ""
+    clusters = {job.cluster for job in manual}
+    command = f"arc-monitor stranded {quoted(min(clusters))}" if len(clusters) == 1 else "arc-monitor stranded"
+    obstacles = {job.found.obstacle if job.found else None for job in manual}
+    if obstacles == {""}:
+        return f"To re-run the stranded jobs: `{command} --rescue`"
+    if "" in obstacles:
+        return f"To re-run the eligible jobs and list the rest: `{command} --rescue`"
+    if NOT_ALLOWED in obstacles:
+        return f"The jobs are not in automation.rescue_repositories. To get a gh command for each: `{command}`"
+    return f"To list the jobs and their re-run commands: `{command}`"
+
+
+def first_step(hints: Sequence[str]) -> str:
+    """Return the first advice in a finding's hints, or else its first command; commands are in backticks."""
+    if not hints:
+        return ""
+    index = next((index for index, hint in enumerate(hints) if not is_command(hint)), None)
+    if index is None:
+        return f"See the details: `{one_line(hints[0])}`"
+    advice, *rest = map(one_line, hints[index:])
+    return f"{advice} `{rest[0]}`" if advice.endswith(":") and rest else advice

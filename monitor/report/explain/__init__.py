@@ -1,9 +1,0 @@
-"""Explain a verdict: evidence, causes ruled out, what to do, what comes next, drift and readiness.
-
-``answer`` finds what a name covers; ``text`` and ``page`` format it for people, ``data`` for programs.
-"""
-
-from monitor.report.explain.text import Answer, answer, data, text
-from monitor.system.terminal import Line, page
-
-__all__ = ["Answer", "Line", "answer", "data", "page", "text"]

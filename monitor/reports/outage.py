@@ -1,0 +1,168 @@
+"""Write the page of an incident in Markdown: its state, what is left to do, and its timeline."""
+
+from collections.abc import Mapping, Sequence
+
+from monitor.model.records import IncidentState, JobIncident
+from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, PoolState, SwitchKind, onset_of
+from monitor.model.text import clock, date, day, duration, quoted
+from monitor.records.overview import incident_doc
+from monitor.reports.report import NOTHING, code, left, names, prose, remarked
+from monitor.reports.timeline import Milestone, Stage, of_incident, of_switch, oldest_first, ordered, proposals
+
+_CAUSES = frozenset({IncidentEvent.BEGAN, IncidentEvent.CHANGED})
+_OF_JOBS = frozenset({IncidentEvent.WAITS, IncidentEvent.EASED})
+
+
+def outage(
+    incident: str,
+    history: Sequence[HistoryEntry],
+    switches: Sequence[Intent],
+    pools: Mapping[str, PoolState],
+    now: float,
+    recorded: Sequence[JobIncident] = (),
+) -> str:
+    """Return the page of an incident as Markdown; empty if neither the history nor the records have it.
+
+    Args:
+        incident: its id.
+        history: any entries.
+        switches: those that began since its onset, oldest first.
+        pools: current desired state.
+        now: current time.
+        recorded: the incidents of the records, which know what happened to the jobs.
+    """
+    own = [entry for entry in oldest_first(history) if entry.incident == incident]
+    onset = onset_of(incident)
+    if onset is None:
+        return ""
+    if (record := next((one for one in recorded if one.id == incident), None)) is not None:
+        return _of_record(record, history, switches, pools, now)
+    if not own:
+        return ""
+    # The record has expired, or an older version has notified of a fault without one.
+    over = own[-1].at if own[-1].what == IncidentEvent.OVER else None
+    affected = () if any(not entry.pool for entry in own) else tuple({name: 0 for one in own for name in one.pools})
+    involved = affected or tuple({name: 0 for one in switches for name in one.pools})
+    during = [one for one in switches if {*one.pools} & {*involved} and onset <= one.created_at <= (over or now)]
+    found = _milestones(incident, history, switches, during, involved, (onset, over or now))
+    causes = [entry for entry in own if entry.what in _CAUSES]
+    parts = [
+        f"# {prose(causes[-1].sentence.partition('. ')[0] if causes else 'Incident')}",
+        _state(own, onset, over, affected, now),
+        _to_do(causes[-1] if causes else own[-1], during, pools, over),
+        "## Timeline (UTC)\n\n" + _table(ordered(found), onset),
+        _switches(during),
+    ]
+    return "\n\n".join(filter(None, parts)) + "\n"
+
+
+def _of_record(
+    jobs: JobIncident,
+    history: Sequence[HistoryEntry],
+    switches: Sequence[Intent],
+    pools: Mapping[str, PoolState],
+    now: float,
+) -> str:
+    """Return the page of an incident that affected jobs; its start and end are theirs."""
+    doc, end = incident_doc(jobs), jobs.affected_at if jobs.resolved else now
+    during = [one for one in switches if {*one.pools} & {*jobs.pools} and jobs.started_at <= one.created_at <= end]
+    # The entry of its end is written minutes after the last job was affected.
+    entries = [entry for entry in history if entry.incident != jobs.id or entry.what in _CAUSES]
+    found = [
+        Milestone(jobs.started_at, Stage.ONSET, "First job affected"),
+        *(
+            one
+            for one in _milestones(jobs.id, entries, switches, during, jobs.pools, (jobs.started_at, end))
+            if one.stage is not Stage.ONSET and one.at >= jobs.started_at
+        ),
+    ]
+    if jobs.resolved:
+        found.append(Milestone(end, Stage.RECOVERY, "Last affected job started or finished"))
+    state = (
+        _resolved(jobs.started_at, end)
+        if jobs.resolved
+        else f"**{_STATES[jobs.state]}** as of {clock(jobs.updated_at)}. Started {date(jobs.started_at)}."
+    )
+    to_do = [*([remarked(jobs.next_step)] if jobs.next_step else []), *_left_by(during, pools)]
+    parts = [
+        f"# {prose(doc.title)}",
+        f"{state} Pools: {_pools(doc.pools)}.",
+        f"**Impact:** {prose(doc.impact.sentence)}",
+        f"**Cause:** {prose(doc.cause_title)}. {prose(doc.cause)}",
+        _list_to_do(to_do),
+        "## Timeline (UTC)\n\n" + _table(ordered(found), jobs.started_at),
+        _switches(during),
+    ]
+    return "\n\n".join(filter(None, parts)) + "\n"
+
+
+_STATES = {
+    IncidentState.ONGOING: "Ongoing",
+    IncidentState.UNKNOWN: "Recovery not confirmed",
+    IncidentState.RECOVERING: "Recovering",
+}
+
+
+def _milestones(
+    incident: str,
+    history: Sequence[HistoryEntry],
+    switches: Sequence[Intent],
+    during: Sequence[Intent],
+    pools: Sequence[str],
+    period: tuple[float, float],
+) -> list[Milestone]:
+    between = [entry for entry in history if period[0] <= entry.at <= period[1]]
+    found = [*of_incident(incident, history), *proposals(between, pools)]
+    for number, switch in enumerate(during):
+        found += of_switch(switch, [*during[number + 1 :], *(one for one in switches if one not in during)], history)
+    return found
+
+
+def _switches(during: Sequence[Intent]) -> str:
+    return "## Switches\n\n" + "\n".join(f"- `arc-monitor report {code(one.id)}`" for one in during) if during else ""
+
+
+def _pools(pools: Sequence[str]) -> str:
+    return names(pools[:5]) + (f" and {len(pools) - 5} more" if len(pools) > 5 else "") if pools else "all pools"
+
+
+def _left_by(during: Sequence[Intent], pools: Mapping[str, PoolState]) -> list[str]:
+    return [line for one in during if one.kind is SwitchKind.FAILOVER for line in left(one, pools) if line != NOTHING]
+
+
+def _list_to_do(lines: Sequence[str]) -> str:
+    return "## Next steps\n\n" + "\n".join(f"- {line}" for line in dict.fromkeys(lines)) if lines else ""
+
+
+def _resolved(start: float, end: float) -> str:
+    until = clock(end) if day(start) == day(end) else date(end)
+    return f"**Resolved.** {date(start)} to {until} ({duration(end - start)})."
+
+
+def _state(own: Sequence[HistoryEntry], onset: float, over: float | None, pools: Sequence[str], now: float) -> str:
+    since = f"Started {date(onset)}. Pools: {_pools(pools)}."
+    if over is not None:
+        return f"{_resolved(onset, over)} Pools: {_pools(pools)}."
+    jobs = next((entry for entry in reversed(own) if entry.what in _OF_JOBS), None)
+    if jobs is None:
+        return f"**No affected jobs seen** as of {clock(now)}. {since}"
+    if jobs.what == IncidentEvent.WAITS:
+        return f"**Jobs are queuing** as of {clock(now)}. {since}"
+    return f"**Jobs started running again** at {clock(jobs.at)}, but the incident is still open. {since}"
+
+
+def _to_do(newest: HistoryEntry, during: Sequence[Intent], pools: Mapping[str, PoolState], over: float | None) -> str:
+    """Return what is left to do after the switches; while none has helped, the way out as it was reported last."""
+    lines = _left_by(during, pools)
+    remedy = newest.sentence.partition(". ")[2]
+    if remedy and over is None and not lines:
+        lines.insert(0, f"Suggested at {clock(newest.at)}: {remarked(remedy)}")
+    if not lines and over is None:
+        command = f"explain {quoted(newest.pools[0])}" if newest.pools else "status"
+        lines = [f"Run `arc-monitor {code(command)}` or check the status page."]
+    return _list_to_do(lines)
+
+
+def _table(found: Sequence[Milestone], onset: float) -> str:
+    rows = [f"| {clock(one.at)} | +{duration(one.at - onset)} | {one.stage} | {remarked(one.text)} |" for one in found]
+    return "| Time | Elapsed | Stage | Event |\n|---|---|---|---|\n" + "\n".join(rows)

@@ -1,0 +1,126 @@
+"""The review of a period as Markdown whose tables also line up in a terminal of 80 columns."""
+
+import textwrap
+from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
+
+from monitor.model.losses import LossCause
+from monitor.model.text import HOUR, count, name_list, span
+from monitor.records.schema import IncidentDoc, PoolReviewDoc, ReviewDoc
+from monitor.records.wording import kind_name
+from monitor.reports.report import prose
+
+WIDTH = 80
+_WATCHED = 0.98
+"""Share of the period from which it counts as completely recorded."""
+
+
+def review_text(review: ReviewDoc) -> str:
+    """Return the review."""
+    title = f"# Runner report: {_time(review.since)} to {_time(review.until)} UTC"
+    sections = (_summary, _objectives, _incidents, _lost_runners, _usage)
+    return "\n\n".join([title, *(block for section in sections for block in section(review))]) + "\n"
+
+
+def _summary(review: ReviewDoc) -> Iterator[str]:
+    judged = [pool for pool in review.pools if pool.objective.met is not None]
+    met = sum(bool(pool.objective.met) for pool in judged)
+    minutes = round(sum(incident.impact.job_minutes for incident in review.incidents))
+    switches = ", ".join(f"{number} {prose(kind_name(kind))}" for kind, number in review.switches.items())
+    lines = [
+        f"{met} of {count(len(judged), 'pool')} with jobs met the objective."
+        if judged
+        else "No job starts were recorded.",
+        f"{count(len(review.incidents), 'incident')}, at least {count(minutes, 'job-minute')} of queue time."
+        if review.incidents
+        else "No incidents.",
+        f"Switches: {switches or 'none'}. Overflow: {review.overflow_hours:,.1f} hours.",
+    ]
+    watched = HOUR * max((pool.watched_hours for pool in review.pools), default=0.0)
+    if watched < _WATCHED * (review.until - review.since):
+        lines.append(f"Data covers only {span(watched)} of this period.")
+    yield "\n".join(_wrapped(line, "- ") for line in lines)
+
+
+def _objectives(review: ReviewDoc) -> Iterator[str]:
+    yield "## Queue time"
+    pools = sorted(review.pools, key=lambda pool: (pool.objective.met is not False, pool.name))
+    yield _table(("Pool", "Jobs seen", "p95", "Objective", "On time"), [_objective_row(pool) for pool in pools])
+    yield _wrapped("Without webhooks, only the jobs of the sentinel repositories are seen.")
+    if any(pool.estimated for pool in pools):
+        yield _wrapped("~ marks estimates: no source showed the queue for some of the time.")
+
+
+def _objective_row(pool: PoolReviewDoc) -> tuple[str, ...]:
+    objective, about = pool.objective, "~" if pool.estimated else ""
+    result = f"{about}{objective.achieved:g}%{'' if objective.met else ' (too low)'}" if objective.jobs else "-"
+    p95 = "-" if pool.p95 is None else about + span(pool.p95)
+    return prose(pool.name), f"{objective.jobs:,}", p95, f"{objective.percent:g}% in {span(objective.within)}", result
+
+
+def _incidents(review: ReviewDoc) -> Iterator[str]:
+    if review.incidents:
+        yield "## Incidents"
+        yield "\n".join(map(_incident, reversed(review.incidents)))
+
+
+def _incident(incident: IncidentDoc) -> str:
+    lasted = span(incident.duration) + (" so far" if incident.ended_at is None else "")
+    facts = (
+        f"{_time(incident.started_at)}, {lasted}: {incident.title}. {incident.cause_title}. {incident.impact.sentence}"
+    )
+    return f"{_wrapped(prose(facts), '- ')}\n  `arc-monitor report {incident.id}`"
+
+
+def _lost_runners(review: ReviewDoc) -> Iterator[str]:
+    pools = [pool for pool in review.pools if pool.runners_lost]
+    causes = [cause for cause in LossCause if any(cause in pool.runners_lost for pool in pools)]
+    if pools:
+        rows = [(prose(pool.name), *(f"{pool.runners_lost.get(cause, 0):,}" for cause in causes)) for pool in pools]
+        yield "## Jobs that lost their runner"
+        yield _table(("Pool", *(cause.replace("-", " ").capitalize() for cause in causes)), rows)
+
+
+def _usage(review: ReviewDoc) -> Iterator[str]:
+    if not review.regions:
+        return
+    priced = any(region.cost is not None for region in review.regions)
+    rows = [
+        (prose(one.region), f"{one.runner_hours:,.1f}", f"{one.idle_hours:,.1f}", _cost(one.cost), _cost(one.idle_cost))
+        for one in review.regions
+    ]
+    columns = ("Region", "Runner hours", "Idle hours", "Estimated cost", "Idle cost")[: 5 if priced else 3]
+    yield "## Runner hours"
+    yield _table(columns, [row[: len(columns)] for row in rows])
+    if not priced:
+        yield "Set `runner_hour_price` to get a cost estimate."
+    elif review.unpriced:
+        yield _wrapped(f"Excluded from the cost (no `runner_hour_price`): {prose(name_list(review.unpriced))}.")
+
+
+def _cost(cost: float | None) -> str:
+    return "-" if cost is None else f"{cost:,.2f}"
+
+
+def _table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+    widths = [max(map(len, column)) for column in zip(columns, *rows, strict=True)]
+    lines = (
+        " | ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
+        for row in (columns, ["-" * width for width in widths], *rows)
+    )
+    return "\n".join(lines)
+
+
+def _wrapped(text: str, lead: str = "") -> str:
+    return textwrap.fill(
+        text,
+        WIDTH,
+        initial_indent=lead,
+        subsequent_indent=" " * len(lead),
+        break_long_words=False,
+        break_on_hyphens=False,
+    )
+
+
+def _time(at: float) -> str:
+    return datetime.fromtimestamp(at, UTC).strftime("%Y-%m-%d %H:%M")

@@ -1,0 +1,42 @@
+"""Open incidents and the checklist as lines for a terminal."""
+
+import re
+from collections.abc import Iterator, Sequence
+
+from monitor.model.text import span
+from monitor.records.schema import ChoreDoc, IncidentDoc
+from monitor.system.terminal import Line
+
+_STYLES = {"page": "bold red", "ticket": "yellow", "info": ""}
+_STATES = {"ongoing": "", "unknown": ", no data", "recovering": ", recovering"}
+_COMMAND = re.compile(r"(.*?)\s*`([^`]+)`")
+
+
+def incident_lines(incident: IncidentDoc, detail: int) -> Iterator[Line]:
+    """Yield an incident's impact and cause; with ``detail`` 1 also its command, with 2 everything."""
+    style = _STYLES.get(incident.severity, "") if incident.state == "ongoing" else ""
+    state = _STATES.get(incident.state, f", {incident.state}")
+    yield Line(incident.title, lead="! ", style=style or "bold")
+    yield Line(f"{incident.cause_title}. Duration: {span(incident.duration)}{state}.", indent=2)
+    if detail > 1:
+        yield Line(incident.impact.sentence, indent=2)
+    found = _COMMAND.fullmatch(incident.next_step)
+    if detail > 1:
+        yield Line(found[1] if found else incident.next_step, indent=2, lead="Next: ")
+    if detail and found:
+        yield Line(found[2], indent=2, lead="$ ", style="bold", whole=True)
+
+
+def checklist_lines(checklist: Sequence[ChoreDoc], most: int | None = None) -> Iterator[Line]:
+    """Yield one line for each of the first ``most`` items; without a limit, each with its next step."""
+    if not checklist:
+        return
+    shown = checklist[:most]
+    yield Line("Checklist" + (f" ({len(shown)} of {len(checklist)})" if shown != checklist else ""), style="bold")
+    for chore in shown:
+        yield Line(chore.summary, lead="- ", style=_STYLES.get(chore.severity, ""))
+        if most is None and chore.next_step:
+            found = _COMMAND.fullmatch(chore.next_step)
+            yield Line(found[1] if found else chore.next_step, indent=2)
+            if found:
+                yield Line(found[2], indent=2, lead="$ ", whole=True)
