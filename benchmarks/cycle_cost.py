@@ -18,6 +18,7 @@ from benchmarks.answers import POOLS, Clusters, cluster_name, organization
 from benchmarks.processes import worker
 from benchmarks.tables import show, spread
 from monitor.assess import Memory, assess
+from monitor.daemon.process import COLLECT_EVERY
 from monitor.decide import Situation, decide
 from monitor.metrics import render
 from monitor.model.board import ObserverObservation, Snapshot
@@ -29,7 +30,6 @@ from monitor.model.status import PollStats, Status
 from monitor.model.switch import PoolState
 from monitor.observe.board import unchanged
 from monitor.observe.kubernetes import decode
-from monitor.process import COLLECT_EVERY
 from monitor.replay.takeover import Present, Takeovers
 from monitor.status.build import packed
 

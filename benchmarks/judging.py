@@ -20,13 +20,13 @@ from benchmarks.processes import worker
 from benchmarks.resources import resident_mebibytes
 from benchmarks.tables import middle, show, spread
 from monitor.assess import Memory, assess
+from monitor.daemon.process import COLLECT_EVERY
 from monitor.decide import Situation, decide
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.fleet import Fleet
 from monitor.model.kubernetes import ClusterObservation, ExitCause, ListenerExit, ListenerPod
 from monitor.model.signal import Answer, Path, Signal
 from monitor.model.switch import PoolState
-from monitor.process import COLLECT_EVERY
 
 MEMBERS = 3
 SIZES = (250, 500, 1000, 2000)

@@ -13,9 +13,9 @@ from pathlib import Path
 
 import uvicorn
 
-from monitor.components import Seams
 from monitor.config import parse
-from monitor.daemon import Daemon
+from monitor.daemon.components import Seams
+from monitor.daemon.daemon import Daemon
 from monitor.metrics import render
 from monitor.model.settings import LogSettings
 from monitor.model.status import Status

@@ -15,13 +15,13 @@ from typing import Any
 
 from benchmarks.tables import show
 from benchmarks.virtual_time import VirtualClock, VirtualLoop
-from monitor.components import Seams
 from monitor.config import parse
-from monitor.daemon import Daemon
+from monitor.daemon.components import Seams
+from monitor.daemon.daemon import Daemon
+from monitor.daemon.schedule import phase
 from monitor.model.settings import Settings
 from monitor.model.switch import HistoryEntry
 from monitor.report.preflight.time_to_switch import bound
-from monitor.schedule import phase
 from monitor.sim.build import CANARY
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app

@@ -8,8 +8,8 @@ import sys
 
 import pytest
 
-from monitor import process
 from monitor.cli import run
+from monitor.daemon import process
 
 
 @pytest.mark.parametrize("anew", [False, True])

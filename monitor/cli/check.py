@@ -117,7 +117,7 @@ def run_discovery(wanted: "Wanted") -> "Discovery":
     from rich.console import Console
 
     from monitor.cli.discovery import discover
-    from monitor.components import REAL
+    from monitor.daemon.components import REAL
     from monitor.model.settings import LogSettings
     from monitor.model.text import count, plain
     from monitor.system.clock import SystemClock
@@ -163,7 +163,7 @@ def next_commands(found: "Discovery", wanted: "Wanted") -> tuple[str, ...]:
 
 async def _gather(settings: "Settings") -> "Facts":
     from monitor.cli.check_facts import gather
-    from monitor.components import REAL
+    from monitor.daemon.components import REAL
     from monitor.system.clock import SystemClock
     from monitor.system.log import configure
 

@@ -12,9 +12,9 @@ from monitor.assess import assess
 from monitor.assess.memory import Memory, suspects
 from monitor.assess.one_look import assess_once
 from monitor.cli.check_facts.cluster import facts_of
-from monitor.components import Seams
 from monitor.config import parse
 from monitor.config.draft import FoundCluster, GitHubAnswers, draft, short_names
+from monitor.daemon.components import Seams
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Pool, Thresholds, Timing

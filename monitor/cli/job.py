@@ -29,13 +29,13 @@ from monitor.cli.options import (
     refuse_options,
 )
 from monitor.cli.status_source import Remote, ask_about_job, newest_here
-from monitor.components import Seams
 from monitor.config import parse
 from monitor.config.draft import FoundCluster, draft, short_names
+from monitor.daemon.components import Seams
+from monitor.daemon.job_lookup import connections_for, reading_access, unread_members
 from monitor.explain.job_options import installed_in, with_records
 from monitor.explain.job_place import explain
 from monitor.explain.job_routing import missing_labels
-from monitor.job_lookup import connections_for, reading_access, unread_members
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.fleet import Thresholds, Timing
 from monitor.model.github import Job, folded
@@ -299,7 +299,7 @@ def explain_job(
 
     Return if the subject is no job: a number may also be the name of a pool, cluster, region or connection.
     """
-    from monitor.components import REAL
+    from monitor.daemon.components import REAL
     from monitor.system.clock import SystemClock
     from monitor.system.log import configure
     from monitor.terminal.explain.text import job_data, job_text

@@ -24,7 +24,7 @@ def run(config: ConfigOption = None) -> None:
     need_unix("run")
     import asyncio
 
-    from monitor.process import serve
+    from monitor.daemon.process import serve
 
     if asyncio.run(serve(load_settings(config))):
         os.execv(sys.executable, sys.orig_argv)  # noqa: S606 - no shell is wanted

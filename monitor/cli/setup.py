@@ -60,7 +60,7 @@ def setup(
 
     from monitor.cli.check import select_targets
     from monitor.cli.setup_plan import write_plan
-    from monitor.components import REAL
+    from monitor.daemon.components import REAL
     from monitor.model.settings import LogSettings
     from monitor.model.text import plain
     from monitor.setup.survey import Choices, Layout

@@ -10,9 +10,9 @@ import msgspec
 from monitor.cli.discovery import OnProgress, Wanted, discover
 from monitor.cli.options import find_config
 from monitor.cli.setup_folder import PlanFolder, shipped_files
-from monitor.components import Seams
 from monitor.config import parse
 from monitor.config.draft import STORE, region_of
+from monitor.daemon.components import Seams
 from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.fleet import Timing
 from monitor.model.github import RunnerGroup, Visibility

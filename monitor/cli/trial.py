@@ -108,7 +108,7 @@ async def _run(name: str, settings: "Settings", access: "GitHubAccess", workflow
 
     from monitor.act.trial import Trial
     from monitor.act.trial_scratch import Scratch
-    from monitor.components import REAL
+    from monitor.daemon.components import REAL
     from monitor.model.settings import TlsFiles
     from monitor.observe.github.actions_service import Registration
     from monitor.observe.github.client import GitHubClient

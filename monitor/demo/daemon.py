@@ -8,8 +8,8 @@ import sys
 from dataclasses import astuple, replace
 
 from monitor.config import load
+from monitor.daemon.process import serve
 from monitor.model.fleet import DELAYS, Delays
-from monitor.process import serve
 
 
 def main(config: str, speed: str) -> None:

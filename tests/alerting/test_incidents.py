@@ -15,7 +15,7 @@ import pytest
 from e2e.rig import AWAY, HOME, Rig
 from report.receivers import Answer
 
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.request import Request, Verb
 from monitor.model.switch import SwitchKind
 from monitor.records.alert_names import INCIDENT

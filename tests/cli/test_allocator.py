@@ -4,7 +4,7 @@ import platform
 
 import pytest
 
-from monitor import process
+from monitor.daemon import process
 
 
 @pytest.mark.anyio

@@ -213,8 +213,8 @@ def test_a_switch_interrupted_by_sigterm_is_finished_after_the_next_start(
 
 
 IMPATIENT = """
-import monitor.process
-monitor.process.STOP_WITHIN = 0.1
+import monitor.daemon.process
+monitor.daemon.process.STOP_WITHIN = 0.1
 from monitor.cli.main import main
 main()
 """
@@ -245,7 +245,7 @@ LOGGING = """
 import asyncio, sys
 from monitor.model.settings import LogSettings
 from monitor.system.log import configure
-from monitor.schedule import Schedule
+from monitor.daemon.schedule import Schedule
 
 async def fails():
     token = "ghp_" + "secret"

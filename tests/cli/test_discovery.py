@@ -3,7 +3,7 @@
 import pytest
 
 from monitor.cli.discovery import Wanted, discover
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.errors import Permanent
 from monitor.report.discovery import Absence, lines, problems
 from monitor.sim.build import Layout, build_world

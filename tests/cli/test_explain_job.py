@@ -9,7 +9,7 @@ from cli.site import HOME, arc_monitor, new_site
 
 from monitor.cli.job import Sources, find
 from monitor.cli.options import Exit
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.text import is_command
 from monitor.model.urls import JobAddress

@@ -7,8 +7,8 @@ import pytest
 from monitor.cli.check_facts import gather
 from monitor.cli.discovery import Wanted, discover
 from monitor.cli.options import print_table
-from monitor.components import Seams
 from monitor.config import parse
+from monitor.daemon.components import Seams
 from monitor.model.text import is_command
 from monitor.report.discovery import problems
 from monitor.report.preflight import Result, preflight

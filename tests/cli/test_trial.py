@@ -11,7 +11,7 @@ from e2e.parts import DirectClient
 from observe.github.app_key import pem
 
 from monitor.cli.options import Exit
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.sim.build import build_world
 from monitor.sim.dispatch import Deviation
 from monitor.sim.jobs import JobState
@@ -58,7 +58,7 @@ class GitHub:
         monkeypatch.chdir(folder)
         monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)
         seams = Seams(kube=None, http=lambda url, timeout, _: DirectClient(url, timeout=timeout, app=self))
-        monkeypatch.setattr("monitor.components.REAL", seams)
+        monkeypatch.setattr("monitor.daemon.components.REAL", seams)
         monkeypatch.setattr("monitor.system.clock.SystemClock", lambda: clock)
 
     async def __call__(self, scope, receive, send):

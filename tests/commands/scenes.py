@@ -15,8 +15,8 @@ from e2e.rig import AWAY, HOME
 from e2e.test_store_trouble import Full
 
 from monitor.assess.rule import Rule, filled
-from monitor.components import Seams
 from monitor.config.units import parse_duration
+from monitor.daemon.components import Seams
 from monitor.demo.scenario import library, named
 from monitor.demo.scenario.schema import Event, FleetPart
 from monitor.model.status import Status

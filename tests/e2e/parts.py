@@ -13,7 +13,7 @@ from types import SimpleNamespace
 from typing import Any, cast
 from urllib.parse import urlencode, urlsplit
 
-from monitor.daemon import Daemon
+from monitor.daemon.daemon import Daemon
 from monitor.model.flow import StartTimes
 from monitor.model.ports import Store
 from monitor.model.request import Request

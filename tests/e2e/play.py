@@ -8,7 +8,7 @@ from typing import Any
 from e2e.rig import Rig
 
 from monitor.config.units import parse_duration
-from monitor.daemon import Daemon
+from monitor.daemon.daemon import Daemon
 from monitor.demo.scenario import Judge, Scenario
 from monitor.demo.scenario.pages import Pager
 from monitor.demo.scenario.schema import (

@@ -11,7 +11,7 @@ from e2e.rig import ONE_STEP, Door, Killed, Rig
 from store.management import MANAGEMENT, management_lease, management_store
 
 from monitor.config import parse
-from monitor.daemon import Daemon
+from monitor.daemon.daemon import Daemon
 from monitor.model.errors import Transient
 from monitor.model.status import Status
 from monitor.sim.management import ManagementApi, ManagementDoor

@@ -10,9 +10,9 @@ from typing import Any
 import structlog
 from e2e.parts import CachingStore, DirectClient, UnrenderedDaemon
 
-from monitor.components import Seams
 from monitor.config import parse
-from monitor.daemon import Daemon
+from monitor.daemon.components import Seams
+from monitor.daemon.daemon import Daemon
 from monitor.demo.environment import pool_section
 from monitor.model.ports import Lease, Store
 from monitor.model.settings import Settings

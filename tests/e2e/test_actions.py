@@ -13,7 +13,7 @@ from web.phone import PAGE, Phone
 from web.test_guard import TOKEN
 from web.test_web_app import publish
 
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.flow import FlowState
 from monitor.status.actions import Links
 from monitor.system.http import AsgiApp

@@ -8,8 +8,8 @@ from e2e.installation import address_of, stranded
 from e2e.rig import AWAY, HOME, SETTLED, Rig
 from web.test_openapi import validator
 
-from monitor import job_lookup
 from monitor.cli.job import Sources, find
+from monitor.daemon import job_lookup
 from monitor.model.github import RateBudget
 from monitor.model.urls import JobAddress
 from monitor.sim.jobs import JobState

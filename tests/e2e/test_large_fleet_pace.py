@@ -5,9 +5,9 @@ from itertools import groupby, pairwise
 import pytest
 from e2e.rig import AWAY, HOME, Rig
 
-from monitor.cycle import ADOPTS_FOR
+from monitor.daemon import pace
+from monitor.daemon.cycle import ADOPTS_FOR
 from monitor.model.request import Request, RequestState, Verb
-from monitor.report import pace
 
 pytestmark = pytest.mark.anyio
 

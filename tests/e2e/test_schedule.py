@@ -5,8 +5,8 @@ import asyncio
 import pytest
 from structlog.testing import capture_logs
 
-import monitor.schedule
-from monitor.schedule import Schedule, phase
+import monitor.daemon.schedule
+from monitor.daemon.schedule import Schedule, phase
 
 pytestmark = pytest.mark.anyio
 SOON = 0.01
@@ -94,8 +94,8 @@ async def test_jobs_go_on_after_the_wall_clock_was_set_back(monkeypatch) -> None
     schedule.every(3600.0, "poll", asyncio.Event().wait, spread=False)
     schedule.start()
     due = schedule._scheduler.get_job("poll").next_run_time
-    before = monitor.schedule.wall_offset()
-    monkeypatch.setattr(monitor.schedule, "wall_offset", lambda: before - 7200.0)
+    before = monitor.daemon.schedule.wall_offset()
+    monkeypatch.setattr(monitor.daemon.schedule, "wall_offset", lambda: before - 7200.0)
     schedule._follow_wall_clock()
     moved = due - schedule._scheduler.get_job("poll").next_run_time
     schedule.close()

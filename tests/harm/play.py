@@ -11,8 +11,8 @@ from truth.judge import Happened, contradictions
 from truth.witness import PAGERDUTY, Witness, hidden_periods
 
 from harm.judge import JobLog, Totals, harm
-from monitor.components import Seams
 from monitor.config.units import parse_duration
+from monitor.daemon.components import Seams
 from monitor.demo.scenario import Scenario
 from monitor.model.fleet import Order, Overflow
 from monitor.model.status import Status

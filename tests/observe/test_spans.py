@@ -172,7 +172,7 @@ def test_without_tracing_all_spans_are_one_object() -> None:
 
 
 def test_nothing_is_imported_unless_it_is_configured() -> None:
-    code = "import sys, monitor.process; sys.exit(any(name.startswith('opentelemetry') for name in sys.modules))"
+    code = "import sys, monitor.daemon.process; sys.exit(any(name.startswith('opentelemetry') for name in sys.modules))"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
 
 

@@ -13,7 +13,7 @@ from monitor.act.executor import Executor
 from monitor.act.gate_writer import Guard
 from monitor.act.gates import runner_group_access as strategy
 from monitor.act.starter import Preview, SwitchStarter
-from monitor.cycle import Cycle
+from monitor.daemon.cycle import Cycle
 from monitor.decide import blocks, guard
 from monitor.decide.moves import Effect, candidates
 from monitor.model.errors import Transient
@@ -240,7 +240,7 @@ async def _adopts_anew(self: Cycle, assessment: Any) -> None:
     await _adopt(self, assessment)
 
 
-ADOPTS_ANEW = put("monitor.cycle.Cycle._adopt", _adopts_anew)
+ADOPTS_ANEW = put("monitor.daemon.cycle.Cycle._adopt", _adopts_anew)
 
 
 def in_any_order(patch: pytest.MonkeyPatch) -> None:

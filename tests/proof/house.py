@@ -21,7 +21,7 @@ from proof.judge import Judge, Sender, Sent
 from proof.memory import Memory, OneFile
 
 from monitor.config import parse
-from monitor.daemon import Daemon
+from monitor.daemon.daemon import Daemon
 from monitor.model.ports import Lease
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.settings import Settings

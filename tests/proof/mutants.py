@@ -298,7 +298,7 @@ MUTANTS = (
            _played({"cooldown": "2h"}, _a_fault_in_each_in_turn), _M),
     Mutant("budget not counted", "S14", without(blocks.budget_spent, blocks.other_region),
            _played({"cooldown": "1m", "max_switches_per_day": 1}, _a_fault_in_each_in_turn), _M),
-    Mutant("cool-down in memory only", "S14", put("monitor.cycle.read_situation", broken.forgets_what_ended),
+    Mutant("cool-down in memory only", "S14", put("monitor.daemon.cycle.read_situation", broken.forgets_what_ended),
            _played({"cooldown": "2h"}, _a_fault_in_each_in_turn), _M),
     Mutant("all pools that fail at once are moved at once", "S14", without(blocks.many_at_once),
            _held(BlockCode.MANY_AT_ONCE), _M),

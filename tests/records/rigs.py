@@ -7,7 +7,7 @@ from typing import Any
 from e2e.rig import Rig
 from report.receivers import Answer
 
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.records import JobIncident
 from monitor.system.http import AsgiApp
 

@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 from report import samples
 
+from monitor.daemon.pace import CHEAP, MOST_CYCLES, REST, Pace
 from monitor.model.status import PollStats, Status
 from monitor.model.switch import HistoryEntry
-from monitor.report.pace import CHEAP, MOST_CYCLES, REST, Pace
 
 CYCLE = 5.0
 

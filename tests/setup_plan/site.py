@@ -19,8 +19,8 @@ from setup_plan.tools import Tools
 from typer.testing import CliRunner
 
 from monitor.cli.main import app
-from monitor.components import Seams
 from monitor.config import load
+from monitor.daemon.components import Seams
 from monitor.sim.build import WorldPart, build
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app
@@ -71,7 +71,7 @@ class Site(Rig):
         self.plan.mkdir()
         monkeypatch.chdir(self.plan)
         monkeypatch.setenv("KUBECONFIG", str(folder / "kubeconfig"))
-        monkeypatch.setattr("monitor.components.REAL", self.seams())
+        monkeypatch.setattr("monitor.daemon.components.REAL", self.seams())
         monkeypatch.setattr("monitor.system.clock.SystemClock", lambda: self.clock)
 
     def seams(self, door=None) -> Seams:

@@ -8,7 +8,7 @@ from typing import Any, cast
 from e2e.parts import NoForecasts, teach_start_times
 from e2e.rig import Rig
 
-from monitor.daemon import Daemon
+from monitor.daemon.daemon import Daemon
 from monitor.model.fleet import GateStrategy
 from monitor.model.flow import StartTimes
 from soak.fleets import REPOSITORIES, Fleet

@@ -12,12 +12,12 @@ from typing import Any, TypeVar, cast
 from store.management import MANAGEMENT, management_store
 
 from benchmarks.virtual_time import VirtualClock, VirtualLoop
-from monitor.components import Seams
+from monitor.daemon.components import Seams
+from monitor.daemon.schedule import phase
 from monitor.model.errors import Unreachable
 from monitor.model.ports import Store
 from monitor.model.status import Status
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, STREAM_LIMIT, KubeAnswer, KubeStream, KubeTransport
-from monitor.schedule import phase
 from monitor.sim.management import ManagementApi, ManagementDoor
 from monitor.sim.timeline import SimClock
 from monitor.system.http import AsgiApp

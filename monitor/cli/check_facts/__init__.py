@@ -9,8 +9,8 @@ import asyncio
 from monitor.cli.check_facts.cluster import cluster_facts
 from monitor.cli.check_facts.environment import surroundings
 from monitor.cli.check_facts.github import connection_facts
-from monitor.components import Seams
 from monitor.config import advise
+from monitor.daemon.components import Seams
 from monitor.model.ports import Clock
 from monitor.model.runner_versions import version_of
 from monitor.model.settings import Settings

@@ -8,7 +8,7 @@ from email.utils import parsedate_to_datetime
 import msgspec
 
 from monitor.cli.check_facts.environment import TIMEOUTS, in_time, tried
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.errors import MonitorError, Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import CONTROLLER_SELECTOR, LISTENER_SELECTOR

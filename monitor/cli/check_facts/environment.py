@@ -10,7 +10,7 @@ from typing import TypeVar
 
 import msgspec
 
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.errors import MonitorError, Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.github import StatusObservation
 from monitor.model.ports import Clock

@@ -9,7 +9,7 @@ import msgspec
 
 from monitor.act.canary import INPUTS
 from monitor.cli.check_facts.environment import TIMEOUTS, in_time, tried
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
 from monitor.model.fleet import CanaryWorkflow, Pool
 from monitor.model.github import GitHubObservation, RunnerGroup, Visibility

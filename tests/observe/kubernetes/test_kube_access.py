@@ -112,7 +112,7 @@ async def test_clusters_with_public_certificates_share_the_systems_authorities(d
 
 
 def test_the_library_is_not_loaded_without_need() -> None:
-    code = "import sys, monitor.daemon, monitor.cli.main; sys.exit('kubernetes' in sys.modules)"
+    code = "import sys, monitor.daemon.daemon, monitor.cli.main; sys.exit('kubernetes' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
 
 

@@ -10,7 +10,7 @@ from observe.kubernetes.apiserver import Pair, Server, make_pair
 from observe.kubernetes.desk import HURRY, TOKEN, Desk, credential, list_pods, plugin
 
 from monitor.cli.check_facts.cluster import cluster_facts
-from monitor.components import Seams
+from monitor.daemon.components import Seams
 from monitor.model.errors import Transient, Unauthorised
 from monitor.model.fleet import Timing
 from monitor.model.settings import ClusterAccess

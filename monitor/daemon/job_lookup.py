@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 
 import structlog
 
-from monitor.components import Components, Seams
+from monitor.daemon.components import Components, Seams
 from monitor.decide.situation import Situation
 from monitor.decide.stranding_evidence import StrandingEvidence
 from monitor.explain.job_options import configured, fault_of, installed_in, with_records

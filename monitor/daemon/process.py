@@ -16,10 +16,10 @@ import structlog
 
 from monitor.config import load
 from monitor.config.load import ConfigFile
-from monitor.daemon import Daemon, log_warnings
+from monitor.daemon.daemon import Daemon, log_warnings
+from monitor.daemon.schedule import Schedule
 from monitor.model.errors import ConfigError, MonitorError
 from monitor.model.settings import Settings
-from monitor.schedule import Schedule
 from monitor.store.kubernetes.lease import RETRY_SHARE
 from monitor.store.opening import open_lease, open_store
 from monitor.store.recording import Recorder

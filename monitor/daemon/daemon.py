@@ -9,10 +9,12 @@ from dataclasses import replace
 import structlog
 
 from monitor.assess import suspects
-from monitor.components import REAL, STATUS_PAGE, Components, Runtime, Seams
 from monitor.config.load import applicable, awaited, differences
-from monitor.cycle import Cycle
-from monitor.job_lookup import JobLookup
+from monitor.daemon.components import REAL, STATUS_PAGE, Components, Runtime, Seams
+from monitor.daemon.cycle import Cycle
+from monitor.daemon.job_lookup import JobLookup
+from monitor.daemon.pace import Pace
+from monitor.daemon.schedule import JITTER
 from monitor.metrics import render
 from monitor.model.board import ConfigReading
 from monitor.model.errors import MonitorError
@@ -24,8 +26,6 @@ from monitor.model.status import Status
 from monitor.model.verdict import GateState, Health, SubjectKind
 from monitor.observe.board import Board
 from monitor.records.history import config_parts
-from monitor.report.pace import Pace
-from monitor.schedule import JITTER
 from monitor.status.build import packed
 from monitor.store.recording import Recorder
 from monitor.store.server_time import by_server_time
