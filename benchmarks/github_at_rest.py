@@ -20,9 +20,9 @@ from monitor.model.fleet import GateRef, GateStrategy, Member, Pool, Timing
 from monitor.model.settings import AppKey, GitHubAccess, StatusPageAccess
 from monitor.model.urls import GitHubUrl
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.cost import Kind, Sizes, hourly, hourly_of_page
 from monitor.observe.github.probe import RestProbe
 from monitor.observe.status_page import StatusPageProbe
+from monitor.onboard.cost import Kind, Sizes, hourly, hourly_of_page
 from monitor.sim.server import github_app, status_app
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World

@@ -21,7 +21,6 @@ from typing import Any
 
 from benchmarks.tables import show
 from benchmarks.virtual_time import VirtualClock, VirtualLoop
-from monitor.cli.check_facts import gather
 from monitor.config import parse
 from monitor.daemon.components import Seams
 from monitor.daemon.daemon import Daemon
@@ -29,6 +28,7 @@ from monitor.daemon.schedule import phase
 from monitor.demo.environment import pool_section
 from monitor.model.settings import Settings
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, KubeAnswer
+from monitor.onboard.check_facts import gather
 from monitor.sim.build import Layout, build_world, group_name
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app

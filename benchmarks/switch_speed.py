@@ -21,7 +21,7 @@ from monitor.daemon.daemon import Daemon
 from monitor.daemon.schedule import phase
 from monitor.model.settings import Settings
 from monitor.model.switch import HistoryEntry
-from monitor.report.preflight.time_to_switch import bound
+from monitor.onboard.check.time_to_switch import bound
 from monitor.sim.build import CANARY
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps, status_app

@@ -1,6 +1,6 @@
 """Generate the page on Kubernetes permissions: each one's purpose, and the check that fails without it."""
 
-from monitor.report.preflight.access import check_of
+from monitor.onboard.check.access import check_of
 from tools.chart import STATE, WATCHED, rules_of
 
 HEAD = """\

@@ -26,10 +26,10 @@ from monitor.cli.options import (
 from monitor.model.errors import Permanent, Unauthorised
 
 if TYPE_CHECKING:
-    from monitor.cli.discovery import Wanted
     from monitor.model.settings import Settings
-    from monitor.report.discovery import Discovery
-    from monitor.report.preflight import Facts
+    from monitor.onboard.check import Facts
+    from monitor.onboard.discovery import Wanted
+    from monitor.onboard.discovery_report import Discovery
 
 
 def register(app: typer.Typer) -> None:
@@ -69,8 +69,8 @@ def check(
     import asyncio
 
     from monitor.cli.options import print_data, print_table
-    from monitor.report.preflight import Result, preflight, worst
-    from monitor.report.preflight.results import data, table
+    from monitor.onboard.check import Result, preflight, worst
+    from monitor.onboard.check.results import data, table
 
     rows = preflight(asyncio.run(_gather(load_settings(config))))
     result = worst(rows)
@@ -98,8 +98,8 @@ def select_targets(
     Raises:
         Unauthorised: the kubeconfig can't be read, or has no current context.
     """
-    from monitor.cli.discovery import Wanted
     from monitor.observe.kubernetes.kubeconfig import context_names, current_context
+    from monitor.onboard.discovery import Wanted
 
     if contexts and every:
         raise UsageError("use either --all-contexts or --context, not both")
@@ -116,10 +116,10 @@ def run_discovery(wanted: "Wanted") -> "Discovery":
 
     from rich.console import Console
 
-    from monitor.cli.discovery import discover
     from monitor.daemon.components import REAL
     from monitor.model.settings import LogSettings
     from monitor.model.text import count, plain
+    from monitor.onboard.discovery import discover
     from monitor.system.clock import SystemClock
     from monitor.system.log import configure
 
@@ -132,7 +132,7 @@ def run_discovery(wanted: "Wanted") -> "Discovery":
 def _print_discovery(wanted: "Wanted", output: Output) -> None:
     """Print what is installed in the clusters and what is wrong, and exit with the result."""
     from monitor.cli.options import print_data, print_lines
-    from monitor.report.discovery import data, lines, problems
+    from monitor.onboard.discovery_report import data, lines, problems
 
     found = run_discovery(wanted)
     wrong = problems(found)
@@ -151,7 +151,7 @@ def _print_discovery(wanted: "Wanted", output: Output) -> None:
 def next_commands(found: "Discovery", wanted: "Wanted") -> tuple[str, ...]:
     """Return the commands that continue from here: a configuration, or a look at the other clusters."""
     from monitor.observe.kubernetes.kubeconfig import context_names
-    from monitor.report.discovery import Absence
+    from monitor.onboard.discovery_report import Absence
 
     known = context_names(wanted.kubeconfig)
     if found.text:
@@ -162,8 +162,8 @@ def next_commands(found: "Discovery", wanted: "Wanted") -> tuple[str, ...]:
 
 
 async def _gather(settings: "Settings") -> "Facts":
-    from monitor.cli.check_facts import gather
     from monitor.daemon.components import REAL
+    from monitor.onboard.check_facts import gather
     from monitor.system.clock import SystemClock
     from monitor.system.log import configure
 

@@ -17,7 +17,6 @@ import typer
 
 from monitor.assess.matching import group_of
 from monitor.cli.check import select_targets
-from monitor.cli.discovery import AT_ONCE, SOURCE, duplicates_of, judge
 from monitor.cli.options import (
     Exit,
     Output,
@@ -30,7 +29,6 @@ from monitor.cli.options import (
 )
 from monitor.cli.status_source import Remote, ask_about_job, newest_here
 from monitor.config import parse
-from monitor.config.draft import FoundCluster, draft, short_names
 from monitor.daemon.components import Seams
 from monitor.daemon.job_lookup import connections_for, reading_access, unread_members
 from monitor.explain.job_options import installed_in, with_records
@@ -52,7 +50,9 @@ from monitor.observe.github.job_reader import JobReader
 from monitor.observe.github.user_token import LOOPBACK, user_token
 from monitor.observe.kubernetes.list_reader import NOT_INSTALLED
 from monitor.observe.kubernetes.probe import KubernetesProbe
-from monitor.report.discovery import Discovery
+from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of, judge
+from monitor.onboard.discovery_report import Discovery
+from monitor.onboard.draft import FoundCluster, draft, short_names
 from monitor.terminal.explain.job_answer import answer_text
 from monitor.terminal.explain.job_records import member_records
 

@@ -59,11 +59,11 @@ def setup(
     from rich.console import Console
 
     from monitor.cli.check import select_targets
-    from monitor.cli.setup_plan import write_plan
     from monitor.daemon.components import REAL
     from monitor.model.settings import LogSettings
     from monitor.model.text import plain
-    from monitor.setup.survey import Choices, Layout
+    from monitor.onboard.setup.survey import Choices, Layout
+    from monitor.onboard.setup_run import write_plan
     from monitor.system.clock import SystemClock
     from monitor.system.log import configure
 

@@ -47,7 +47,7 @@ def trial(
 
     from monitor.cli.submit import confirm
     from monitor.model.trial import Result
-    from monitor.report.trial import data, markdown
+    from monitor.onboard.trial.report import data, markdown
 
     settings = load_settings(config)
     access, workflow = _subject(settings, connection)
@@ -106,12 +106,12 @@ async def _run(name: str, settings: "Settings", access: "GitHubAccess", workflow
     from contextlib import suppress
     from dataclasses import replace
 
-    from monitor.act.trial import Trial
-    from monitor.act.trial_scratch import Scratch
     from monitor.daemon.components import REAL
     from monitor.model.settings import TlsFiles
     from monitor.observe.github.actions_service import Registration
     from monitor.observe.github.client import GitHubClient
+    from monitor.onboard.trial.run import Trial
+    from monitor.onboard.trial.scratch import Scratch
     from monitor.system.clock import ServerTime, SystemClock
     from monitor.system.log import configure
 

@@ -9,7 +9,7 @@ from proof.judge import Judge, Sent
 
 from monitor.model.ports import Store
 from monitor.model.switch import Phase, PoolState
-from monitor.report.preflight.time_to_switch import terms
+from monitor.onboard.check.time_to_switch import terms
 
 WRONG = {"S10": "blind", "S11": "source served", "S12": "target could not", "S13": "the same everywhere", "S15": "back"}
 """The judge's rules that make a switch a wrong one."""

@@ -12,9 +12,9 @@ import pytest
 import yaml
 from cli.site import AWAY, HOME, CommandResult, Served, Site, new_site, poll
 
-from monitor.cli.check_facts.cluster import _rights
 from monitor.cli.options import Exit
 from monitor.model.settings import ClusterAccess
+from monitor.onboard.check_facts.cluster import _rights
 from monitor.sim.build import CANARY
 from monitor.sim.server import held_port
 

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 
 import pytest
 
-from monitor.cli.check_facts.environment import tried
-from monitor.cli.check_facts.github import right
 from monitor.observe.github.auth import Rights
+from monitor.onboard.check_facts.environment import tried
+from monitor.onboard.check_facts.github import right
 
 pytestmark = pytest.mark.anyio
 

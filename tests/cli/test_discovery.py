@@ -2,10 +2,10 @@
 
 import pytest
 
-from monitor.cli.discovery import Wanted, discover
 from monitor.daemon.components import Seams
 from monitor.model.errors import Permanent
-from monitor.report.discovery import Absence, lines, problems
+from monitor.onboard.discovery import Wanted, discover
+from monitor.onboard.discovery_report import Absence, lines, problems
 from monitor.sim.build import Layout, build_world
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps

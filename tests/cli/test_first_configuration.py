@@ -4,15 +4,15 @@ from dataclasses import replace
 
 import pytest
 
-from monitor.cli.check_facts import gather
-from monitor.cli.discovery import Wanted, discover
 from monitor.cli.options import print_table
 from monitor.config import parse
 from monitor.daemon.components import Seams
 from monitor.model.text import is_command
-from monitor.report.discovery import problems
-from monitor.report.preflight import Result, preflight
-from monitor.report.preflight.results import table
+from monitor.onboard.check import Result, preflight
+from monitor.onboard.check.results import table
+from monitor.onboard.check_facts import gather
+from monitor.onboard.discovery import Wanted, discover
+from monitor.onboard.discovery_report import problems
 from monitor.sim.build import build, read
 from monitor.sim.in_process import InProcessKube
 from monitor.sim.server import github_app, kube_apps

@@ -9,14 +9,14 @@ from cluster.installed import CLUSTER, HOST, ORGANIZATION, RUNNERS, URL, Install
 from helm.build import NEWEST, program
 from helm.chart import NAMESPACE, RELEASE
 
-from monitor.cli.setup_folder import PlanFolder, shipped_files
 from monitor.model.kubernetes import ScaleSet
 from monitor.model.urls import GitHubUrl
-from monitor.setup.config_files import TOKEN, VALUES, chart_values, laptop_config
-from monitor.setup.daemon_steps import access_step, chart_step
-from monitor.setup.step import Commands
-from monitor.setup.survey import Choices, Cluster, Layout, Progress, Survey
-from monitor.setup.target import Installation, Member, Pool, Target
+from monitor.onboard.setup.config_files import TOKEN, VALUES, chart_values, laptop_config
+from monitor.onboard.setup.daemon_steps import access_step, chart_step
+from monitor.onboard.setup.step import Commands
+from monitor.onboard.setup.survey import Choices, Cluster, Layout, Progress, Survey
+from monitor.onboard.setup.target import Installation, Member, Pool, Target
+from monitor.onboard.setup_folder import PlanFolder, shipped_files
 
 
 def reinstall_as_planned(here: Installed) -> None:

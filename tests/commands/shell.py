@@ -22,17 +22,17 @@ from commands.kubectl import Failed, Kubectl
 from e2e.parts import DirectClient
 from e2e.rig import Rig
 
-from monitor.cli.discovery import Wanted, discover
 from monitor.cli.job import Sources, find
 from monitor.cli.main import app
 from monitor.cli.options import UsageError
-from monitor.cli.setup_plan import write_plan
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
+from monitor.onboard import discovery_report as discovery
+from monitor.onboard.discovery import Wanted, discover
+from monitor.onboard.setup.survey import Choices
+from monitor.onboard.setup_run import write_plan
 from monitor.records.alert_names import runbook_of
-from monitor.report import discovery
 from monitor.reports import incident
-from monitor.setup.survey import Choices
 from monitor.sim.server import status_app
 from monitor.status.build import document
 from monitor.system.terminal import page

@@ -5,10 +5,10 @@ import re
 import pytest
 
 from monitor.config import parse
-from monitor.config.draft import FoundCluster, GitHubAnswers, draft, sentinels, short_names
 from monitor.model.fleet import GateStrategy, Mode, Overflow, RescueMode, Serve
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ScaleSet
+from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft, sentinels, short_names
 
 ACME = "https://github.com/acme"
 

@@ -5,12 +5,12 @@ from dataclasses import replace
 
 from e2e.rig import STATUS_PAGE, Rig
 
-from monitor.cli.discovery import Wanted, discover
 from monitor.cli.job import Sources, find
 from monitor.config import parse
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.urls import JobAddress
-from monitor.report import discovery
+from monitor.onboard import discovery_report as discovery
+from monitor.onboard.discovery import Wanted, discover
 from monitor.sim.runner import EphemeralRunner
 from monitor.sim.scale_set import RunnerScaleSet
 from monitor.system.terminal import page

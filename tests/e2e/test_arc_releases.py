@@ -7,10 +7,10 @@ from e2e.rig import AWAY, HOME, SETTLED, Rig
 from e2e.test_gates import ask
 from sim.arc_data import RELEASES, charts
 
-from monitor.cli.check_facts import gather
 from monitor.model.request import RequestState, Verb
 from monitor.model.status import Status
-from monitor.report.preflight import Result, preflight
+from monitor.onboard.check import Result, preflight
+from monitor.onboard.check_facts import gather
 
 pytestmark = pytest.mark.anyio
 

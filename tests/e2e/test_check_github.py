@@ -3,9 +3,9 @@
 import pytest
 from e2e.rig import Rig
 
-from monitor.cli.check_facts import gather
-from monitor.report.preflight import preflight
-from monitor.report.preflight.results import Result
+from monitor.onboard.check import preflight
+from monitor.onboard.check.results import Result
+from monitor.onboard.check_facts import gather
 
 pytestmark = pytest.mark.anyio
 

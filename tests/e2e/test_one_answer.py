@@ -6,14 +6,14 @@ import pytest
 from e2e.installation import address_of, stranded
 from e2e.play import ScenarioRig, happen, run_until
 
-from monitor.cli.discovery import Wanted, discover
 from monitor.cli.job import Sources, find
 from monitor.config.units import parse_duration
 from monitor.demo.scenario import library, named
 from monitor.model.errors import MonitorError
 from monitor.model.urls import JobAddress
 from monitor.model.verdict import Health
-from monitor.report.discovery import problems
+from monitor.onboard.discovery import Wanted, discover
+from monitor.onboard.discovery_report import problems
 from monitor.sim.jobs import JobState
 from monitor.status.build import document
 from monitor.terminal.explain.job_records import member_records

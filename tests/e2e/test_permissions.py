@@ -10,10 +10,10 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from e2e.gate_rigs import GateRig, MovingRig, VariableRig
 from e2e.rig import AWAY, HOME, SETTLED
 
-from monitor.cli.check_facts import gather
 from monitor.observe.github.auth import needed
-from monitor.report.preflight import preflight
-from monitor.report.preflight.results import Result, Row
+from monitor.onboard.check import preflight
+from monitor.onboard.check.results import Result, Row
+from monitor.onboard.check_facts import gather
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 

@@ -9,11 +9,11 @@ from e2e.installation import MINUTE, Installation, waiting
 from e2e.rig import SETTLED, Rig
 from sim import published
 
-from monitor.cli.check_facts import gather
-from monitor.cli.discovery import Wanted, discover
 from monitor.demo.scenario import named
 from monitor.notify.collect import alerts_of
-from monitor.report.preflight import preflight
+from monitor.onboard.check import preflight
+from monitor.onboard.check_facts import gather
+from monitor.onboard.discovery import Wanted, discover
 from monitor.sim import shapes
 from monitor.sim.in_process import InProcessKube
 

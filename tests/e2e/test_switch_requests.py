@@ -7,7 +7,7 @@ import pytest
 from e2e.rig import AWAY, HOME, SETTLED, Door, Rig
 
 from monitor.model.fleet import GateStrategy, Order
-from monitor.report.preflight.time_to_switch import requests
+from monitor.onboard.check.time_to_switch import requests
 from monitor.sim.server import github_app
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]

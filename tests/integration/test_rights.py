@@ -14,11 +14,11 @@ from kube.controlplane import MERGE, STATE, until
 from integration.daemon import Daemon, arc_monitor, patient, write_configuration
 from integration.region import Region, rights, single
 from integration.scene import scene
-from monitor.cli.check_facts.environment import store_tried
 from monitor.cli.options import Exit
 from monitor.model.settings import ManagementAccess, StoreSettings
-from monitor.report.preflight.access import check_of
-from monitor.report.preflight.results import Tried
+from monitor.onboard.check.access import check_of
+from monitor.onboard.check.results import Tried
+from monitor.onboard.check_facts.environment import store_tried
 from monitor.sim.server import held_port
 from monitor.status.schema import ClusterDoc, StatusDocument
 

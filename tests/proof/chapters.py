@@ -19,7 +19,7 @@ from monitor.model.fleet import Mode
 from monitor.model.request import RequestState, Verb
 from monitor.model.switch import Intent, Outcome, Phase
 from monitor.model.verdict import BlockCode, Severity
-from monitor.report.preflight.time_to_switch import terms
+from monitor.onboard.check.time_to_switch import terms
 
 CLUSTER = st.sampled_from(CLUSTERS)
 PROCESS = st.sampled_from(["a", "b"])

@@ -11,8 +11,8 @@ from report.preflight.values import NOW, Found, only_sets
 from monitor.assess import Memory, assess
 from monitor.model.kubernetes import ContainerState
 from monitor.model.verdict import Assessment
-from monitor.report.discovery import Discovery, problems
-from monitor.report.preflight import Facts, Result, preflight
+from monitor.onboard.check import Facts, Result, preflight
+from monitor.onboard.discovery_report import Discovery, problems
 
 SET = scale_set("west")
 OWN = listener(SET)

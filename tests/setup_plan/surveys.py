@@ -4,9 +4,9 @@ from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ClusterObservation, Controller, ScaleSet
 from monitor.model.signal import Answer, Path, Signal
 from monitor.model.urls import GitHubUrl
-from monitor.setup.plan import make_plan
-from monitor.setup.survey import Choices, Cluster, Progress, Survey
-from monitor.setup.target import choose_target
+from monitor.onboard.setup.plan import make_plan
+from monitor.onboard.setup.survey import Choices, Cluster, Progress, Survey
+from monitor.onboard.setup.target import choose_target
 
 URL = "https://github.com/acme"
 DEFAULT = RunnerGroup(1, "Default", Visibility.ALL, default=True)

@@ -13,7 +13,7 @@ from monitor.cli.options import UsageError
 from monitor.config import load
 from monitor.demo.scenario import named
 from monitor.model.errors import Permanent
-from monitor.setup.plan import LAYOUTS
+from monitor.onboard.setup.plan import LAYOUTS
 
 pytestmark = pytest.mark.anyio
 

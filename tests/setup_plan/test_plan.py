@@ -12,9 +12,9 @@ from setup_plan.surveys import DEFAULT, cluster, group, plan_for, scale_set, sur
 from monitor.config import parse
 from monitor.model.errors import Permanent
 from monitor.model.workflow_requests import WorkflowRequests
-from monitor.setup.config_files import chart_values
-from monitor.setup.survey import Choices, Cluster, Layout
-from monitor.setup.target import choose_target
+from monitor.onboard.setup.config_files import chart_values
+from monitor.onboard.setup.survey import Choices, Cluster, Layout
+from monitor.onboard.setup.target import choose_target
 
 WEST, EAST, CI = group(2, "west", "web", "api"), group(3, "east", "canary"), group(4, "ci", "web")
 

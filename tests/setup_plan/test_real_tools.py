@@ -8,9 +8,9 @@ from helm.chart import config_text, objects, template, workload
 from setup_plan.actionlint import program
 from setup_plan.surveys import plan_for, survey
 
-from monitor.cli.setup_folder import PlanFolder, shipped_files
 from monitor.config import parse
-from monitor.setup.survey import Choices, Layout
+from monitor.onboard.setup.survey import Choices, Layout
+from monitor.onboard.setup_folder import PlanFolder, shipped_files
 
 
 @pytest.mark.real("actionlint")

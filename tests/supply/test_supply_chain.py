@@ -21,7 +21,7 @@ from packaging.utils import canonicalize_name
 from supply.lock import LOCKS, extras, pins, text
 
 from monitor import __version__
-from monitor.cli.setup_folder import shipped_files
+from monitor.onboard.setup_folder import shipped_files
 from monitor.records.alert_names import FOLDERS
 from tools import audit
 

@@ -10,7 +10,7 @@ from benchmarks.github_at_rest import Organisation, measure
 from monitor.model.fleet import Timing
 from monitor.model.settings import GitHubAccess, StatusPageAccess
 from monitor.model.urls import GitHubUrl
-from monitor.observe.github.cost import Activity, Cost, Kind, Runs, Sizes, active, hourly, hourly_of_page
+from monitor.onboard.cost import Activity, Cost, Kind, Runs, Sizes, active, hourly, hourly_of_page
 
 pytestmark = pytest.mark.anyio
 

@@ -9,12 +9,12 @@ import pytest
 from observe.kubernetes.apiserver import Pair, Server, make_pair
 from observe.kubernetes.desk import HURRY, TOKEN, Desk, credential, list_pods, plugin
 
-from monitor.cli.check_facts.cluster import cluster_facts
 from monitor.daemon.components import Seams
 from monitor.model.errors import Transient, Unauthorised
 from monitor.model.fleet import Timing
 from monitor.model.settings import ClusterAccess
 from monitor.observe.kubernetes import credentials, exec_plugin
+from monitor.onboard.check_facts.cluster import cluster_facts
 from monitor.system.clock import SystemClock
 
 pytestmark = pytest.mark.anyio

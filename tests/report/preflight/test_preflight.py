@@ -11,8 +11,8 @@ from monitor.model.github import RateBudget, ScaleSetReading, ServiceScaleSet
 from monitor.model.runner_versions import VersionEnd
 from monitor.model.settings import ManagementAccess, StoreSettings
 from monitor.model.signal import Answer, UnknownCause
-from monitor.report.preflight import Facts, Result, preflight, worst
-from monitor.report.preflight.results import ClusterFacts, ConnectionFacts, TokenFacts, Tried
+from monitor.onboard.check import Facts, Result, preflight, worst
+from monitor.onboard.check.results import ClusterFacts, ConnectionFacts, TokenFacts, Tried
 
 
 @pytest.mark.parametrize(

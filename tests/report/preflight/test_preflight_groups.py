@@ -12,7 +12,7 @@ from monitor.model.fleet import GateStrategy
 from monitor.model.github import RunnerGroup, Variable, Visibility
 from monitor.model.settings import Settings
 from monitor.model.workflow_requests import WorkflowRequests
-from monitor.report.preflight import Result, Row
+from monitor.onboard.check import Result, Row
 
 
 def test_open_groups_that_serve_different_repositories() -> None:

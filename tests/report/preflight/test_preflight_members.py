@@ -10,7 +10,7 @@ from report.preflight.values import NOW, Found, bad, lone, only_sets, settings
 from monitor.model.kubernetes import ContainerState, ExitCause, ListenerExit
 from monitor.model.runner_versions import VersionEnd
 from monitor.model.text import DAY
-from monitor.report.preflight import Result
+from monitor.onboard.check import Result
 
 MEMBERS: dict[str, tuple[dict[str, Any], str, Result, str]] = {
     "no limit": (only_sets(scale_set("west", max_runners=None)), "maxRunners", Result.WARN, "has no maxRunners"),

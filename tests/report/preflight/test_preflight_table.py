@@ -9,9 +9,9 @@ from report.preflight.values import Found, settings
 from rich.console import Console
 
 from monitor.model.fleet import Fleet, Mode, Pace, Policy, Thresholds, Timing
-from monitor.report.preflight import Result, worst
-from monitor.report.preflight.results import TITLES, Tried, data, table
-from monitor.report.preflight.time_to_switch import bound, fleet_rows, terms
+from monitor.onboard.check import Result, worst
+from monitor.onboard.check.results import TITLES, Tried, data, table
+from monitor.onboard.check.time_to_switch import bound, fleet_rows, terms
 
 
 class TestTimeToASwitch:

@@ -4,8 +4,8 @@ import pytest
 from report.preflight.values import Found, bad, settings, settings_pool
 from rich.console import Console
 
-from monitor.report.preflight.recommendations import recommendation_rows
-from monitor.report.preflight.results import table
+from monitor.onboard.check.recommendations import recommendation_rows
+from monitor.onboard.check.results import table
 
 
 @pytest.mark.parametrize(

@@ -12,8 +12,8 @@ from monitor.model.github import RateBudget, RunnerGroup, ServiceStatus, StatusO
 from monitor.model.kubernetes import ScaleSet
 from monitor.model.settings import Settings
 from monitor.model.signal import Answer, Path, Signal
-from monitor.report.preflight import Facts, Result, Row, preflight
-from monitor.report.preflight.results import ClusterFacts, ConnectionFacts, Right, Surroundings, TokenFacts, Tried
+from monitor.onboard.check import Facts, Result, Row, preflight
+from monitor.onboard.check.results import ClusterFacts, ConnectionFacts, Right, Surroundings, TokenFacts, Tried
 
 NOW = 1_800_000_000.0
 PASSED = Tried(True, "fine")

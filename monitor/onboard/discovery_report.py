@@ -20,8 +20,8 @@ from monitor.model.settings import Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, duration, listed, name_list, quoted
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
-from monitor.report.preflight.access import SKEW, right_rows
-from monitor.report.preflight.results import ClusterFacts, Result, Row
+from monitor.onboard.check.access import SKEW, right_rows
+from monitor.onboard.check.results import ClusterFacts, Result, Row
 from monitor.status.switches import finding_doc
 from monitor.system.terminal import Line
 from monitor.terminal.explain.sections import HEAD, QUIET, hints

@@ -18,12 +18,12 @@ from monitor.model.fleet import Fleet, Mode
 from monitor.model.status import TakeoverOutcome
 from monitor.model.text import is_command
 from monitor.model.verdict import GateState, Health
+from monitor.onboard.check.access import cluster_rows, connection_rows, surroundings_rows
+from monitor.onboard.check.pools import pinned_rows, pool_rows, scale_set_rows
+from monitor.onboard.check.recommendations import recommendation_rows
+from monitor.onboard.check.results import Area, Facts, Result, Row, worst
+from monitor.onboard.check.time_to_switch import fleet_rows, time_rows
 from monitor.replay.takeover import Present, takeovers
-from monitor.report.preflight.access import cluster_rows, connection_rows, surroundings_rows
-from monitor.report.preflight.pools import pinned_rows, pool_rows, scale_set_rows
-from monitor.report.preflight.recommendations import recommendation_rows
-from monitor.report.preflight.results import Area, Facts, Result, Row, worst
-from monitor.report.preflight.time_to_switch import fleet_rows, time_rows
 
 __all__ = ["Facts", "Result", "Row", "preflight", "worst"]
 

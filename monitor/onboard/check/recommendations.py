@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from monitor.config.recommended import OVERFLOW, RESCUE
 from monitor.model.fleet import Fleet, GateStrategy, Mode, Order, Overflow, Pool, RescueMode, Serve
 from monitor.model.text import count, listed
-from monitor.report.preflight.results import Area, Row
+from monitor.onboard.check.results import Area, Row
 
 _NAMED = 5
 """Pools that a line names; more are only counted."""

@@ -19,8 +19,8 @@ from monitor.model.text import full_stop
 from monitor.observe.github.actions_service import Registration
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.schemas import GroupShape, RepositoryShape
-from monitor.observe.github.scratch_scale_set import ScratchScaleSet
 from monitor.observe.github.workflows import GitHubJobs
+from monitor.onboard.trial.scale_set import ScratchScaleSet
 from monitor.system.concurrency import gather_all
 
 TIMEOUT = 180.0

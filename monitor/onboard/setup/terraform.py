@@ -4,10 +4,10 @@ import json
 import re
 from collections.abc import Mapping
 
-from monitor.config.draft import distinct
 from monitor.model.github import Visibility
 from monitor.model.urls import GitHubUrl, Scope
-from monitor.setup.target import Target
+from monitor.onboard.draft import distinct
+from monitor.onboard.setup.target import Target
 
 FILE = "github/arc-monitor.tf"
 

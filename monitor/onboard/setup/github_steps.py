@@ -5,14 +5,14 @@ import re
 from collections.abc import Iterator, Mapping
 from urllib.parse import urlencode, urlsplit
 
-from monitor.config.draft import distinct, valid_name
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.text import inline, listed, name_list, quoted
 from monitor.model.urls import GitHubUrl, Scope, gh
-from monitor.setup import terraform
-from monitor.setup.step import Block, Commands, Step, commands
-from monitor.setup.survey import Choices, Progress, Survey
-from monitor.setup.target import CANARY_WORKFLOW, Gate, Target
+from monitor.onboard.draft import distinct, valid_name
+from monitor.onboard.setup import terraform
+from monitor.onboard.setup.step import Block, Commands, Step, commands
+from monitor.onboard.setup.survey import Choices, Progress, Survey
+from monitor.onboard.setup.target import CANARY_WORKFLOW, Gate, Target
 
 APP_KEY = "app.pem"
 

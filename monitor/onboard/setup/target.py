@@ -6,15 +6,15 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from monitor.assess.matching import release
-from monitor.config.draft import distinct, valid_name, variable_name
-from monitor.config.label_pools import pool_labels
 from monitor.model.errors import Permanent
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ScaleSet
 from monitor.model.session import listening_since
 from monitor.model.text import listed, plain
 from monitor.model.urls import Scope
-from monitor.setup.survey import Choices, Cluster, Layout, Survey
+from monitor.onboard.draft import distinct, valid_name, variable_name
+from monitor.onboard.label_pools import pool_labels
+from monitor.onboard.setup.survey import Choices, Cluster, Layout, Survey
 
 CANARY_REPOSITORY = "arc-monitor-canary"
 CANARY_WORKFLOW = "arc-monitor-canary.yaml"

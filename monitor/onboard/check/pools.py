@@ -19,7 +19,7 @@ from monitor.model.signal import UnknownCause
 from monitor.model.text import DAY, count, duration, quoted
 from monitor.model.urls import GitHubUrl, Scope, gh
 from monitor.model.verdict import GateState
-from monitor.report.preflight.results import Area, CanaryFacts, ConnectionFacts, Facts, Row, Tried
+from monitor.onboard.check.results import Area, CanaryFacts, ConnectionFacts, Facts, Row, Tried
 
 _FLEET = Area("fleet")
 YEAR = 365 * DAY

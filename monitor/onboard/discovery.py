@@ -11,9 +11,7 @@ from dataclasses import dataclass, replace
 from monitor.assess import assess
 from monitor.assess.memory import Memory, suspects
 from monitor.assess.one_look import assess_once
-from monitor.cli.check_facts.cluster import facts_of
 from monitor.config import parse
-from monitor.config.draft import FoundCluster, GitHubAnswers, draft, short_names
 from monitor.daemon.components import Seams
 from monitor.model.board import ObserverObservation, Snapshot
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
@@ -32,8 +30,10 @@ from monitor.observe.github.user_token import EnvironmentToken, user_token
 from monitor.observe.github.workflows import read_users
 from monitor.observe.kubernetes.kubeconfig import context_names, server_of
 from monitor.observe.kubernetes.probe import KubernetesProbe
-from monitor.report.discovery import Absence, Discovery, LeftOut, left_out, registered_at
-from monitor.report.preflight.results import ClusterFacts
+from monitor.onboard.check.results import ClusterFacts
+from monitor.onboard.check_facts.cluster import facts_of
+from monitor.onboard.discovery_report import Absence, Discovery, LeftOut, left_out, registered_at
+from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft, short_names
 
 SOURCE = "generated configuration"
 """Name of the drafted configuration in messages."""

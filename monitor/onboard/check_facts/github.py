@@ -8,7 +8,6 @@ from datetime import datetime
 import msgspec
 
 from monitor.act.canary import INPUTS
-from monitor.cli.check_facts.environment import TIMEOUTS, in_time, tried
 from monitor.daemon.components import Seams
 from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
 from monitor.model.fleet import CanaryWorkflow, Pool
@@ -20,16 +19,17 @@ from monitor.model.urls import Scope
 from monitor.model.workflow_requests import WorkflowRequests
 from monitor.observe.github.access_lists import pager, read_fresh, sees_whole
 from monitor.observe.github.actions_service import token_path
-from monitor.observe.github.activity import read_activity
 from monitor.observe.github.auth import Rights, variables
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.cost import LIMIT, active, hourly
 from monitor.observe.github.probe import RestProbe, VersionEndReader, full_names
 from monitor.observe.github.schemas import FullNameShape, RegistrationTokenShape
 from monitor.observe.github.workflow_files import read_requests
 from monitor.observe.github.workflows import read_inputs, workflow_state
-from monitor.report.preflight.access import repository_keys
-from monitor.report.preflight.results import CanaryFacts, ConnectionFacts, TokenFacts, Tried
+from monitor.onboard.activity import read_activity
+from monitor.onboard.check.access import repository_keys
+from monitor.onboard.check.results import CanaryFacts, ConnectionFacts, TokenFacts, Tried
+from monitor.onboard.check_facts.environment import TIMEOUTS, in_time, tried
+from monitor.onboard.cost import LIMIT, active, hourly
 from monitor.system.concurrency import gather_all
 from monitor.system.http import HttpResponse
 

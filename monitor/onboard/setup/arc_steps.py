@@ -16,9 +16,9 @@ from monitor.model.errors import Permanent
 from monitor.model.kubernetes import Controller, ScaleSet
 from monitor.model.text import inline, listed, plain, quoted
 from monitor.model.urls import gh
-from monitor.setup.step import Block, Step, commands
-from monitor.setup.survey import Cluster, Layout, Survey
-from monitor.setup.target import Installation, Member, Target
+from monitor.onboard.setup.step import Block, Step, commands
+from monitor.onboard.setup.survey import Cluster, Layout, Survey
+from monitor.onboard.setup.target import Installation, Member, Target
 
 _CHARTS = "oci://ghcr.io/actions/actions-runner-controller-charts"
 _SCALE_SET_CHART = '"$charts/gha-runner-scale-set"'

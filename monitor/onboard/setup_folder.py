@@ -8,9 +8,9 @@ import msgspec
 
 import monitor
 from monitor.model.errors import Permanent
-from monitor.setup.daemon_steps import SHIPPED
-from monitor.setup.plan import PLAN
-from monitor.setup.survey import Choices
+from monitor.onboard.setup.daemon_steps import SHIPPED
+from monitor.onboard.setup.plan import PLAN
+from monitor.onboard.setup.survey import Choices
 
 _STATE = ".setup.json"
 

@@ -7,11 +7,8 @@ from pathlib import Path
 
 import msgspec
 
-from monitor.cli.discovery import OnProgress, Wanted, discover
 from monitor.cli.options import find_config
-from monitor.cli.setup_folder import PlanFolder, shipped_files
 from monitor.config import parse
-from monitor.config.draft import STORE, region_of
 from monitor.daemon.components import Seams
 from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.fleet import Timing
@@ -27,12 +24,15 @@ from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import GroupReader, Part
 from monitor.observe.github.workflow_files import read_requests
 from monitor.observe.kubernetes.kubeconfig import server_of
-from monitor.report.discovery import Absence, Discovery, registered_at
-from monitor.setup.config_files import CONFIG, TOKEN, kubeconfig_of, laptop_config
-from monitor.setup.github_steps import APP_KEY
-from monitor.setup.plan import PLAN, checklist, make_plan
-from monitor.setup.survey import Choices, Cluster, Layout, Progress, Survey
-from monitor.setup.target import CANARY_REPOSITORY, CANARY_WORKFLOW, Target, choose_target
+from monitor.onboard.discovery import OnProgress, Wanted, discover
+from monitor.onboard.discovery_report import Absence, Discovery, registered_at
+from monitor.onboard.draft import STORE, region_of
+from monitor.onboard.setup.config_files import CONFIG, TOKEN, kubeconfig_of, laptop_config
+from monitor.onboard.setup.github_steps import APP_KEY
+from monitor.onboard.setup.plan import PLAN, checklist, make_plan
+from monitor.onboard.setup.survey import Choices, Cluster, Layout, Progress, Survey
+from monitor.onboard.setup.target import CANARY_REPOSITORY, CANARY_WORKFLOW, Target, choose_target
+from monitor.onboard.setup_folder import PlanFolder, shipped_files
 from monitor.store.sqlite import SqliteStore
 
 _LISTS_WITHIN = 120.0

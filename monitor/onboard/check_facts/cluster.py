@@ -7,7 +7,6 @@ from email.utils import parsedate_to_datetime
 
 import msgspec
 
-from monitor.cli.check_facts.environment import TIMEOUTS, in_time, tried
 from monitor.daemon.components import Seams
 from monitor.model.errors import MonitorError, Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.fleet import Timing
@@ -21,7 +20,8 @@ from monitor.observe.kubernetes.list_reader import Resource
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.observe.kubernetes.runner_watch import NOT_WATCHED
 from monitor.observe.kubernetes.transport import KubeAnswer, KubeTransport
-from monitor.report.preflight.results import ClusterFacts, Right
+from monitor.onboard.check.results import ClusterFacts, Right
+from monitor.onboard.check_facts.environment import TIMEOUTS, in_time, tried
 
 _ARC = "actions.github.com"
 _GROUPS = (_ARC, "actions.summerwind.dev")

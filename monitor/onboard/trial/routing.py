@@ -7,10 +7,10 @@ counts only if that scale set has room, and the job is still queued afterwards.
 from collections.abc import Callable
 from typing import TypeAlias
 
-from monitor.act.trial_scratch import TIMEOUT, Group, Scratch
 from monitor.model.errors import Conflict, Permanent, Transient, Unauthorised
 from monitor.model.text import duration, full_stop
 from monitor.model.trial import Assumption
+from monitor.onboard.trial.scratch import TIMEOUT, Group, Scratch
 
 FOLLOW_WITHIN = 60.0
 """Seconds in which jobs must follow a changed access list; with more, a healthy target looks stalled."""

@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from monitor.config import parse
 from monitor.model.text import inline, listed, name_list, plain
 from monitor.model.urls import Scope
-from monitor.setup import arc_steps, daemon_steps, github_steps
-from monitor.setup.config_files import CONFIG, chart_values, laptop_config
-from monitor.setup.step import Commands, Step
-from monitor.setup.survey import Choices, Layout, Progress, Survey
-from monitor.setup.target import Target
+from monitor.onboard.setup import arc_steps, daemon_steps, github_steps
+from monitor.onboard.setup.config_files import CONFIG, chart_values, laptop_config
+from monitor.onboard.setup.step import Commands, Step
+from monitor.onboard.setup.survey import Choices, Layout, Progress, Survey
+from monitor.onboard.setup.target import Target
 
 PLAN = "PLAN.md"
 

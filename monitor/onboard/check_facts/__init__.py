@@ -6,15 +6,15 @@ facts too.
 
 import asyncio
 
-from monitor.cli.check_facts.cluster import cluster_facts
-from monitor.cli.check_facts.environment import surroundings
-from monitor.cli.check_facts.github import connection_facts
 from monitor.config import advise
 from monitor.daemon.components import Seams
 from monitor.model.ports import Clock
 from monitor.model.runner_versions import version_of
 from monitor.model.settings import Settings
-from monitor.report.preflight.results import Facts
+from monitor.onboard.check.results import Facts
+from monitor.onboard.check_facts.cluster import cluster_facts
+from monitor.onboard.check_facts.environment import surroundings
+from monitor.onboard.check_facts.github import connection_facts
 
 __all__ = ["gather"]
 

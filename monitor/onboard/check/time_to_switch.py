@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from monitor.model.fleet import Fleet, GateRef, GateStrategy, Mode, Order, Pool, Serve, Thresholds, Timing
 from monitor.model.text import duration
 from monitor.observe.github.queued_jobs import HELD_FOR
-from monitor.report.preflight.results import Area, Row
+from monitor.onboard.check.results import Area, Row
 
 WRITES = 2
 """Minimum number of gates that a switch writes: one opens, one closes."""

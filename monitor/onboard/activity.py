@@ -12,8 +12,8 @@ from monitor.model.github import GitHubObservation, RunnerGroup
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.observe.github.budget import HOUR
 from monitor.observe.github.client import PER_PAGE, GitHubClient
-from monitor.observe.github.cost import Activity, Runs
 from monitor.observe.github.schemas import RunsShape
+from monitor.onboard.cost import Activity, Runs
 from monitor.system.clock import by_our_clock
 from monitor.system.concurrency import gather_all
 

@@ -5,10 +5,10 @@ from collections.abc import Iterator
 from monitor.model.fleet import Fleet, Mode
 from monitor.model.text import quoted
 from monitor.model.urls import Scope, gh
-from monitor.setup.config_files import CONFIG, TOKEN, VALUES, ChartValues, kubeconfig_of
-from monitor.setup.step import Block, Commands, Step, commands
-from monitor.setup.survey import Choices, Layout, Progress, Survey
-from monitor.setup.target import CANARY_WORKFLOW, Target
+from monitor.onboard.setup.config_files import CONFIG, TOKEN, VALUES, ChartValues, kubeconfig_of
+from monitor.onboard.setup.step import Block, Commands, Step, commands
+from monitor.onboard.setup.survey import Choices, Layout, Progress, Survey
+from monitor.onboard.setup.target import CANARY_WORKFLOW, Target
 
 SHIPPED = ("chart", "reader-kubeconfig.sh", "watched-cluster-rbac.yaml")
 """What the command copies from the package's ``deploy`` folder into the plan's."""

@@ -15,7 +15,7 @@ from monitor.model.text import DAY, count, date, duration, listed, quoted
 from monitor.model.urls import gh
 from monitor.observe.github.budget import reserve
 from monitor.observe.github.probe import full_names, note_on
-from monitor.report.preflight.results import Area, ClusterFacts, ConnectionFacts, Facts, Result, Right, Row, Tried
+from monitor.onboard.check.results import Area, ClusterFacts, ConnectionFacts, Facts, Result, Right, Row, Tried
 
 SKEW = 30.0
 """Difference between two clocks, in seconds, above which their times can't be compared."""

@@ -7,13 +7,13 @@ from typing import Any
 
 import yaml
 
-from monitor.config.draft import STORE
 from monitor.config.recommended import OVERFLOW, RESCUE
 from monitor.config.rendering import flow
 from monitor.model.urls import Scope
-from monitor.setup.github_steps import APP_KEY
-from monitor.setup.survey import Choices, Cluster, Layout, Survey
-from monitor.setup.target import CANARY_WORKFLOW, Pool, Target
+from monitor.onboard.draft import STORE
+from monitor.onboard.setup.github_steps import APP_KEY
+from monitor.onboard.setup.survey import Choices, Cluster, Layout, Survey
+from monitor.onboard.setup.target import CANARY_WORKFLOW, Pool, Target
 from monitor.system import yaml_text
 
 CONFIG = "config.yaml"

@@ -20,7 +20,7 @@ from monitor.notify.delivery import authorization
 from monitor.observe.kubernetes.management import ManagementTransport, connect_management
 from monitor.observe.kubernetes.transport import NAMES_ONLY
 from monitor.observe.status_page import StatusPageProbe
-from monitor.report.preflight.results import Surroundings, Tried
+from monitor.onboard.check.results import Surroundings, Tried
 from monitor.web.auth import tokens
 from monitor.web.server import Certificate
 

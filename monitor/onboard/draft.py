@@ -10,7 +10,6 @@ from dataclasses import dataclass, field, replace
 from itertools import count
 from urllib.parse import urlsplit
 
-from monitor.config.label_pools import pool_labels
 from monitor.config.recommended import OVERFLOW, RESCUE
 from monitor.config.rendering import flow
 from monitor.config.settings import github_url
@@ -19,6 +18,7 @@ from monitor.model.kubernetes import ClusterObservation, ScaleSet
 from monitor.model.session import listening_since
 from monitor.model.text import listed, plain
 from monitor.model.urls import GitHubUrl, Scope
+from monitor.onboard.label_pools import pool_labels
 
 TOKEN_FILE = "/etc/arc-monitor/token"  # noqa: S105 - a path
 """Default if the operator has not named a token file."""

@@ -3,13 +3,13 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from monitor.act.trial_routing import RoutingTrial
-from monitor.act.trial_scratch import READ_BACK_WITHIN, ListRejected, Scratch
 from monitor.model.errors import MonitorError, Permanent, Unauthorised
 from monitor.model.text import full_stop
 from monitor.model.trial import Assumption, Observed, Result, TrialResults
 from monitor.observe.github.access_lists import sees_whole
 from monitor.observe.github.schemas import GroupShape
+from monitor.onboard.trial.routing import RoutingTrial
+from monitor.onboard.trial.scratch import READ_BACK_WITHIN, ListRejected, Scratch
 
 _RESULTS = {True: Result.CONFIRMED, False: Result.CONTRADICTED, None: Result.NOT_TESTED}
 
