@@ -1,6 +1,6 @@
-"""Assessment of observations: rules, findings, verdicts and what is remembered between cycles.
+"""Turn observations into service states, findings and verdicts. Pure.
 
-It is pure: no IO and no clock; time is an argument.
+A new cause belongs here, as a rule in ``rules``. Whether the daemon acts on it is up to ``monitor.decide``.
 """
 
 from monitor.assess.assess import assess, view_of

@@ -18,12 +18,12 @@ from monitor.cli.options import (
     Output,
     OutputOption,
     UsageError,
-    find_config,
     load_settings,
     warn_ignored,
     warn_with_config,
 )
 from monitor.model.errors import Permanent, Unauthorised
+from monitor.system.paths import find_config
 
 if TYPE_CHECKING:
     from monitor.model.settings import Settings

@@ -16,8 +16,9 @@ from typing import Annotated, Any
 
 import typer
 
-from monitor.cli.options import Group, find_config
+from monitor.cli.options import Group
 from monitor.model.text import plain
+from monitor.system.paths import find_config
 
 REQUEST = "__complete"
 """First argument of a request for values."""

@@ -16,10 +16,10 @@ from monitor.cli.options import (
     Group,
     KubeconfigOption,
     UsageError,
-    find_config,
 )
 from monitor.model.errors import ConfigError, ConfigProblem, Permanent
 from monitor.model.text import count, quoted
+from monitor.system.paths import find_config
 
 if TYPE_CHECKING:
     from monitor.model.settings import Settings

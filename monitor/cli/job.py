@@ -21,7 +21,6 @@ from monitor.cli.options import (
     Exit,
     Output,
     UsageError,
-    find_config,
     load_settings,
     print_data,
     print_lines,
@@ -53,6 +52,7 @@ from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of, judge
 from monitor.onboard.discovery_report import Discovery
 from monitor.onboard.draft import FoundCluster, draft, short_names
+from monitor.system.paths import find_config
 from monitor.terminal.explain.job_answer import answer_text
 from monitor.terminal.explain.job_records import member_records
 

@@ -21,6 +21,7 @@ from typer.core import TyperGroup
 
 from monitor.model.errors import Permanent
 from monitor.model.text import plain
+from monitor.system.paths import CONFIG_PLACES, CONFIG_VARIABLE, find_config
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -130,8 +131,6 @@ READ_ONLY_HEADING = "Read-only commands"
 CHANGES_HEADING = "Commands that make changes (through the daemon)"
 """Headings for the commands in ``--help``."""
 
-USUAL_PLACES = ("config.yaml", "/etc/arc-monitor/config.yaml")
-VARIABLE = "ARC_MONITOR_CONFIG"
 TOKEN_VARIABLE = "ARC_MONITOR_TOKEN_FILE"  # noqa: S105 - a variable's name
 CA_VARIABLE = "ARC_MONITOR_CA_FILE"
 
@@ -176,7 +175,7 @@ ConfigOption = Annotated[
         "--config",
         "-c",
         readable=False,  # here and below: the code that reads the file reports errors
-        help=f"Configuration file. Default: ${VARIABLE}, {' or '.join(USUAL_PLACES)}.",
+        help=f"Configuration file. Default: ${CONFIG_VARIABLE}, {' or '.join(CONFIG_PLACES)}.",
     ),
 ]
 ContextsOption = Annotated[
@@ -291,25 +290,6 @@ def need_unix(command: str) -> None:
         raise Permanent(
             f"{command} requires Linux or macOS. On Windows, use WSL; read-only commands work without it"
         ) from None
-
-
-def find_config(path: Path | None) -> Path:
-    """Return the configuration file to use.
-
-    Raises:
-        Permanent: none is named and none exists at the default places.
-    """
-    if path is not None:
-        return path
-    named = os.environ.get(VARIABLE)
-    if named:
-        return Path(named)
-    for place in USUAL_PLACES:
-        if Path(place).is_file():
-            return Path(place)
-    raise Permanent(
-        f"no configuration file found. Pass --config, set {VARIABLE}, or create {' or '.join(USUAL_PLACES)}"
-    )
 
 
 def load_settings(path: Path | None) -> "Settings":

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from monitor import __version__
-from monitor.cli.options import find_config, load_settings
+from monitor.cli.options import load_settings
 from monitor.model.errors import Permanent, Transient, Unauthorised
 from monitor.model.text import plain
 from monitor.status.schema import StatusDocument, decode, written_by
 from monitor.system.files import read_text
-from monitor.system.paths import DEFAULT_FILE, absolute
+from monitor.system.paths import DEFAULT_FILE, absolute, find_config
 from monitor.system.yaml_text import YamlError
 from monitor.system.yaml_text import load as load_yaml
 

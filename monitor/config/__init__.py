@@ -1,4 +1,7 @@
-"""Read the configuration: a YAML file becomes the model's values, and every error is reported with its place."""
+"""Read the configuration: a YAML file becomes the model's values, and every error is reported with its place.
+
+A new key belongs in ``schema``, and rules across keys in ``checks``. No other layer of the daemon uses pydantic.
+"""
 
 from monitor.config.checks import advise
 from monitor.config.load import json_schema, load, parse

@@ -1,7 +1,6 @@
-"""Run the story of ``arc-monitor demo`` and its scenarios on a simulated world.
+"""Run the story of ``arc-monitor demo`` and the scenario files on a simulated world, served over HTTP on loopback.
 
-The world is served over HTTP on loopback. The daemon is a separate process with an ordinary configuration, so the
-demo uses the same code as a real fleet.
+The daemon is a separate process with an ordinary configuration, so the demo uses the same code as a real fleet.
 """
 
 from monitor.demo.play import play, show_scenarios

@@ -1,1 +1,4 @@
-"""Send alerts to Alertmanager, Slack, PagerDuty and webhooks."""
+"""Derive alerts from the status of a cycle, and send them to Alertmanager, Slack, PagerDuty and webhooks.
+
+A new receiver belongs here, in ``receivers``.
+"""

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import msgspec
 
-from monitor.cli.options import find_config
 from monitor.config import parse
 from monitor.daemon.components import Seams
 from monitor.model.errors import Permanent, Unauthorised
@@ -34,6 +33,7 @@ from monitor.onboard.setup.survey import Choices, Cluster, Layout, Progress, Sur
 from monitor.onboard.setup.target import CANARY_REPOSITORY, CANARY_WORKFLOW, Target, choose_target
 from monitor.onboard.setup_folder import PlanFolder, shipped_files
 from monitor.store.sqlite import SqliteStore
+from monitor.system.paths import find_config
 
 _LISTS_WITHIN = 120.0
 """Seconds to read the access lists; one with 5,000 repositories has 50 pages."""

@@ -1,1 +1,4 @@
-"""Records over time: samples of each pool's jobs, incidents and the checklist, and the documents made from them."""
+"""Records over time: unfinished jobs, incidents, samples, history and the checklist.
+
+What is counted or followed across cycles belongs here. Alerts, the headline and the reports all read it.
+"""

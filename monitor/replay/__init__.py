@@ -1,4 +1,7 @@
-"""Replay recorded cycles, and simulate faults that have not happened. Pure."""
+"""Replay recorded cycles, and simulate faults that have not happened. Pure.
+
+It runs the same ``assess`` and ``decide`` as the daemon.
+"""
 
 from monitor.replay.replay import (
     FAULTS,

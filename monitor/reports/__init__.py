@@ -1,4 +1,7 @@
-"""Reports of one switch and of a whole incident, as Markdown and as HTML pages."""
+"""Reports of a switch, an incident or a period, as Markdown and as HTML pages.
+
+Documents that are read after the event belong here.
+"""
 
 from monitor.reports.html import alone, page, rendered
 from monitor.reports.outage import outage

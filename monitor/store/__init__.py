@@ -1,5 +1,4 @@
 """Store the desired state, switches, requests and history, and elect the leader.
 
-There are two stores: an SQLite file with a lock file, and ConfigMaps and a Lease in a management cluster
-(``kubernetes``).
+There are two stores: an SQLite file with a lock file, and ConfigMaps with a Lease in a management cluster.
 """
