@@ -4,16 +4,14 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from act.stage import AUTOMATIC, CANARY, PLANNED, SOURCE, TARGET, WEB, Groups, Killed, Process, Stage, image
+from act.requests import ask, proposed, serve
+from act.stage import AUTOMATIC, CANARY, PLANNED, SOURCE, TARGET, WEB, Groups, Killed, Stage, image
 from decide.scene import EU, NOW, US, Scene, gate, pool, verdict
 
 from monitor.act.command_plans import CycleResult
-from monitor.act.commands import Commands
 from monitor.act.plan import Cause
-from monitor.decide import decide
 from monitor.decide.moves import Move
 from monitor.model.errors import Permanent
-from monitor.model.fleet import Mode, Policy
 from monitor.model.request import REHEARSED, Request, RequestState, Verb, digest
 from monitor.model.switch import Intent, Phase, PoolState, Proposal, StepRecord
 from monitor.model.verdict import GateState, SubjectKind
@@ -26,46 +24,6 @@ async def stage(tmp_path: Path) -> Stage:
     stage = Stage(tmp_path / "state.db")
     await stage.adopt()
     return stage
-
-
-async def ask(
-    stage: Stage,
-    verb: Verb,
-    target: str = "",
-    arguments: dict[str, str] | None = None,
-    *,
-    dry_run: bool = False,
-    name: str = "r-1",
-) -> Request:
-    """Submit a request and let the leader serve it and carry on what it began, until it is answered."""
-    process = stage.process()
-    try:
-        request = Request(name, verb, "ann", NOW, target, arguments or {}, dry_run)
-        await process.store.submit(request)
-        answered, commands = (
-            request,
-            stage.commands(process),
-        )
-        for _ in range(6):
-            stage.clock.advance(10)
-            await serve(stage, process, commands)
-            answered = await process.store.request(name) or request
-            if answered.state in {RequestState.DONE, RequestState.REFUSED}:
-                break
-        return answered
-    finally:
-        await process.store.close()
-
-
-async def serve(stage: Stage, process: Process, commands: Commands | None = None) -> None:
-    """One turn, of a leader that has just begun unless it is given."""
-    assessment = stage.assessment(job_at=stage.clock.now())
-    situation = replace(stage.scene.with_states(), proposals=await process.store.proposals())
-    decisions = decide(stage.fleet, assessment, situation, NOW)
-    commands = commands or stage.commands(process)
-    await commands.serve(CycleResult(assessment, decisions))
-    for intent in await process.store.running():
-        await stage.carry_on(process, intent, assessment)
 
 
 async def test_switchover_moves_the_pool_and_answers_with_its_outcome(stage: Stage) -> None:
@@ -188,19 +146,6 @@ async def test_pause_and_unpause_are_kept_with_owner_reason_and_end(stage: Stage
     await serve(stage, process)
     assert await process.store.pauses() == ()
     await process.store.close()
-
-
-async def proposed(tmp_path: Path) -> Stage:
-    scene = Scene(pools=(pool(policy=Policy(mode=Mode.PROPOSE)),)).fail()
-    stage = Stage(tmp_path / "state.db", scene)
-    await stage.adopt()
-    wish = decide(stage.fleet, stage.assessment(), scene.with_states(), NOW)["linux"]
-    process = stage.process()
-    await process.store.save_proposal(
-        Proposal(wish.proposal, "linux", wish.source, wish.target, wish.code, wish.sentence, NOW, NOW + 900)
-    )
-    await process.store.close()
-    return stage
 
 
 async def test_approved_switch_is_attributed_to_the_approver(tmp_path: Path) -> None:

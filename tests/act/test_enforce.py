@@ -4,8 +4,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from act.executor_steps import begin, settle
 from act.stage import AUTOMATIC, CANARY, SOURCE, TARGET, WEB, Held, Stage, image
-from act.test_executor import begin, settle
 from decide.scene import AP, EU, NOW, US, Scene, fleet, gate, pool, verdict
 
 from monitor.act import plan

@@ -4,22 +4,20 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from act.executor_steps import begin, settle
 from act.stage import API, AUTOMATIC, CANARY, PLANNED, SOURCE, TARGET, WEB, Fuse, Groups, Killed, Process, Stage, image
 from decide.scene import EU, NOW, US, Scene, gate, pool, verdict
 
-from monitor.act.plan import Cause
 from monitor.decide.moves import plan_move
 from monitor.decide.pace import in_order
 from monitor.model.errors import Conflict, Permanent, Refused, Transient, Unauthorised, Unreachable
 from monitor.model.fleet import GateRef, Mode, Order, Policy
 from monitor.model.github import Repository, Visibility
 from monitor.model.ports import Call
-from monitor.model.switch import GateImage, Intent, Outcome, Pause, Phase, PoolState
+from monitor.model.switch import GateImage, Outcome, Pause, Phase, PoolState
 from monitor.model.verdict import GateState, Health, SubjectKind
 
 pytestmark = pytest.mark.anyio
-ENOUGH = 12
-"""Cycles within which a switch that nothing hinders must have ended."""
 
 
 @pytest.fixture
@@ -27,30 +25,6 @@ async def stage(tmp_path: Path) -> Stage:
     stage = Stage(tmp_path / "state.db")
     await stage.adopt()
     return stage
-
-
-async def settle(stage: Stage, *, job: bool = True) -> Intent:
-    """Let a fresh process carry the running intent to its end."""
-    process = stage.process()
-    try:
-        (intent,) = await process.store.running()
-        for _ in range(ENOUGH):
-            stage.clock.advance(10)
-            assessment = stage.assessment(job_at=stage.clock.now() if job else None)
-            intent = await stage.carry_on(process, intent, assessment)
-            if not intent.running:
-                return intent
-        return intent
-    finally:
-        await process.store.close()
-
-
-async def begin(stage: Stage, cause: Cause = AUTOMATIC) -> Intent:
-    process = stage.process()
-    try:
-        return await process.starter.begin(await stage.wanted(process), cause)
-    finally:
-        await process.store.close()
 
 
 async def stored(stage: Stage) -> PoolState:

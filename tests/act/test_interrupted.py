@@ -4,9 +4,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from act.courses import CASES, carry, jobs, prepared, seen, serving, shut, stopped_in
 from act.stage import AUTOMATIC, CANARY, PLANNED, SOURCE, TARGET, WEB, Stage, image
-from act.test_courses import CASES, carry, jobs, prepared, stopped_in
-from act.test_others import seen, serving, shut
 from decide.scene import EU, US, pool, verdict
 
 from monitor.act.plan import Cause

@@ -4,37 +4,16 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from act.courses import CASES, carry, cause, prepared, seen, serving, shut, stopped_in, to_us
 from act.stage import AUTOMATIC, CANARY, SOURCE, TARGET, WEB, Stage, image
-from act.test_courses import CASES, carry, cause, jobs, prepared, stopped_in, to_us
-from decide.scene import EU, US
+from decide.scene import EU
 
 from monitor.act.transitions import MAX_AGAIN
 from monitor.decide.drains import draining
 from monitor.decide.manual import last_gates
-from monitor.model.fleet import GateRef
 from monitor.model.switch import Intent, Outcome, Pause, Phase, SwitchKind
-from monitor.model.verdict import Assessment, GateState
 
 pytestmark = pytest.mark.anyio
-
-
-def shut(stage: Stage, ref: GateRef) -> None:
-    """Terraform, or a person, leaves the canaries alone in."""
-    stage.groups.images[ref] = image(ref, CANARY)
-
-
-def serving(stage: Stage) -> set[GateRef]:
-    return {ref for ref, one in stage.groups.images.items() if WEB in one.repositories}
-
-
-def seen(stage: Stage, *, proven: bool = False) -> Assessment:
-    """The gates as they were read a moment ago."""
-    base = jobs(stage) if proven else stage.scene.assessment
-    gates = {
-        f"linux@{cluster}": GateState.OPEN if ref in serving(stage) else GateState.SHUT
-        for cluster, ref in ((EU, SOURCE), (US, TARGET))
-    }
-    return replace(base, at=stage.clock.now(), gates=gates)
 
 
 async def step(stage: Stage, intent: Intent, *, proven: bool = False) -> Intent:

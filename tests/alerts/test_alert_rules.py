@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 import yaml
+from alerts.rules import FILE, ROOT, RULES_OF_FILE, promtool
 from dashboards.queries import panels
 
 from monitor.assess import RULES
@@ -28,10 +29,7 @@ from monitor.records.alert_names import (
     dashboard_path,
 )
 
-ROOT = Path(__file__).resolve().parents[2]
-FILE = ROOT / "alerts" / "arc-monitor.rules.yaml"
 TESTS = sorted((ROOT / "alerts" / "tests").glob("*.yaml"))
-RULES_OF_FILE = [rule for group in yaml.safe_load(FILE.read_text())["groups"] for rule in group["rules"]]
 ALERTS: dict[str, dict[str, Any]] = {rule["alert"]: rule for rule in RULES_OF_FILE if "alert" in rule}
 RECORDED: dict[str, str] = {rule["record"]: rule["expr"] for rule in RULES_OF_FILE if "record" in rule}
 METRIC = re.compile(r"\barc_monitor_[a-z0-9_]+")
@@ -43,14 +41,6 @@ def known_series() -> set[str]:
         if metric.kind is Kind.HISTOGRAM:
             names |= {f"{metric.name}_{suffix}" for suffix in ("bucket", "sum", "count")}
     return names
-
-
-def promtool(*arguments: str) -> None:
-    tool = shutil.which("promtool")
-    if tool is None:
-        pytest.skip("promtool is not installed: the alert rules were not tried")
-    done = subprocess.run([tool, *arguments], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
 
 
 @pytest.mark.real("promtool")

@@ -5,7 +5,7 @@ import re
 
 import pytest
 import yaml
-from alerts.test_alert_rules import FILE, RULES_OF_FILE, promtool
+from alerts.rules import FILE, RULES_OF_FILE, promtool
 
 from monitor.records.alert_names import shipped
 

@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from assess.test_assess_capacity import of_east, walk
-from assess.test_assess_service import STARVED, with_service
-from assess.test_assess_service import walk as service_walk
+from assess.actions_service import STARVED, with_service
+from assess.actions_service import walk as service_walk
+from assess.capacity import of_east, walk
 from assess.values import (
     POLL,
     START,

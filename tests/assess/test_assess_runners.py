@@ -5,7 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from assess.test_assess_members import names, walk
+from assess.loops import names, walk
 from assess.values import (
     POLL,
     START,

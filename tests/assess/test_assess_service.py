@@ -1,10 +1,10 @@
 """The Actions service as a third source: it confirms or contradicts the others, but proves no failure alone."""
 
-from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
 import pytest
+from assess.actions_service import STARVED, reading, walk, with_service
 from assess.values import (
     POLL,
     START,
@@ -19,7 +19,6 @@ from assess.values import (
     gate,
     github_obs,
     group_name,
-    ids,
     listener,
     no_runners,
     pod,
@@ -34,42 +33,12 @@ from assess.values import (
 from monitor.assess.runner_facts import MISSING_FOR
 from monitor.model.board import ObserverObservation
 from monitor.model.fleet import GateStrategy, Member
-from monitor.model.github import ScaleSetReading, ServiceScaleSet, ServiceStatistics
+from monitor.model.github import ScaleSetReading, ServiceScaleSet
 from monitor.model.kubernetes import ClusterObservation, ExitCause
 from monitor.model.signal import Answer, Path, Signal, UnknownCause
 from monitor.model.verdict import Assessment, Health, Reaction, Severity
 
 OWN = listener(scale_set("east"))
-Clusters = Callable[[float], ClusterObservation]
-
-
-def reading(cluster: str = "east", group: str = "", *, gone: bool = False, **counted: int | None) -> ScaleSetReading:
-    """What the service says of a cluster's scale set; zero of everything that is not given."""
-    statistics = ServiceStatistics(**{"assigned": 0, "running": 0, "registered": 0, **counted})
-    one = ServiceScaleSet(ids(cluster), "linux", 1, group or group_name(cluster), statistics)
-    return ScaleSetReading(group_name(cluster), "linux", None if gone else one)
-
-
-STARVED = reading(assigned=4)
-
-
-def with_service(at: float, *readings: ScaleSetReading, **changes: Any) -> dict[str, Any]:
-    return {"service": Signal(Path.SERVICE, Answer.OK, at), "scale_sets": readings or None, **changes}
-
-
-def walk(
-    github: Callable[[float], dict[str, Any]],
-    seconds: float,
-    east: Clusters = lambda at: cluster_obs("east", at),
-    daemon: Daemon | None = None,
-) -> Assessment:
-    """East and GitHub as they are made for each poll, for so many seconds; the last assessment."""
-    daemon, at = daemon or Daemon(), START
-    while True:
-        seen = daemon.walk(snapshot(at, east(at), github=github_obs(at, **github(at))))
-        if at + POLL > START + seconds:
-            return seen
-        at += POLL
 
 
 def names(seen: Assessment) -> set[str]:

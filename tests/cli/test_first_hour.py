@@ -6,7 +6,7 @@ from pathlib import Path
 import httpx
 import pytest
 from cli.site import PLAIN, CommandResult, Process, arc_monitor, poll
-from sim.test_sim_alone import alone, ask
+from sim.process import alone, ask
 
 from monitor.cli.options import Exit
 from monitor.config import load

@@ -5,7 +5,7 @@ from functools import partial
 
 import pytest
 from starlette.responses import PlainTextResponse
-from web.test_web_app import Clock
+from web.client import Clock
 
 from monitor.cli.options import Exit
 from monitor.system import http

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from cli.site import Served, new_site
 from web.phone import Phone
-from web.test_guard import TOKEN, basic
+from web.tokens import TOKEN, basic
 
 pytestmark = pytest.mark.anyio
 

@@ -10,9 +10,9 @@ from typing import Any
 import msgspec
 import pytest
 from commands.shell import words_of
+from e2e.full_store import Full
 from e2e.play import ScenarioRig, happen
 from e2e.rig import AWAY, HOME
-from e2e.test_store_trouble import Full
 
 from monitor.assess.rule import Rule, filled
 from monitor.config.units import parse_duration

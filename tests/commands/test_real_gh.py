@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 import uvicorn
 from commands.gh import program
+from e2e.operator import ask
 from e2e.outage import Outage
 from e2e.rig import AWAY, HOME
-from e2e.test_verbs import ask
 
 from monitor.model.request import Verb
 from monitor.sim.workflows import Workflow, WorkflowJob

@@ -7,8 +7,7 @@ from typing import Any
 import jsonschema_rs
 import pytest
 import yaml
-from config.samples import MINIMAL, SOURCE, changed
-from config.test_config_load import FULL
+from config.samples import FULL, MINIMAL, SOURCE, changed
 
 from monitor.config import example, json_schema, parse, show
 from monitor.config.rendering import flow

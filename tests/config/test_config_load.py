@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
-from config.samples import MINIMAL, SOURCE, changed, problems
+from config.samples import FULL, MINIMAL, SOURCE, changed, problems
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -24,55 +24,6 @@ from monitor.model.settings import (
     WebSettings,
 )
 from monitor.model.verdict import Severity
-
-FULL = """\
-github:
-  acme:
-    url: https://github.com/acme
-    app: {id: Iv23liX, installation: 77, private_key_file: keys/app.pem}
-    sentinel_repositories: [web, Acme/api]
-  ghes:
-    url: https://ghes.example:8443/tools
-    token_env: GHES_TOKEN
-    ca_file: ~/ca.pem
-clusters:
-  eu-west:
-    region: eu
-    kubeconfig: ~/.kube/config
-    context: eu-west
-    controller_namespace: arc-systems
-    runner_namespaces: [arc-runners, more]
-  us-east: {region: us, in_cluster: yes}
-pools:
-  linux:
-    github: acme
-    mode: auto
-    serve: all
-    cooldown: 30m
-    canary_repositories: [runner-canary, acme/other]
-    members:
-      - {cluster: us-east, runner_group: Arc US, scale_set: linux-x64, namespace: arc, eligible: false}
-      - {cluster: eu-west, runner_group: arc-eu}
-  mac:
-    github: ghes
-    members: [{cluster: eu-west, runner_group: macs}]
-defaults: {mode: propose, order: fence-first, cooldown: 2h, confirm_readings: 7}
-thresholds: {queue_age: 10m, churn_restarts: 5}
-status_page: {url: https://eu.githubstatus.com/, components: [Actions], poll: 30}
-alertmanager:
-  urls: [http://am-0:9093, https://am-1.example/prefix/]
-  token_file: am-token
-  labels: {team: ci, severity_hint: "1"}
-  page_url: https://arc.example
-  grafana_url: https://grafana.example/team/
-notify:
-  slack: {url_file: slack-url}
-  pagerduty: {key_file: pd-key, url: https://events.eu.pagerduty.com, severity: ticket}
-  webhook: {url: https://hooks.example/in, token_file: hook-token}
-web: {listen: "[::1]:0"}
-store: {sqlite: state/state.db}
-log: {level: debug, format: json}
-"""
 
 
 def test_a_whole_file_becomes_the_values_that_it_says(monkeypatch: pytest.MonkeyPatch) -> None:

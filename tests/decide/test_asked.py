@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
+from decide.requests import LINUX, policy, ready, situation, unhealthy
 from decide.scene import EU, NOW, US, Scene, hold, intent, pool, verdict
 
 from monitor.decide import Situation, decide
@@ -16,7 +17,6 @@ from monitor.model.fleet import Failback, Fleet, Mode, Order, Policy, Serve
 from monitor.model.switch import Fence, Outcome, Pause, PoolState, SwitchKind
 from monitor.model.verdict import Assessment, DecisionKind, GateState, Health, SubjectKind
 
-LINUX = "linux"
 HOUR = 3600.0
 
 
@@ -31,34 +31,12 @@ def test_a_drill_opens_the_standby_and_shuts_nothing() -> None:
     )  # fmt: skip
 
 
-def policy(**changes: object) -> Callable[[Scene], None]:
-    def change(scene: Scene) -> None:
-        scene.pools = tuple(replace(one, policy=replace(one.policy, **changes)) for one in scene.pools)  # type: ignore[arg-type]
-
-    return change
-
-
-def ready(value: bool | None) -> Callable[[Scene], None]:
-    return lambda scene: scene.ready.update({f"{LINUX}@{US}": value})
-
-
-def unhealthy(kind: SubjectKind, name: str, health: Health = Health.DEGRADED) -> Callable[[Scene], None]:
-    return lambda scene: scene.put(verdict(kind, name, health))
-
-
 def gate_is(cluster: str, state: GateState) -> Callable[[Scene], None]:
     return lambda scene: scene.gates.update({f"{LINUX}@{cluster}": state})
 
 
 def state_is(state: PoolState) -> Callable[[Scene], None]:
     return lambda scene: scene.states.update({LINUX: state})
-
-
-def situation(**changes: object) -> Callable[[Scene], None]:
-    def change(scene: Scene) -> None:
-        scene.situation = replace(scene.situation, **changes)  # type: ignore[arg-type]
-
-    return change
 
 
 def finding(scene: Scene) -> None:

@@ -4,8 +4,8 @@ from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
+from decide.requests import policy, ready, situation, unhealthy
 from decide.scene import EU, NOW, US, Scene, decided, fleet, hold, intent, verdict
-from decide.test_asked import policy, ready, situation, unhealthy
 
 from monitor.decide.forecast import obstacles
 from monitor.decide.pace import limiting

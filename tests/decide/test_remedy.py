@@ -4,8 +4,8 @@ from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
+from decide.requests import policy, ready, situation
 from decide.scene import EU, NOW, US, Scene, decided, hold, intent, pool, verdict
-from decide.test_asked import policy, ready, situation
 
 from monitor.decide import decide
 from monitor.decide.manual import joint_remedy

@@ -3,8 +3,8 @@
 import re
 from pathlib import Path
 
+from e2e.operator import submit
 from e2e.rig import AWAY, HOME, SETTLED, Rig
-from e2e.test_verbs import submit
 
 from monitor.model.request import Verb
 from monitor.sim.jobs import Job

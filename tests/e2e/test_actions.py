@@ -1,73 +1,21 @@
 """An outage that ends from a phone: from the link in a notification to jobs that run again."""
 
-import re
-from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
 
 import pytest
+from e2e.paged import FACING, Paged
 from e2e.replicas import Replicas
-from e2e.rig import AWAY, HOME, SETTLED, Rig
-from report.receivers import Peer
+from e2e.rig import AWAY, HOME, SETTLED
 from web.phone import PAGE, Phone
-from web.test_guard import TOKEN
-from web.test_web_app import publish
+from web.tokens import TOKEN
 
-from monitor.daemon.components import Seams
 from monitor.model.flow import FlowState
 from monitor.status.actions import Links
-from monitor.system.http import AsgiApp
 from monitor.web.actions import Actions
 from monitor.web.app import app
-from monitor.web.auth import AccessRules
 from monitor.web.publisher import Publisher
 
 pytestmark = pytest.mark.anyio
-
-RECEIVER = "https://pager.example"
-FACING = AccessRules(lambda: (TOKEN.encode(),), actions=True)
-
-
-@dataclass
-class Paged(Rig):
-    """A rig whose daemon sends its alerts to ``pager``, with links to actions."""
-
-    pager: Peer = field(default_factory=Peer)
-
-    def __post_init__(self) -> None:
-        (self.folder / "web-token").write_text(TOKEN)
-        self.changes = {
-            **self.changes,
-            "web": {"token_file": "web-token", "actions": True},
-            "alertmanager": {"page_url": PAGE},
-            "notify": {"webhook": {"url": f"{RECEIVER}/"}},
-        }
-        super().__post_init__()
-
-    def seams(self, door: AsgiApp | None = None) -> Seams:
-        """The world's seams, and the way to the pager."""
-        seams = super().seams(door)
-        pager: Any = self.pager
-        return replace(seams, http=lambda url, *more: pager if url == RECEIVER else seams.http(url, *more))
-
-    def phone(self) -> Phone:
-        """A phone beside the daemon's page, for which the daemon runs while it waits."""
-        publisher, clock = Publisher(), self.clock
-        if self.status is not None:
-            publish(publisher, self.status)
-
-        async def cycle(_: float) -> None:
-            publish(publisher, await self.run(self.settings.fleet.timing.cycle))
-
-        links = Links(lambda: (TOKEN.encode(),), PAGE, clock)
-        actions = Actions(links, self.store, publisher, clock, cycle)
-        return Phone(app(publisher, clock, access=FACING, actions=actions))
-
-    @property
-    def link(self) -> str:
-        """The newest link that was sent; empty if there is none."""
-        found = re.findall(rf"{re.escape(PAGE)}/act\?token=[\w.-]+", str(self.pager.received))
-        return found[-1] if found else ""
 
 
 @pytest.mark.parametrize("mode", ["observe", "propose"])

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
+from e2e.gate_requests import ask
 from e2e.rig import AWAY, HOME, SETTLED, Rig
-from e2e.test_gates import ask
 from sim.arc_data import RELEASES, charts
 
 from monitor.model.request import RequestState, Verb

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from e2e.gate_rigs import EnterpriseRig, MovingRig, VariableRig
+from e2e.operator import submit
 from e2e.rig import CLUSTERS, SETTLED, Killed, Rig
-from e2e.test_verbs import submit
 
 from monitor.model.request import Verb
 from monitor.model.status import Status

@@ -6,15 +6,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.test_explain_job import Here
+from cli.explain_job import Here
+from e2e.paged import RECEIVER, Paged
 from e2e.rig import AWAY, HOME, SETTLED
-from e2e.test_actions import RECEIVER, Paged
 from hypothesis import example, given
 from hypothesis import strategies as st
 from report import samples
 from report.receivers import NOW
 from web.phone import PAGE
-from web.test_guard import TOKEN
+from web.tokens import TOKEN
 
 from monitor.model.request import Request, Verb
 from monitor.model.text import plain

@@ -4,16 +4,14 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from e2e.gate_requests import LONG_ENOUGH, ask, ended
 from e2e.gate_rigs import EnterpriseRig, GateRig, MovingRig, VariableRig
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from e2e.rig import AWAY, HOME, SETTLED
 
-from monitor.model.request import Request, RequestState, Verb
-from monitor.model.status import Status
+from monitor.model.request import RequestState, Verb
 from monitor.model.switch import Outcome, Phase, SwitchKind
 
 pytestmark = pytest.mark.anyio
-
-LONG_ENOUGH = 900.0
 
 
 RIGS = (MovingRig, VariableRig, EnterpriseRig)
@@ -23,26 +21,6 @@ RIGS = (MovingRig, VariableRig, EnterpriseRig)
 def rig(request: pytest.FixtureRequest, tmp_path: Path) -> GateRig:
     kind: type[GateRig] = request.param
     return kind(tmp_path)
-
-
-def ended(status: Status) -> bool:
-    return any(not switch.kind.routine for switch in status.switches) and not status.running
-
-
-async def ask(rig: Rig, verb: Verb, target: str = "linux", *, dry_run: bool = False, **arguments: str) -> Request:
-    """Ask the daemon for something, and wait for its answer."""
-    number = f"r-{verb}-{rig.clock.now():.0f}"
-    await rig.store.submit(Request(number, verb, "ann", rig.clock.now(), target, arguments, dry_run=dry_run))
-
-    async def answered() -> Request:
-        found = await rig.store.request(number)
-        assert found is not None
-        return found
-
-    end = rig.clock.now() + LONG_ENOUGH
-    while (await answered()).state in {RequestState.NEW, RequestState.RUNNING} and rig.clock.now() < end:
-        await rig.run(15.0)
-    return await answered()
 
 
 async def test_at_rest_nothing_is_found_and_nothing_is_written(rig: GateRig) -> None:

@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 
 import pytest
+from e2e.operator import ask, ready
 from e2e.rig import HOME
-from e2e.test_verbs import ask, ready
 
 from monitor.model.request import Verb
 from monitor.reports import incident

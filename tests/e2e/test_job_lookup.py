@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 from e2e.installation import address_of, stranded
 from e2e.rig import AWAY, HOME, SETTLED, Rig
-from web.test_openapi import validator
+from web.openapi import validator
 
 from monitor.cli.job import Sources, find
 from monitor.daemon import job_lookup

@@ -5,9 +5,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from e2e.gate_requests import LONG_ENOUGH, ask, ended
 from e2e.play import ScenarioRig
 from e2e.rig import AWAY, HOME, SETTLED
-from e2e.test_gates import LONG_ENOUGH, ask, ended
 from rich.console import Console
 
 from monitor.demo.scenario.expectations import open_clusters

@@ -4,8 +4,8 @@ from itertools import groupby
 from pathlib import Path
 
 import pytest
+from e2e.operator import ask
 from e2e.rig import AWAY, HOME, SETTLED, Rig
-from e2e.test_verbs import ask
 
 from monitor.model.request import Verb
 from monitor.model.status import Service

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
+from e2e.operator import submit
 from e2e.rig import AWAY, HOME, SETTLED, Rig
-from e2e.test_verbs import submit
 
 from monitor.model.request import Verb
 from monitor.model.status import Status

@@ -5,12 +5,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from e2e.paged import FACING, Paged
 from e2e.rig import AWAY, HOME, SETTLED
-from e2e.test_actions import FACING, Paged
 from store.management import management_store
+from web.client import publish
 from web.phone import PAGE, Phone
-from web.test_guard import TOKEN
-from web.test_web_app import publish
+from web.tokens import TOKEN
 
 from monitor.model.ports import Store
 from monitor.model.request import Request, RequestState, Verb

@@ -7,8 +7,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from e2e.operator import ask, landed, lists, submit
+from e2e.reload import replaced, without
 from e2e.rig import AWAY, HOME, SETTLED, START, Rig
-from e2e.test_verbs import ask, landed, lists, submit
 from structlog.testing import capture_logs
 
 from monitor.config import parse
@@ -29,17 +30,6 @@ def configure(rig: Rig, **changes: Any) -> None:
     rig.changes = {**rig.changes, **changes}
     rig.settings = parse(json.dumps(rig.document()), str(rig.folder / "config.yaml"))
     rig.daemon.apply_settings(rig.settings)
-
-
-def without(rig: Rig, cluster: str) -> dict[str, Any]:
-    """The sections of a fleet that lost a cluster."""
-    document: Any = rig.document()
-    clusters = {name: value for name, value in document["clusters"].items() if name != cluster}
-    pools = {
-        name: {**pool, "members": [member for member in pool["members"] if member["cluster"] != cluster]}
-        for name, pool in document["pools"].items()
-    }
-    return {"clusters": clusters, "pools": pools, "defaults": {"mode": "observe"}}
 
 
 async def settled(tmp_path: Path, **more: Any) -> Rig:
@@ -94,12 +84,6 @@ async def test_a_pool_and_its_clusters_come_and_go(tmp_path: Path) -> None:
     assert set(status.pools) == {"linux", "gpu"}
     assert {name: state.epoch for name, state in (await rig.store.pools()).items()} == epochs
     assert (lists(rig), rig.codes()) == (ours, set())
-
-
-def replaced(rig: Rig, **sections: Any) -> None:
-    """Ask for a configuration with these sections in the place of the rig's own."""
-    document = {**rig.document(), **sections}
-    rig.daemon.apply_settings(parse(json.dumps(document), str(rig.folder / "config.yaml")))
 
 
 async def test_pool_is_removed_only_after_its_switch_ends(tmp_path: Path) -> None:

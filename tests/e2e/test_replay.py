@@ -6,9 +6,10 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from e2e.recording import under
 from e2e.rig import AWAY, HOME, START, Rig
 
-from monitor.model.fleet import Fleet, Mode
+from monitor.model.fleet import Mode
 from monitor.model.signal import Answer, Signal
 from monitor.model.status import Status
 from monitor.model.verdict import BlockCode, Decision, DecisionKind, GateState
@@ -39,12 +40,6 @@ def flown(tmp_path_factory: pytest.TempPathFactory) -> Flight:
     statuses = asyncio.run(half_dead(rig))
     assert [intent.outcome for intent in rig.switches()] == ["done"], rig.describe()
     return rig, statuses
-
-
-def under(fleet: Fleet, mode: Mode) -> Fleet:
-    """The fleet with every pool in another mode."""
-    pools = {name: replace(pool, policy=replace(pool.policy, mode=mode)) for name, pool in fleet.pools.items()}
-    return replace(fleet, pools=pools)
 
 
 def gist(decision: Decision) -> tuple[object, ...]:

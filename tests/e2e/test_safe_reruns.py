@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
+from e2e.operator import ask, submit
 from e2e.outage import Outage
 from e2e.rig import AWAY, HOME
-from e2e.test_verbs import ask, submit
 
 from monitor.model.request import Verb
 from monitor.notify.collect import alerts_of

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from e2e.gate_rigs import SharedRig
+from e2e.operator import ask, landed, lists
 from e2e.rig import AWAY, HOME, ONE_STEP, SETTLED, Rig
-from e2e.test_verbs import ask, landed, lists
 
 from monitor.model.flow import FlowState
 from monitor.model.request import Verb

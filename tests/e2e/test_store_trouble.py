@@ -8,6 +8,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
+from e2e.full_store import Full
 from e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.errors import Transient
@@ -16,25 +17,6 @@ from monitor.model.verdict import BlockCode
 from monitor.store.sqlite import SqliteStore
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
-
-
-class Full:
-    """The disk, as the store meets it."""
-
-    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.full = False
-        for name in ("publish", "record", "save_intent", "finish", "save_pool", "begin"):
-            self._wrap(monkeypatch, name)
-
-    def _wrap(self, monkeypatch: pytest.MonkeyPatch, name: str) -> None:
-        write = getattr(SqliteStore, name)
-
-        async def wrapped(*args: object, **kwargs: object) -> object:
-            if self.full:
-                raise Transient("the disk under the store is full")
-            return await write(*args, **kwargs)
-
-        monkeypatch.setattr(SqliteStore, name, wrapped)
 
 
 async def test_a_full_disk_blocks_a_switch_by_name_until_there_is_room(

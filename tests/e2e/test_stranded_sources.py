@@ -5,8 +5,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from e2e.operator import ask
 from e2e.rig import AWAY, HOME, SETTLED, Rig
-from e2e.test_verbs import ask
 from observe.github.deliveries import delivery, job
 
 from monitor.act.stranded_search import MOST_PUSHED

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 from e2e.gate_rigs import MovingRig, SharedRig, VariableRig
+from e2e.operator import ask
 from e2e.rig import AWAY, HOME, Rig
-from e2e.test_verbs import ask
 
 from monitor.decide import Situation
 from monitor.model.request import Verb

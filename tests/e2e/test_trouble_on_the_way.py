@@ -6,9 +6,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from e2e.operator import ask, group_of, ready, submit
+from e2e.reload import replaced, without
 from e2e.rig import AWAY, HOME, SETTLED, Rig
-from e2e.test_reload import replaced, without
-from e2e.test_verbs import ask, group_of, ready, submit
 from starlette.responses import JSONResponse
 
 from monitor.model.errors import Transient

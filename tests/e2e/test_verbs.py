@@ -1,67 +1,21 @@
 """Every verb that moves gates, carried out by the whole daemon over the simulated world."""
 
-import itertools
 import json
 import re
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from e2e.operator import ask, group_of, landed, lists, ready, submit
 from e2e.rig import AWAY, HOME, SETTLED, Rig
 
-from monitor.model.request import Request, RequestState, Verb
+from monitor.model.request import RequestState, Verb
 from monitor.model.switch import Outcome, Phase, SwitchKind
 from monitor.model.verdict import BlockCode
-from monitor.sim.organization import Group
 from monitor.store.recording import frames
 
 pytestmark = pytest.mark.anyio
-NUMBER = itertools.count(1)
 ALL = {"serve": "all"}
-
-
-async def ready(tmp_path: Path, **changes: object) -> Rig:
-    """A rig that sees everything well."""
-    layout = "active-active" if changes.get("serve") == "all" else "group-per-cluster"
-    rig = Rig(tmp_path, changes={"defaults": changes}, layout=layout)
-    await rig.run(SETTLED)
-    assert rig.codes() <= {"UnevenLoad"}, rig.describe()
-    return rig
-
-
-async def submit(rig: Rig, verb: Verb, target: str, *, dry_run: bool = False, **arguments: str) -> str:
-    request = Request(f"r-{next(NUMBER)}", verb, "ann", rig.clock.now(), target, arguments, dry_run)
-    await rig.store.submit(request)
-    return request.id
-
-
-async def ask(
-    rig: Rig, verb: Verb, target: str, *, within: float = 1500.0, dry_run: bool = False, **more: str
-) -> Request:
-    """Ask, and let the world run until there is an answer."""
-    name = await submit(rig, verb, target, dry_run=dry_run, **more)
-    end = rig.clock.now() + within
-    while True:
-        found = await rig.store.request(name)
-        assert found is not None
-        if found.state in {RequestState.DONE, RequestState.REFUSED} or rig.clock.now() >= end:
-            return found
-        await rig.run(rig.settings.fleet.timing.cycle)
-
-
-def landed(rig: Rig) -> list[str]:
-    return [item.method for item in rig.world.github.landed]
-
-
-def lists(rig: Rig) -> dict[str, tuple[str, frozenset[int]]]:
-    """GitHub's own access lists, by group."""
-    return {group.name: (group.visibility, group.repositories) for group in rig.world.github.groups.all()}
-
-
-def group_of(rig: Rig, cluster: str) -> Group:
-    found = rig.world.github.groups.named(f"arc-{cluster}")
-    assert found is not None
-    return found
 
 
 def let_in(rig: Rig, cluster: str, name: str) -> int:

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 
+from e2e.operator import ask, submit
 from e2e.parts import NoForecasts
 from e2e.rig import HOME, Rig
-from e2e.test_verbs import ask, submit
 
 from effects.judge import Record, damage, neglect
 from monitor.model.request import Verb

@@ -5,8 +5,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from e2e.paged import RECEIVER, Paged
 from e2e.rig import AWAY, HOME, SETTLED
-from e2e.test_actions import RECEIVER, Paged
 from report import samples
 from report.receivers import NOW
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from report import samples
-from report.test_incident_left import BOTH, OUT, PROOF, switch
+from report.samples.ended_switches import BOTH, OUT, PROOF, switch
 
 from monitor.model.switch import Course, Intent, LeftBehind, Outcome, SwitchKind
 from monitor.reports import incident, page

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 from report import samples
-from report.test_incident_left import BOTH, OPEN, OUT, PROOF, SHUT, T, switch
+from report.samples.ended_switches import BOTH, OPEN, OUT, PROOF, SHUT, T, switch
 
 from monitor.model.switch import Course, Intent, Outcome, SwitchKind
 from monitor.reports import RecordedTimeline

@@ -12,6 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from report import samples
 from report.receivers import NOW, Peer, Sender, without_patience
+from report.samples.failures import failed
 
 from monitor.model.errors import Transient
 from monitor.model.settings import PagerDutyAccess, SlackAccess, WebhookAccess
@@ -36,7 +37,7 @@ from monitor.notify.delivery import BATCH, EventReceiver, Outbox, secret
 from monitor.notify.notifier import Ledger, Receiver
 from monitor.notify.receivers import RESEND, PagerDuty, Webhook, event
 from monitor.notify.slack import Slack, message
-from monitor.records.alert_names import headline, severity_of
+from monitor.records.alert_names import severity_of
 
 pytestmark = pytest.mark.anyio
 KEY = "R0123456789ABCDEF0123456789ABCDE"
@@ -250,14 +251,6 @@ def test_slack_describes_one_problem_once_for_many_pools() -> None:
     text = message([AlertUpdate(failed(f"pool-{number}", "east"), NOW) for number in range(50)], "")
     assert text.count("its evidence") == 1
     assert "Runners hang: pool-0, pool-1, pool-10, pool-11, pool-12 and 45 more in east" in text
-
-
-def failed(pool: str, cluster: str) -> Alert:
-    labels = {"alertname": "ArcMonitorMemberFailed", "severity": "page", "pool": pool, "cluster": cluster}
-    labels |= {"subject": f"{pool}@{cluster}"}
-    summary = headline("Runners hang", [labels])
-    annotations = {"summary": summary, "description": "its evidence", "runbook_url": "https://x"}
-    return Alert(labels, annotations, NOW, title="Runners hang")
 
 
 @given(st.text())

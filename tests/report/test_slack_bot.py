@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 import structlog
 from report.receivers import NOW, Answer
-from report.test_notify import failed
+from report.samples.failures import failed
 
 from monitor.model.settings import SlackAccess, SlackBot
 from monitor.notify.alert import Alert, AlertUpdate, Thread, group_of

@@ -7,17 +7,13 @@ import signal
 import subprocess
 import sys
 import time
-import urllib.error
-import urllib.request
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
 from urllib.parse import urlsplit
 
 import jwt
 import pytest
 from sim.asking import GitHub, run
+from sim.process import alone, ask
 
 from monitor.sim.build import BadWorld, build, read
 from monitor.sim.server import kube_apps, kubeconfig
@@ -140,39 +136,6 @@ async def test_a_cluster_may_lack_arc_or_a_valid_certificate(tmp_path: Path) -> 
 def test_no_file_is_no_world(tmp_path: Path) -> None:
     with pytest.raises(BadWorld, match="No such file"):
         read(tmp_path / "none.yaml")
-
-
-FEW = 'ulimit -Sn 64 && exec "$@"'
-"""How many open files a shell may allow, made small."""
-
-
-@contextmanager
-def alone(*arguments: str) -> Iterator[tuple[subprocess.Popen[str], dict[str, str]]]:
-    """The simulator as a process of its own; what it says of itself, once it is up."""
-    command = ["sh", "-c", FEW, "sh", sys.executable, "-m", "monitor.sim", *arguments]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
-        assert process.stdout is not None
-        printed: dict[str, str] = {}
-        try:
-            for line in process.stdout:
-                name, _, value = line.strip().partition(": ")
-                printed[name] = value
-                if name == "Remote control":
-                    break
-            yield process, printed
-        finally:
-            process.kill()
-
-
-def ask(method: str, url: str, body: object = None) -> Any:
-    sent = None if body is None else json.dumps(body).encode()
-    request = urllib.request.Request(url, sent, {"authorization": "Bearer ghp_simulated"}, method=method)  # noqa: S310
-    try:
-        with urllib.request.urlopen(request, timeout=10) as answer:  # noqa: S310 - our own process
-            return json.loads(answer.read())
-    except urllib.error.HTTPError as refused:
-        with refused:
-            return refused.code, json.loads(refused.read())
 
 
 def test_runs_standalone_with_remote_control(tmp_path: Path) -> None:

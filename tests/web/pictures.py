@@ -9,7 +9,7 @@ from web import fleets
 from web.browser import ARGUMENTS, CHROMIUM, visit
 from web.past import aside, fill, with_past
 from web.site import LastShown, serving
-from web.test_guard import TOKEN
+from web.tokens import TOKEN
 
 from monitor.store.sqlite import SqliteStore
 from monitor.web.auth import AccessRules

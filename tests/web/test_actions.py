@@ -1,85 +1,33 @@
 """Actions that an operator confirms on the page: who can, what is shown before, and everything that must not act."""
 
-from collections.abc import AsyncIterator, Callable, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import AsyncIterator, Mapping
+from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import httpx
 import pytest
-from act.stage import API, SOURCE, TARGET, WEB, Process, Stage
-from act.test_commands import ask, proposed, serve
+from act.requests import ask, proposed
+from act.stage import API, SOURCE, TARGET, WEB
 from decide.scene import EU, US
 from report import samples
 from starlette.applications import Starlette
 from structlog.testing import capture_logs
 from web import fleets
+from web.action_site import Desk
+from web.client import publish
 from web.phone import HOST, PAGE, Phone
-from web.test_guard import OTHER, TOKEN, basic
-from web.test_web_app import publish
+from web.tokens import OTHER, TOKEN, basic
 
 from monitor.model.request import Request, Verb
 from monitor.model.status import Status
 from monitor.model.switch import Pause, Routine
 from monitor.model.verdict import GateState
 from monitor.status.actions import VALID_FOR, Links
-from monitor.web.actions import LONGEST_NAME, MAX_BYTES, MOST_WAITING, VIA_LINK, Actions
+from monitor.web.actions import LONGEST_NAME, MAX_BYTES, MOST_WAITING, VIA_LINK
 from monitor.web.app import app
 from monitor.web.auth import AccessRules
-from monitor.web.publisher import Publisher
 
 pytestmark = pytest.mark.anyio
-
-
-@dataclass
-class Desk:
-    """The page beside a leader, which takes its turn whenever the page waits.
-
-    Attributes:
-        turn: called for each turn; a test may replace it.
-        good: the page's tokens.
-    """
-
-    stage: Stage
-    process: Process
-    good: tuple[bytes, ...] = (TOKEN.encode(),)
-    publisher: Publisher = field(default_factory=Publisher)
-    turn: Callable[[], Any] | None = None
-
-    def __post_init__(self) -> None:
-        self.links = Links(lambda: self.good, PAGE, self.stage.clock)
-        self.commands = self.stage.commands(self.process)
-        self.actions = Actions(self.links, self.process.store, self.publisher, self.stage.clock, self.sleep)
-        self.app = app(
-            self.publisher, self.stage.clock, access=AccessRules(lambda: self.good, actions=True), actions=self.actions
-        )
-
-    async def sleep(self, _: float) -> None:
-        self.stage.clock.advance(10)
-        if self.turn is None:
-            await serve(self.stage, self.process, self.commands)
-        else:
-            await self.turn()
-
-    async def link(self, command: str = "") -> str:
-        """A link as it is in a message; to the approval of the waiting proposal if no command is given."""
-        if not command:
-            (proposal,) = await self.process.store.proposals()
-            command = f"approve {proposal.id}"
-        return f"{PAGE}/act?token={self.links.sign(command)}"
-
-    async def asked(self) -> list[Request]:
-        """The requests that wait for the leader."""
-        return list(await self.process.store.open_requests())
-
-    async def ended(self, phone: Phone) -> str:
-        """Let the leader take another turn, and load the page again."""
-        await self.sleep(0)
-        return await phone.open(phone.url)
-
-    @property
-    def moved(self) -> bool:
-        return bool(self.stage.groups.landed)
 
 
 @pytest.fixture

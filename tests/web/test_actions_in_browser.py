@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 import uvicorn
-from act.test_commands import proposed
+from act.requests import proposed
 from playwright.async_api import Page, async_playwright
 from web import axe
+from web.action_site import Desk
 from web.browser import ARGUMENTS, SCREENSHOTS
 from web.phone import PAGE
-from web.test_actions import Desk
 
 pytestmark = [pytest.mark.anyio, pytest.mark.real("chromium")]
 

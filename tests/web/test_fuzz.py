@@ -8,8 +8,8 @@ import schemathesis
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as some
 from report import samples
-from web.test_guard import TOKEN
-from web.test_web_app import Clock, publish
+from web.client import Clock, publish
+from web.tokens import TOKEN
 
 from monitor.web.app import app, openapi
 from monitor.web.auth import AccessRules, tokens

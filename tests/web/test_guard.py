@@ -1,7 +1,6 @@
 """Who may read: tokens in every way they may come, and what stays open without one."""
 
 import asyncio
-import base64
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -10,20 +9,14 @@ import pytest
 from report import samples
 from starlette.types import Message
 from structlog.testing import capture_logs
-from web.test_web_app import PATHS, Clock, publish
+from web.client import PATHS, Clock, publish
+from web.tokens import OTHER, TOKEN, basic
 
 from monitor.model.errors import Unauthorised
 from monitor.system.http import HttpClient
 from monitor.web.app import app, metrics_app
 from monitor.web.auth import AccessRules, is_rebound, presented, tokens
 from monitor.web.publisher import Publisher
-
-TOKEN = "0123456789abcdef-planted"
-OTHER = "fedcba9876543210-planted"
-
-
-def basic(text: str) -> str:
-    return f"Basic {base64.b64encode(text.encode()).decode()}"
 
 
 @asynccontextmanager

@@ -5,7 +5,7 @@ import asyncio
 import httpx
 import pytest
 from report import samples
-from web.test_web_app import Clock
+from web.client import Clock
 
 from monitor.metrics import render
 from monitor.status.build import packed

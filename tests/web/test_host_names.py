@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from report import samples
-from web.test_web_app import Clock, publish
+from web.client import Clock, publish
 
 from monitor.system.http import HttpClient
 from monitor.web.app import app, metrics_app

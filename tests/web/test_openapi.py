@@ -2,14 +2,13 @@
 
 import json
 from dataclasses import replace
-from typing import Any
 
 import jsonschema_rs
 import pytest
-from jsonschema_rs import Draft202012Validator
 from report import samples
 from web import fleets
-from web.test_web_app import Clock, get, publish
+from web.client import Clock, get, publish
+from web.openapi import DESCRIPTION, validator
 
 from monitor.model.records import Sample
 from monitor.model.status import Status
@@ -18,7 +17,7 @@ from monitor.store.sqlite import SqliteStore
 from monitor.system.http import HttpClient
 from monitor.terminal.explain.job_answer import PATH as EXPLAIN
 from monitor.web import records
-from monitor.web.app import app, openapi
+from monitor.web.app import app
 from monitor.web.publisher import Publisher
 
 SCENES = {
@@ -34,13 +33,7 @@ SCENES = {
     "drained": samples.drained(),
     "hostile": samples.hostile('"><script>\u202e'),
 }
-DESCRIPTION = openapi()
 OF_RECORDS = (records.INCIDENTS, records.INCIDENT, records.SERIES, records.REPORT)
-
-
-def validator(path: str, status: int) -> Draft202012Validator:
-    schema: dict[str, Any] = DESCRIPTION["paths"][path]["get"]["responses"][str(status)]["content"]["application/json"]
-    return Draft202012Validator({**schema["schema"], "components": DESCRIPTION["components"]})
 
 
 @pytest.mark.anyio

@@ -14,7 +14,7 @@ from web import fleets
 from web.browser import HOSTILE, SIZES, browser, unfold, visit
 from web.past import aside
 from web.site import LastShown, Site, serving
-from web.test_guard import TOKEN
+from web.tokens import TOKEN
 
 from monitor.model.records import Cause
 from monitor.model.service import Service

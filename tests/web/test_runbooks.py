@@ -5,7 +5,7 @@ import re
 import httpx
 import pytest
 from report import samples
-from web.test_web_app import Clock
+from web.client import Clock
 
 from monitor.notify.collect import alerts_of
 from monitor.records.alert_names import LOCAL_PAGE, runbook_of, shipped

@@ -14,7 +14,7 @@ import pytest
 from report import samples
 from structlog.testing import capture_logs
 from web import pair
-from web.test_web_app import Clock, publish
+from web.client import Clock, publish
 
 from monitor.model.errors import Permanent
 from monitor.web.app import PIECE, app

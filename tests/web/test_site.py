@@ -9,8 +9,8 @@ import httpx
 import pytest
 from config.samples import MINIMAL
 from report import samples
-from web.test_guard import TOKEN
-from web.test_web_app import Clock, publish
+from web.client import Clock, publish
+from web.tokens import TOKEN
 
 from monitor.config import parse
 from monitor.model.errors import Permanent

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from observe.kubernetes import objects
+from observe.kubernetes.log_lines import DEADLY, HEARTBEAT_013, HEARTBEAT_014, HEARTBEAT_JSON
 from observe.kubernetes.objects import listing
-from observe.kubernetes.test_listener_log import DEADLY, HEARTBEAT_013, HEARTBEAT_014, HEARTBEAT_JSON
 
 from monitor.model.kubernetes import ListenerPod
 from monitor.observe.kubernetes import decode, runner_jobs
