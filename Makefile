@@ -49,34 +49,34 @@ format: $(VENV)/.with-lint  ## format the code and apply ruff's automatic fixes
 	@$(BIN)/ruff format --quiet .
 
 kube: $(VENV)/.with-test  ## put Kubernetes, etcd, Helm and the other programs for the tests into the user's cache (needs Go; faster with micromamba)
-	@$(BIN)/python tests/kube/build.py
-	@PYTHONPATH=tests $(BIN)/python -m sim.build
-	@PYTHONPATH=tests $(BIN)/python -m helm.build
-	@PYTHONPATH=tests $(BIN)/python -m setup_plan.actionlint
-	@PYTHONPATH=tests $(BIN)/python -m commands.gh
-	@PYTHONPATH=tests $(BIN)/python -m guides.build
+	@$(BIN)/python tests/support/kube/build.py
+	@PYTHONPATH=tests $(BIN)/python -m support.sim.build
+	@PYTHONPATH=tests $(BIN)/python -m support.helm.build
+	@PYTHONPATH=tests $(BIN)/python -m support.onboard.actionlint
+	@PYTHONPATH=tests $(BIN)/python -m support.commands.gh
+	@PYTHONPATH=tests $(BIN)/python -m support.guides.build
 
 cluster: $(VENV)/.with-otel $(VENV)/.with-test $(VENV)/.with-full  ## run and monitor a real local cluster until Ctrl-C (needs root and `make kube`)
-	@PYTHONPATH=tests $(BIN)/python -m cluster
+	@PYTHONPATH=tests $(BIN)/python -m support.cluster
 
 bench: $(VENV)/.with-test  ## run the quick benchmarks and print the results (BENCH="scrape" selects some)
 	@$(BIN)/python -m benchmarks --quick $(BENCH)
 
 chaos: $(VENV)/.with-test  ## inject random failures into two daemons and check the invariants (CHAOS_SEED=1 CHAOS_MINUTES=2 or CHAOS_STORIES=10; CHAOS_STORE=kubernetes)
-	@PYTHONPATH=tests $(BIN)/python -m chaos
+	@PYTHONPATH=tests $(BIN)/python -m support.chaos
 
 harm: $(VENV)/.with-test  ## play 300 random hours with and without the daemon, and report harm and untrue statements (HARM="--seed 7 --hours 50" or "--explain 7:12")
-	@PYTHONPATH=tests $(BIN)/python -m harm $(HARM)
+	@PYTHONPATH=tests $(BIN)/python -m support.harm $(HARM)
 
 soak: $(VENV)/.with-test  ## run 1,000 random failure timelines and check the results (SOAK_SEED=1 SOAK_TIMELINES=1000 SOAK_ONLY=1:17)
-	@PYTHONPATH=tests $(BIN)/python -m soak
+	@PYTHONPATH=tests $(BIN)/python -m support.soak
 
 effects: $(VENV)/.with-test  ## check that re-runs damage no workflow in 300 random hours (EFFECTS="--seed 1000 --hours 50")
-	@PYTHONPATH=tests $(BIN)/python -m effects $(EFFECTS)
+	@PYTHONPATH=tests $(BIN)/python -m support.effects $(EFFECTS)
 
 screenshots: $(VENV)/.with-test $(VENV)/.with-browser  ## save a screenshot of every status page view in build/screenshots, and update docs/images (needs chromium)
-	@$(BIN)/python -m pytest -q tests/web/test_page_for_everybody.py tests/web/test_screenshots.py
-	@PYTHONPATH=.:tests $(BIN)/python -m web.pictures
+	@$(BIN)/python -m pytest -q tests/real/browser/test_page_for_everybody.py tests/real/browser/test_screenshots.py
+	@PYTHONPATH=.:tests $(BIN)/python -m support.web.pictures
 
 generate: $(VENV)/.with-test  ## regenerate derived files: config example, docs tables, runbooks, alerts, dashboards
 	@$(BIN)/python -m tools.generate
@@ -86,7 +86,7 @@ docs: $(VENV)/.with-docs  ## build the documentation site into build/docs; a war
 	@echo "build/docs/index.html"
 
 manifests: $(VENV)/.with-test  ## render the plain manifests in deploy/manifests from the chart (needs `make kube`)
-	@PYTHONPATH=tests $(BIN)/python -m helm.manifests
+	@PYTHONPATH=tests $(BIN)/python -m support.helm.manifests
 
 dist: $(BIN)/arc-monitor  ## build a reproducible source archive and wheel in dist
 	@SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) $(BIN)/hatchling build -d dist

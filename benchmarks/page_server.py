@@ -23,7 +23,7 @@ from monitor.web.server import listen
 
 # The fleet is the one that the tests of the page show.
 sys.path.append(str(Path(__file__).resolve().parent.parent / "tests"))
-from report import samples
+from support import samples
 
 CLUSTERS, POOLS_PER_PAIR = 100, 4
 _TURN = 0.001

@@ -13,21 +13,21 @@ from typing import TYPE_CHECKING
 import hypothesis
 import pytest
 import structlog
-from cluster.node import missing as missing_node
-from commands.gh import missing as missing_gh
-from guides.sandbox import missing as missing_sandbox
-from guides.sandbox import unsupported as unsupported_sandbox
-from helm.build import missing as missing_helm
-from kube.controlplane import missing as missing_kube
-from machine import used
-from setup_plan.actionlint import missing as missing_actionlint
-from sim.build import missing as missing_scaleset
-from web.axe import missing as missing_axe
+from support.cluster.node import missing as missing_node
+from support.commands.gh import missing as missing_gh
+from support.guides.sandbox import missing as missing_sandbox
+from support.guides.sandbox import unsupported as unsupported_sandbox
+from support.helm.build import missing as missing_helm
+from support.kube.controlplane import missing as missing_kube
+from support.machine import used
+from support.onboard.actionlint import missing as missing_actionlint
+from support.sim.build import missing as missing_scaleset
+from support.web.axe import missing as missing_axe
 
 from monitor.system.open_files import allow_many
 
 if TYPE_CHECKING:
-    from sim.published import Witness
+    from support.sim.published import Witness
 
 # Property tests are seeded and have no deadline, so that a result depends on the commit alone.
 hypothesis.settings.register_profile("seeded", deadline=None, derandomize=True)
@@ -45,14 +45,7 @@ time.tzset()
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
-FULL = frozenset(
-    (
-        "alerting", "assess/mutants", "chaos", "cluster", "dashboards/test_grafana_schema.py", "helm", "image", "kube",
-        "observe/test_spans.py", "redaction", "soak", "supply",
-        "web/test_actions_in_browser.py", "web/test_fuzz.py", "web/test_job_field_in_browser.py",
-        "web/test_page_for_everybody.py", "web/test_page_in_browser.py", "web/test_screenshots.py",
-    )
-)  # fmt: skip
+FULL = frozenset(("real", "long", "e2e/redaction", "unit/system/test_spans.py", "unit/tools/test_grafana_schema.py"))
 """Folders and files whose tests all run only in ``make test-all``; ``make test`` does not even load them."""
 
 FULL_PACKAGES = ("dockerfile_parse", "grafana_foundation_sdk", "opentelemetry", "playwright", "schemathesis")
@@ -156,7 +149,7 @@ def witness() -> "Iterator[Witness | None]":
     if REAL["github-openapi"]():
         yield None
         return
-    from sim.published import Witness  # noqa: PLC0415 - only where there is a description
+    from support.sim.published import Witness  # noqa: PLC0415 - only where there is a description
 
     from monitor.sim.middleware import WITNESSES  # noqa: PLC0415
 

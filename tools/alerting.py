@@ -42,7 +42,7 @@ IN_SCENES: Mapping[str, str] = {
     "ArcMonitorDrillOverdue": "hourly drills stop for three hours",
     "ArcMonitorFenceOverdue": "a region goes down while it is drained",
 }
-"""Scenes of ``tests/alerts/scenes.py`` by alert."""
+"""Scenes of ``tests/support/alerting/scenes.py`` by alert."""
 
 ELSEWHERE: Mapping[str, str] = {
     "ArcMonitorWatchdog": "always firing",

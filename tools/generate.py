@@ -158,7 +158,7 @@ alert and starts a new one. The example configuration inhibits the individual al
 
 If you don't use Alertmanager, configure receivers under `notify`. The leader notifies Slack and PagerDuty when an
 incident starts, changes or ends. Webhooks get one message per alert. See the
-[example messages](../tests/alerting/messages) for a failover, a session conflict and a GitHub incident.
+[example messages](../tests/real/alerting/messages) for a failover, a session conflict and a GitHub incident.
 
 - An outage is one incident, even if its cause changes. It is not resolved while its jobs are queued or stranded.
 - If jobs have been queued for 9 minutes, [an operator can help](history.md#incidents) and no other alert pages,

@@ -7,8 +7,8 @@ HEAD = """\
 # Kubernetes RBAC
 
 arc-monitor never writes to the clusters that it monitors. If you keep its state in Kubernetes, it writes to one
-namespace in the management cluster. Both roles are included and minimal: `tests/integration/test_rights.py` removes
-each permission on a real kube-apiserver and verifies that a check fails.
+namespace in the management cluster. Both roles are included and minimal: `tests/real/integration/test_rights.py`
+removes each permission on a real kube-apiserver and verifies that a check fails.
 
 ## In a watched cluster
 

@@ -9,8 +9,8 @@ from functools import cache
 from itertools import accumulate
 from pathlib import Path
 
-from e2e.parts import NoForecasts
-from e2e.play import ScenarioRig
+from support.e2e.parts import NoForecasts
+from support.e2e.play import ScenarioRig
 
 from benchmarks.outages.cases import AWAY, CASES, HOME, MAX_RUNNERS, NODES, POOL
 from benchmarks.outages.oracle import Gates, Oracle

@@ -3,11 +3,11 @@
 from pathlib import Path
 
 import pytest
-from e2e.paged import FACING, Paged
-from e2e.replicas import Replicas
-from e2e.rig import AWAY, HOME, SETTLED
-from web.phone import PAGE, Phone
-from web.tokens import TOKEN
+from support.e2e.paged import FACING, Paged
+from support.e2e.replicas import Replicas
+from support.e2e.rig import AWAY, HOME, SETTLED
+from support.web.phone import PAGE, Phone
+from support.web.tokens import TOKEN
 
 from monitor.model.flow import FlowState
 from monitor.status.actions import Links

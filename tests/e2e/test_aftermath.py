@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
-from e2e.operator import ask
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.operator import ask
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.decide.stranded_jobs import shut_members
 from monitor.model.request import Verb

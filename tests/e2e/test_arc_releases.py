@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import pytest
-from e2e.gate_requests import ask
-from e2e.rig import AWAY, HOME, SETTLED, Rig
-from sim.arc_data import RELEASES, charts
+from support.e2e.gate_requests import ask
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.sim.arc_data import RELEASES, charts
 
 from monitor.model.request import RequestState, Verb
 from monitor.model.status import Status

@@ -4,9 +4,9 @@ import re
 from pathlib import Path
 
 import pytest
-from e2e.operator import ask, submit
-from e2e.outage import Outage
-from e2e.rig import AWAY, HOME, Killed
+from support.e2e.operator import ask, submit
+from support.e2e.outage import Outage
+from support.e2e.rig import AWAY, HOME, Killed
 
 from monitor.decide.rescue import MOST_TRIES
 from monitor.model.errors import Unauthorised

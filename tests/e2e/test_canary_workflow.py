@@ -4,8 +4,8 @@ import json
 from pathlib import Path
 
 import pytest
-from e2e.operator import ask
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.operator import ask
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.request import Verb
 from monitor.reports.report import incident

@@ -1,7 +1,7 @@
 """What ``check`` says about GitHub: lists that are seen in part, and the requests per hour."""
 
 import pytest
-from e2e.rig import Rig
+from support.e2e.rig import Rig
 
 from monitor.onboard.check import preflight
 from monitor.onboard.check.results import Result

@@ -4,8 +4,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from e2e.parts import UnrenderedDaemon
-from e2e.rig import AWAY, HOME, SETTLED, HeldLease, Rig
+from support.e2e.parts import UnrenderedDaemon
+from support.e2e.rig import AWAY, HOME, SETTLED, HeldLease, Rig
 
 from monitor.model.request import Request, Verb
 from monitor.model.verdict import BlockCode

@@ -4,9 +4,9 @@ from itertools import count
 from pathlib import Path
 
 import pytest
-from e2e.gate_rigs import EnterpriseRig, MovingRig, VariableRig
-from e2e.operator import submit
-from e2e.rig import CLUSTERS, SETTLED, Killed, Rig
+from support.e2e.gate_rigs import EnterpriseRig, MovingRig, VariableRig
+from support.e2e.operator import submit
+from support.e2e.rig import CLUSTERS, SETTLED, Killed, Rig
 
 from monitor.model.request import Verb
 from monitor.model.status import Status

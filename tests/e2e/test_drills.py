@@ -1,7 +1,7 @@
 """A drill of a busy and an idle pool behind one gate."""
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.request import Request, RequestState, Verb
 

@@ -1,9 +1,9 @@
 """The whole daemon closes a member only on evidence, and reopens what it closed."""
 
 import pytest
-from e2e.play import ScenarioRig, ask
-from e2e.rig import AWAY, HOME, SETTLED, Rig
-from harm.judge import JobLog
+from support.e2e.play import ScenarioRig, ask
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.harm.judge import JobLog
 
 from monitor.demo.scenario.schema import Event, FleetPart
 from monitor.model.switch import SwitchKind

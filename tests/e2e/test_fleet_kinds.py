@@ -1,7 +1,7 @@
 """Container mode, pools by label, and jobs that only one member can take, as the commands and the daemon see them."""
 
 import pytest
-from e2e.installation import MINUTE, Installation
+from support.e2e.installation import MINUTE, Installation
 
 from monitor.status.headline import headline
 

@@ -6,15 +6,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.explain_job import Here
-from e2e.paged import RECEIVER, Paged
-from e2e.rig import AWAY, HOME, SETTLED
 from hypothesis import example, given
 from hypothesis import strategies as st
-from report import samples
-from report.receivers import NOW
-from web.phone import PAGE
-from web.tokens import TOKEN
+from support import samples
+from support.alerting.receivers import NOW
+from support.cli.explain_job import Here
+from support.e2e.paged import RECEIVER, Paged
+from support.e2e.rig import AWAY, HOME, SETTLED
+from support.web.phone import PAGE
+from support.web.tokens import TOKEN
 
 from monitor.model.request import Request, Verb
 from monitor.model.text import plain

@@ -4,9 +4,9 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from e2e.gate_requests import LONG_ENOUGH, ask, ended
-from e2e.gate_rigs import EnterpriseRig, GateRig, MovingRig, VariableRig
-from e2e.rig import AWAY, HOME, SETTLED
+from support.e2e.gate_requests import LONG_ENOUGH, ask, ended
+from support.e2e.gate_rigs import EnterpriseRig, GateRig, MovingRig, VariableRig
+from support.e2e.rig import AWAY, HOME, SETTLED
 
 from monitor.model.request import RequestState, Verb
 from monitor.model.switch import Outcome, Phase, SwitchKind

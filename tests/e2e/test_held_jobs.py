@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from e2e.rig import HOME, SETTLED, Rig
+from support.e2e.rig import HOME, SETTLED, Rig
 
 from monitor.model.verdict import DecisionKind
 from monitor.sim.webhooks import Webhooks

@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 
 import pytest
-from e2e.operator import ask, ready
-from e2e.rig import HOME
+from support.e2e.operator import ask, ready
+from support.e2e.rig import HOME
 
 from monitor.model.request import Verb
 from monitor.reports import incident

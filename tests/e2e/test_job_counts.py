@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from e2e.rig import AWAY, HOME, REGIONS, START, Rig
+from support.e2e.rig import AWAY, HOME, REGIONS, START, Rig
 
 from monitor.model.status import Status
 from monitor.replay import replay_frames

@@ -4,9 +4,9 @@ import json
 from dataclasses import replace
 
 import pytest
-from e2e.installation import address_of, stranded
-from e2e.rig import AWAY, HOME, SETTLED, Rig
-from web.openapi import validator
+from support.e2e.installation import address_of, stranded
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.web.openapi import validator
 
 from monitor.cli.job import Sources, find
 from monitor.daemon import job_lookup

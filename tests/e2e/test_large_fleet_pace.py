@@ -3,7 +3,7 @@
 from itertools import groupby, pairwise
 
 import pytest
-from e2e.rig import AWAY, HOME, Rig
+from support.e2e.rig import AWAY, HOME, Rig
 
 from monitor.daemon import pace
 from monitor.daemon.cycle import ADOPTS_FOR

@@ -5,10 +5,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from e2e.gate_requests import LONG_ENOUGH, ask, ended
-from e2e.play import ScenarioRig
-from e2e.rig import AWAY, HOME, SETTLED
 from rich.console import Console
+from support.e2e.gate_requests import LONG_ENOUGH, ask, ended
+from support.e2e.play import ScenarioRig
+from support.e2e.rig import AWAY, HOME, SETTLED
 
 from monitor.demo.scenario.expectations import open_clusters
 from monitor.demo.scenario.schema import FleetPart

@@ -1,8 +1,8 @@
 """Jobs that lose their runner are counted by cause, and are re-run only if the operator has asked for that."""
 
 import pytest
-from e2e.outage import Outage
-from e2e.rig import HOME
+from support.e2e.outage import Outage
+from support.e2e.rig import HOME
 
 from monitor.model.losses import by_cause
 from monitor.records.overview import impact_sentence

@@ -4,8 +4,8 @@ from itertools import groupby
 from pathlib import Path
 
 import pytest
-from e2e.operator import ask
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.operator import ask
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.request import Verb
 from monitor.model.status import Service

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
-from e2e.operator import submit
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.operator import submit
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.request import Verb
 from monitor.model.status import Status

@@ -1,7 +1,7 @@
 """A failover with a token that sees only some of a runner group's repositories."""
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.notify.collect import successful_switches
 from monitor.sim.organization import Token

@@ -1,7 +1,7 @@
 """With ``max_switches_per_day: 0``, an outage changes nothing at GitHub."""
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 pytestmark = pytest.mark.anyio
 

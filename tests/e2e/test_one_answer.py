@@ -3,8 +3,8 @@
 from contextlib import suppress
 
 import pytest
-from e2e.installation import address_of, stranded
-from e2e.play import ScenarioRig, happen, run_until
+from support.e2e.installation import address_of, stranded
+from support.e2e.play import ScenarioRig, happen, run_until
 
 from monitor.cli.job import Sources, find
 from monitor.config.units import parse_duration

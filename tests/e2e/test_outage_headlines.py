@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from e2e.play import play
+from support.e2e.play import play
 
 from monitor.demo.scenario import named
 from monitor.model.status import Status

@@ -2,9 +2,9 @@
 
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
+from support.paths import ROOT
 
 from benchmarks.outages.cases import CASES, Remedy
 from benchmarks.outages.cell import NATIVE, NOBODY, ORACLE, Cell, busy_hours, play
@@ -14,7 +14,7 @@ pytestmark = pytest.mark.full
 
 def benchmark(*arguments):
     command = [sys.executable, "-m", "benchmarks", "outages", *arguments]
-    return subprocess.run(command, capture_output=True, text=True, check=False, cwd=Path(__file__).parents[2])
+    return subprocess.run(command, capture_output=True, text=True, check=False, cwd=ROOT)
 
 
 @pytest.mark.parametrize("case", CASES)

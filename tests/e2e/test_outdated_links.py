@@ -5,12 +5,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from e2e.paged import FACING, Paged
-from e2e.rig import AWAY, HOME, SETTLED
-from store.management import management_store
-from web.client import publish
-from web.phone import PAGE, Phone
-from web.tokens import TOKEN
+from support.e2e.paged import FACING, Paged
+from support.e2e.rig import AWAY, HOME, SETTLED
+from support.store.management import management_store
+from support.web.client import publish
+from support.web.phone import PAGE, Phone
+from support.web.tokens import TOKEN
 
 from monitor.model.ports import Store
 from monitor.model.request import Request, RequestState, Verb

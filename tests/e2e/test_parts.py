@@ -4,8 +4,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from e2e.parts import DirectClient
-from e2e.rig import HOME, Rig
+from support.e2e.parts import DirectClient
+from support.e2e.rig import HOME, Rig
 
 from monitor.model.errors import MonitorError
 from monitor.model.status import Status

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from e2e.rig import HOME, ONE_STEP, SETTLED, Rig, about_to_switch
+from support.e2e.rig import HOME, ONE_STEP, SETTLED, Rig, about_to_switch
 
 from monitor.model.request import Request, Verb
 from monitor.model.verdict import DecisionKind

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from e2e.gate_rigs import GateRig, MovingRig, VariableRig
-from e2e.rig import AWAY, HOME, SETTLED
+from support.e2e.gate_rigs import GateRig, MovingRig, VariableRig
+from support.e2e.rig import AWAY, HOME, SETTLED
 
 from monitor.observe.github.auth import needed
 from monitor.onboard.check import preflight

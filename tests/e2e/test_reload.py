@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from e2e.operator import ask, landed, lists, submit
-from e2e.reload import replaced, without
-from e2e.rig import AWAY, HOME, SETTLED, START, Rig
 from structlog.testing import capture_logs
+from support.e2e.operator import ask, landed, lists, submit
+from support.e2e.reload import replaced, without
+from support.e2e.rig import AWAY, HOME, SETTLED, START, Rig
 
 from monitor.config import parse
 from monitor.model.board import ConfigReading

@@ -6,8 +6,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from e2e.recording import under
-from e2e.rig import AWAY, HOME, START, Rig
+from support.e2e.recording import under
+from support.e2e.rig import AWAY, HOME, START, Rig
 
 from monitor.model.fleet import Mode
 from monitor.model.signal import Answer, Signal

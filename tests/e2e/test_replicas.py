@@ -4,9 +4,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from e2e.replicas import Replica, Replicas
-from e2e.rig import AWAY, HOME, about_to_switch
-from store.management import management_store
+from support.e2e.replicas import Replica, Replicas
+from support.e2e.rig import AWAY, HOME, about_to_switch
+from support.store.management import management_store
 
 from monitor.metrics import render
 from monitor.model.errors import Transient

@@ -5,9 +5,9 @@ import re
 from dataclasses import replace
 
 import pytest
-from e2e.installation import MINUTE, Installation, waiting
-from e2e.rig import SETTLED, Rig
-from sim import published
+from support.e2e.installation import MINUTE, Installation, waiting
+from support.e2e.rig import SETTLED, Rig
+from support.sim import published
 
 from monitor.demo.scenario import named
 from monitor.notify.collect import alerts_of

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.act.enforce import MAX_REVERTS
 from monitor.model.request import Request, RequestState, Verb

@@ -1,7 +1,7 @@
 """In a large outage, runner lists use up their share of GitHub's rate limit. A failover must not wait for that."""
 
 import pytest
-from e2e.rig import AWAY, HOME, ONE_STEP, Rig
+from support.e2e.rig import AWAY, HOME, ONE_STEP, Rig
 
 from monitor.model.verdict import BlockCode
 from monitor.observe.github import runner_lists

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.assess.checks import Check
 from monitor.model.status import Status

@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from e2e.operator import ask, submit
-from e2e.outage import Outage
-from e2e.rig import AWAY, HOME
+from support.e2e.operator import ask, submit
+from support.e2e.outage import Outage
+from support.e2e.rig import AWAY, HOME
 
 from monitor.model.request import Verb
 from monitor.notify.collect import alerts_of

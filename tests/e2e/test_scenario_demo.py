@@ -13,8 +13,8 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
-from report import samples
 from rich.console import Console
+from support import samples
 
 from monitor.demo import environment as stages
 from monitor.demo import scenario_player

@@ -3,10 +3,10 @@
 from pathlib import Path
 
 import pytest
-from e2e.play import play
-from harm.play import LoggedRig, compare_played
-from wording.output import Output
-from wording.style import violations
+from support.e2e.play import play
+from support.harm.play import LoggedRig, compare_played
+from support.wording.output import Output
+from support.wording.style import violations
 
 from monitor.assess import RULES
 from monitor.demo.scenario import BadScenario, library, named, read
@@ -60,11 +60,11 @@ NOT_PLAYED = {
     "StoreUnwritable": "the daemon's own disk is no part of the world: tests/e2e/test_store_trouble.py",
     "StoreSlow": "the management cluster is no part of the world: tests/e2e/test_slow_store.py",
     "ScaleSetMoved": "GitHub moves no scale set by itself: tests/e2e/test_service_path.py",
-    "ListenerAstray": "the world's controllers make a listener anew in time: tests/assess/test_assess_listeners.py",
-    "VersionMismatch": "the world's clusters have one release: tests/assess/test_assess_listeners.py",
+    "ListenerAstray": "simulated controllers replace a listener in time: tests/unit/assess/test_assess_listeners.py",
+    "VersionMismatch": "the world's clusters have one release: tests/unit/assess/test_assess_listeners.py",
     "VersionSkew": "the same",
-    "UntestedRelease": "there is no such release yet: tests/assess/test_assess_listeners.py",
-    "OneClusterTwice": "the configuration is at fault: tests/assess/test_assess_duplicates.py",
+    "UntestedRelease": "there is no such release yet: tests/unit/assess/test_assess_listeners.py",
+    "OneClusterTwice": "the configuration is at fault: tests/unit/assess/test_assess_duplicates.py",
 }
 """Findings that no file expects, with the reason and where they are tried."""
 

@@ -6,7 +6,7 @@ The scenarios themselves are files, played by ``test_scenario_files.py``.
 from pathlib import Path
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, START, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, START, Rig
 
 from monitor.model.status import Status
 from monitor.model.verdict import BlockCode

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.signal import Path as Way
 

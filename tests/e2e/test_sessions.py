@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from e2e.rig import AWAY, HOME, Rig
+from support.e2e.rig import AWAY, HOME, Rig
 
 from monitor.model.status import Status
 from monitor.model.text import is_command

@@ -4,9 +4,9 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-from e2e.gate_rigs import SharedRig
-from e2e.operator import ask, landed, lists
-from e2e.rig import AWAY, HOME, ONE_STEP, SETTLED, Rig
+from support.e2e.gate_rigs import SharedRig
+from support.e2e.operator import ask, landed, lists
+from support.e2e.rig import AWAY, HOME, ONE_STEP, SETTLED, Rig
 
 from monitor.model.flow import FlowState
 from monitor.model.request import Verb

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
-from e2e.replicas import Replicas
-from e2e.rig import AWAY, HOME
+from support.e2e.replicas import Replicas
+from support.e2e.rig import AWAY, HOME
 
 from monitor.assess.rules.observer import SLOW_WRITE
 

@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Door, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, Door, Rig
 
 from monitor.model.status import Status
 from monitor.model.switch import Outcome

@@ -5,9 +5,9 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from e2e.parts import teach_start_times
-from e2e.replicas import Replicas
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.parts import teach_start_times
+from support.e2e.replicas import Replicas
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.errors import Transient
 from monitor.model.flow import StartTimes

@@ -8,8 +8,8 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from e2e.full_store import Full
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.full_store import Full
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.errors import Transient
 from monitor.model.switch import Intent, PoolState

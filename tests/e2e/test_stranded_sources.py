@@ -5,9 +5,9 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from e2e.operator import ask
-from e2e.rig import AWAY, HOME, SETTLED, Rig
-from observe.github.deliveries import delivery, job
+from support.e2e.operator import ask
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.github.deliveries import delivery, job
 
 from monitor.act.stranded_search import MOST_PUSHED
 from monitor.model.request import Request, Verb

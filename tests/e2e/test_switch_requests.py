@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from e2e.rig import AWAY, HOME, SETTLED, Door, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, Door, Rig
 
 from monitor.model.fleet import GateStrategy, Order
 from monitor.onboard.check.time_to_switch import requests

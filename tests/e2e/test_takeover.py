@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
-from e2e.gate_rigs import MovingRig, SharedRig, VariableRig
-from e2e.operator import ask
-from e2e.rig import AWAY, HOME, Rig
+from support.e2e.gate_rigs import MovingRig, SharedRig, VariableRig
+from support.e2e.operator import ask
+from support.e2e.rig import AWAY, HOME, Rig
 
 from monitor.decide import Situation
 from monitor.model.request import Verb

@@ -6,10 +6,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from e2e.operator import ask, group_of, ready, submit
-from e2e.reload import replaced, without
-from e2e.rig import AWAY, HOME, SETTLED, Rig
 from starlette.responses import JSONResponse
+from support.e2e.operator import ask, group_of, ready, submit
+from support.e2e.reload import replaced, without
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.errors import Transient
 from monitor.model.request import Request, RequestState, Verb

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from e2e.play import play
+from support.e2e.play import play
 
 from monitor.demo.scenario import read
 from monitor.sim.faults.mistakes import Mistakes

@@ -6,8 +6,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from e2e.operator import ask, group_of, landed, lists, ready, submit
-from e2e.rig import AWAY, HOME, SETTLED, Rig
+from support.e2e.operator import ask, group_of, landed, lists, ready, submit
+from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.request import RequestState, Verb
 from monitor.model.switch import Outcome, Phase, SwitchKind

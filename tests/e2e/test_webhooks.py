@@ -4,8 +4,8 @@ import json
 from pathlib import Path
 
 import pytest
-from e2e.rig import AWAY, HOME, Rig
-from observe.github.deliveries import delivery, job, started
+from support.e2e.rig import AWAY, HOME, Rig
+from support.github.deliveries import delivery, job, started
 
 from monitor.observe.github.webhook_jobs import WARM_AFTER
 

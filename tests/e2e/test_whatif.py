@@ -3,8 +3,8 @@
 import asyncio
 
 import pytest
-from e2e.recording import under
-from e2e.rig import AWAY, HOME, Rig
+from support.e2e.recording import under
+from support.e2e.rig import AWAY, HOME, Rig
 
 from monitor.model.board import Frame
 from monitor.model.fleet import Fleet, Mode

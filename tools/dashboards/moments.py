@@ -1,7 +1,7 @@
 """List the act in which each panel has data, in a test with a real Prometheus.
 
-The test plays the demo's story and further acts of ``tests/alerting/play.py``. Panels that are not listed have data in
-``REST``.
+The test plays the demo's story and further acts of ``tests/support/alerting/play.py``. Panels that are not listed have
+data in ``REST``.
 """
 
 from collections.abc import Mapping

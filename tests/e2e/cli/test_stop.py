@@ -1,0 +1,57 @@
+"""Told to stop, a daemon ends at a step boundary: what is on its way is read to its end, and nothing new begins."""
+
+import json
+import signal
+from pathlib import Path
+
+import pytest
+from support.cli.site import TIMEOUT, UNHURRIED, Process, Served, Site, new_site, other, poll
+
+pytestmark = pytest.mark.full
+
+WRITES = "^(PUT|PATCH) "
+
+
+def asks(site: Site, target: str) -> Process:
+    """Somebody who asks for a switchover and waits for its answer."""
+    arguments = ("switchover", "linux", "--to", target, "--yes", "--force", "--config", str(site.config))
+    return Process(arguments, site.folder / "asked.log")
+
+
+def test_a_request_under_way_is_read_to_its_end_and_the_next_start_goes_on(served: Served, tmp_path: Path) -> None:
+    with new_site(tmp_path, served, log={"format": "json"}, timing=UNHURRIED) as site:
+        daemon, before, target = site.start(), served.serving(), other(served)
+        site.ready()
+        with served.rule(WRITES, delay=TIMEOUT) as slow:
+            asked, earlier = asks(site, target), len(served.door.writes)
+            poll(lambda: slow.hits, daemon.output)
+            daemon.send_signal(signal.SIGTERM)
+            poll(lambda: "stopping" in daemon.output(), daemon.output)
+        assert daemon.wait() == 0
+        asked.kill()
+        writes = len(served.door.writes) - earlier
+        lines = [json.loads(line) for line in daemon.output().splitlines()]
+        events = [line["event"] for line in lines]
+        assert events.index("stopping") < events.index("gate written"), "its answer came after the signal"
+        assert events.count("gate written") == writes == 1, "and no further one was sent"
+        assert events[-1] == "stopped"
+        assert served.serving() >= before, "both may be open, but not both shut"
+        site.start()
+        site.until(lambda status: (not status.running and served.serving() == {target}) or None, 90.0)
+        assert site.stop() == 0
+        assert "became leader" in daemon.output()
+
+
+def test_a_second_signal_cuts_it_short(served: Served, tmp_path: Path) -> None:
+    with new_site(tmp_path, served, timing=UNHURRIED) as site:
+        daemon = site.start()
+        site.ready()
+        with served.rule(WRITES, delay=TIMEOUT) as slow:
+            asked = asks(site, other(served))
+            poll(lambda: slow.hits, daemon.output)
+            daemon.send_signal(signal.SIGTERM)
+            poll(lambda: "stopping" in daemon.output(), daemon.output)
+            daemon.send_signal(signal.SIGTERM)
+            assert daemon.wait() == 128 + signal.SIGTERM
+        asked.kill()
+        assert daemon.output().splitlines()[-1].endswith("signal=SIGTERM")

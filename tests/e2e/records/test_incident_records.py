@@ -1,0 +1,147 @@
+"""Incidents are dated and measured by jobs, and compared here with what the simulated jobs went through."""
+
+import io
+
+import msgspec
+import pytest
+from rich.console import Console
+from support.e2e.rig import AWAY, HOME
+from support.records.rigs import MINUTE, RecordingRig
+
+from monitor.metrics import render, samples
+from monitor.model.records import IncidentState
+from monitor.status.build import document, packed
+from monitor.system.http import HttpClient
+from monitor.terminal.status import overview
+from monitor.web.app import app
+from monitor.web.publisher import Publisher
+
+pytestmark = pytest.mark.anyio
+OBSERVE = {"defaults": {"mode": "observe"}}
+POLL = 30.0
+
+
+async def get(rig, path):
+    publisher = Publisher()
+    publisher.publish(rig.status, packed(rig.status), render(rig.status), rig.status.at)
+    http = HttpClient("http://monitor.example", timeout=5.0, app=app(publisher, rig.clock, store=rig.store))
+    try:
+        return await http.request("GET", path)
+    finally:
+        await http.close()
+
+
+async def json_of(rig, path):
+    answer = await get(rig, path)
+    assert answer.status == 200, answer.body
+    return msgspec.json.decode(answer.body)
+
+
+async def stalled(tmp_path, **options):
+    """Return a rig in which eight jobs have been queued for six minutes, and those jobs."""
+    rig = RecordingRig(tmp_path, interval=0, **{"changes": OBSERVE, **options})
+    await rig.run(2 * MINUTE)
+    rig.world.faults.start("runners_pending", cluster=HOME)
+    jobs = rig.queue(8, 30.0)
+    await rig.run(6 * MINUTE)
+    return rig, jobs
+
+
+async def test_an_outage_is_dated_and_measured_by_its_jobs_everywhere(tmp_path):
+    rig, jobs = await stalled(tmp_path, pools=("linux", "gpu"))
+    [incident] = document(rig.status).overview.incidents
+    assert (incident.state, incident.title) == ("ongoing", "At least 8 linux jobs queued in eu-west")
+    assert "`arc-monitor " in incident.next_step
+    metrics = {(metric.name, labels): value for metric, labels, value in samples(rig.status)}
+    assert metrics["arc_monitor_incident_jobs_delayed", (incident.id, "RunnersPending")] == 8
+    assert metrics["arc_monitor_pool_queued_jobs", ("linux",)] == 8
+
+    rig.world.faults.clear_all()
+    await rig.run(12 * MINUTE)
+    waits = [job.started_at - job.queued_at for job in jobs]
+    [found] = await json_of(rig, "/api/v1/incidents")
+    assert (found["id"], found["state"], found["pools"]) == (incident.id, "resolved", ["linux"])
+    assert found["started_at"] == pytest.approx(jobs[0].queued_at, abs=POLL)
+    assert found["ended_at"] == pytest.approx(max(job.started_at for job in jobs), abs=2 * POLL)
+    assert found["impact"]["jobs_delayed"] == 8
+    assert max(waits) - 2 * POLL <= found["impact"]["longest_wait"] <= max(waits)
+    assert 0.8 * sum(waits) <= 60 * found["impact"]["job_minutes"] <= sum(waits)
+    assert await json_of(rig, f"/api/v1/incidents/{incident.id}") == found
+    assert await json_of(rig, "/api/v1/incidents?pool=gpu") == await json_of(rig, "/api/v1/incidents?since=1m") == []
+    assert all(f"/incidents/{incident.id}" in text for text in rig.slack)
+    assert b"At least 8 jobs delayed" in (await get(rig, f"/incidents/{incident.id}")).body
+
+    # The two pools share a runner group, and each job counts for its own.
+    linux, gpu = (await json_of(rig, "/api/v1/report?since=1d"))["pools"]
+    assert (linux["objective"]["jobs"], linux["objective"]["met"], linux["estimated"]) == (8, False, False)
+    assert gpu["objective"]["jobs"] == 0
+    for name in ("day", "week", "month"):
+        points = (await json_of(rig, f"/api/v1/series?pool=linux&range={name}"))["points"]
+        assert (sum(one["jobs"] for one in points), max(one["queued"] or 0 for one in points)) == (8, 8)
+    refused = {"series?pool=x": 404, "series?pool=linux&range=x": 400, "report?since=x": 400, "incidents/x": 404}
+    assert {path: (await get(rig, f"/api/v1/{path}")).status for path in refused} == refused
+
+
+async def test_an_incident_stays_open_while_nothing_can_be_read_and_across_a_restart(tmp_path):
+    rig, _ = await stalled(tmp_path)
+    [before] = rig.incidents
+    rig.world.faults.start("api_unauthorised", cluster=HOME)
+    rig.world.faults.start("github_errors", status=503)
+    rig.crash()
+    await rig.run(12 * MINUTE)
+    [blind] = rig.incidents
+    assert (blind.id, blind.state, blind.impact.delayed) == (before.id, IncidentState.UNKNOWN, 8)
+    rig.world.faults.clear_all()
+    await rig.run(15 * MINUTE, lambda status: status.records.incidents[0].resolved)
+
+
+async def test_pools_behind_one_gate_are_one_incident_and_one_approval(tmp_path):
+    rig = RecordingRig(tmp_path, pools=("linux", "gpu"), interval=45, changes={"defaults": {"mode": "propose"}})
+    await rig.run(3 * MINUTE)
+    rig.world.faults.start("runners_pending", cluster=HOME)
+    await rig.run(10 * MINUTE, lambda status: len(status.proposals) == 2)
+    made = document(rig.status)
+    [incident], [approval] = made.overview.incidents, made.overview.approvals
+    assert approval.question == f"Fail over gpu and linux to {AWAY}?"
+    assert (incident.proposal, approval.incident) == (approval.id, incident.id)
+    console = Console(file=io.StringIO(), width=200, color_system=None)
+    console.print(overview(made))
+    assert [one.id for one in rig.status.proposals if one.id in console.file.getvalue()] == [approval.id]
+
+
+async def test_the_headline_names_jobs_that_do_not_start_before_any_cause_is_confirmed(tmp_path):
+    rig = RecordingRig(tmp_path, interval=30, changes=OBSERVE)
+    await rig.run(3 * MINUTE)
+    rig.world.faults.start("runners_pending", cluster=HOME)
+    await rig.run(5 * MINUTE, lambda status: status.records.of("linux").service == "stalled")
+    assert document(rig.status).headline.title.startswith(f"Jobs aren't starting: linux in {HOME};")
+
+
+async def test_down_cluster_is_never_reported_as_starting_jobs(tmp_path):
+    rig = RecordingRig(tmp_path, changes=OBSERVE)
+    await rig.run(3 * MINUTE)
+    rig.world.faults.start("region_dark", cluster=HOME)
+    sentences = set()
+    await rig.run(3 * MINUTE, watch=lambda status: sentences.update(one.sentence for one in status.assessment.findings))
+    assert sentences
+    assert not [sentence for sentence in sentences if "A job started there" in sentence]
+
+
+async def test_queue_time_is_marked_as_estimated_without_githubs_times(tmp_path):
+    rig = RecordingRig(tmp_path, sentinels=(), interval=60, changes=OBSERVE)
+    await rig.run(8 * MINUTE)
+    series = await json_of(rig, "/api/v1/series?pool=linux")
+    assert series["estimated"]
+    assert series["objective"]["jobs"] > 0
+    assert series["objective"]["met"]
+
+
+async def test_idle_warm_runners_are_counted_and_priced(tmp_path):
+    priced = {"defaults": {"mode": "observe", "runner_hour_price": 0.5}}
+    rig = RecordingRig(tmp_path, interval=0, options={"min_runners": 6}, changes=priced)
+    await rig.run(11 * MINUTE)
+    regions = (await json_of(rig, "/api/v1/report"))["regions"]
+    assert [one["region"] for one in regions] == ["eu", "us"]
+    for region in regions:
+        assert region["runner_hours"] == region["idle_hours"] == pytest.approx(1.0, abs=0.15)
+        assert region["cost"] == pytest.approx(region["runner_hours"] / 2, abs=0.01)

@@ -1,0 +1,68 @@
+"""The outside judge on a switch that leaves its source after a fault was healed: for whom does it last?"""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from support.e2e.rig import AWAY, HOME
+from support.proof.beginnings import LINGER, Beginning, Broken, Trouble, judge_beginning
+from support.proof.judged_fleet import POOL, House
+
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
+HEALED_FOR = 300.0
+
+WAITED: dict[str, tuple[float | None, bool]] = {
+    "no job waits": (None, False),
+    "jobs wait since the fault, and none has started": (-100.0, True),
+    "jobs wait since what it did was to be seen": (LINGER, True),
+    "a job has started since": (LINGER + 1.0, False),
+}
+"""Seconds after the healing since when jobs wait in vain; whether the source may be left."""
+
+
+@pytest.mark.parametrize("name", WAITED)
+async def test_outage_lasts_while_jobs_are_stuck(tmp_path: Path, name: str) -> None:
+    since, right = WAITED[name]
+    begun = await beginning(tmp_path)
+    healed = begun.now - HEALED_FOR
+    trouble = Trouble("listener_hang", HOME, healed - 600.0, healed)
+    waited = {} if since is None else {HOME: healed + since}
+    case = replace(begun, troubles=(trouble,), waited=waited)
+    if right:
+        judge_beginning(case)
+        return
+    with pytest.raises(Broken, match="S11"):
+        judge_beginning(case)
+
+
+async def beginning(folder: Path) -> Beginning:
+    """A failover of a house, as the judge was shown it."""
+    house = House(folder)
+    house.start()
+    await house.run(300.0)
+    house.fault("region_dark", HOME)
+
+    async def begun() -> bool:
+        return bool(await house.switches())
+
+    assert await house.run_until(begun, 600.0)
+    (intent,) = await house.switches()
+    state, judge = (await house.store.pools())[POOL], house.judge
+    before = replace(state, epoch=0, open=(HOME,), fences=())
+    return Beginning(intent, before, (), (intent,), judge.fleet, judge.clusters, (), (), house.clock.now())
+
+
+async def test_the_judge_reads_at_github_where_jobs_wait(tmp_path: Path) -> None:
+    house = House(tmp_path, {"mode": "observe"})
+    house.start()
+    await house.run(300.0)
+    served = house.judge.waited().get(HOME, house.clock.now())
+    house.fault("runners_pending", HOME)
+    failed_at = house.clock.now()
+    await house.run(400.0)
+    assert house.judge.waited()[HOME] <= failed_at + 60.0
+    assert AWAY not in house.judge.waited()
+    assert served > failed_at - 100.0
+    house.heal()
+    await house.run(300.0)
+    assert house.judge.waited().get(HOME, house.clock.now()) > failed_at + 400.0

@@ -1,0 +1,172 @@
+"""Random stories over whole daemons, judged from outside: faults, dead processes, lost requests, other people's hands.
+
+Hypothesis tells the stories and makes a failing one short. Those of every day are few and always the same, and each
+kind must have seen at least what its floor says; ``ARC_MONITOR_PROOF=long`` tells up to ten times more, twice as long,
+at random, and begins no further round of a kind once its share of ``ARC_MONITOR_PROOF_MINUTES`` is over.
+"""
+
+import os
+import time
+from collections import Counter
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from functools import partial
+
+import pytest
+from hypothesis import HealthCheck, settings
+from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
+from support.proof.chapters import (
+    Asked,
+    Failovers,
+    Held,
+    Left,
+    Mishaps,
+    Overflowing,
+    People,
+    Processes,
+    PutBack,
+    Returning,
+)
+from support.proof.holds import ELSEWHERE, HOLDS
+from support.proof.judged_fleet import Fate
+from support.proof.stories import TALLIES
+
+from monitor.model.request import Verb
+from monitor.model.switch import Phase, SwitchKind
+from monitor.model.verdict import BlockCode
+
+LONG = os.environ.get("ARC_MONITOR_PROOF") == "long"
+MINUTES = float(os.environ.get("ARC_MONITOR_PROOF_MINUTES", "15"))
+ROUNDS = 10 if LONG else 1
+
+
+class Everything(Processes, Mishaps, People, Failovers):
+    """Whatever there is, in any order."""
+
+
+@dataclass(frozen=True)
+class Kind:
+    """A kind of story.
+
+    Attributes:
+        begin: makes one.
+        stories: how many are told every day, and in how many steps.
+        floor: what must have been seen in all of them together, at least.
+    """
+
+    begin: Callable[[], RuleBasedStateMachine]
+    stories: int
+    steps: int
+    floor: Mapping[str, int] = field(default_factory=dict)
+
+
+OFTEN = {"cooldown": "2m", "max_switches_per_day": 50}
+BACK = {**OFTEN, "failback": "auto", "failback_after": "3m"}
+OVERFLOW = {**OFTEN, "overflow": "on-failure"}
+BUSY = {"interval": 10.0, "duration": 30.0}
+FENCE = {"order": "fence-first"}
+CRASHES = {
+    Phase.OPENING: (),
+    Phase.SHUTTING: (),
+    Phase.VERIFYING: (),
+    Phase.ROLLING_BACK: (Fate.REFUSED,),
+    Phase.NEEDS_HUMAN: (Fate.DELIVERED, Fate.REFUSED),
+}
+"""The phases of a running switch in which a process may die, with the fates of the requests that lead there."""
+
+ASKED = {
+    Verb.SWITCHOVER: {"by hand: switchover": 1},
+    Verb.UNDO: {"by hand: switchover": 1, "by hand: undo": 1},
+    Verb.FAILBACK: {"by hand: failover": 1, "by hand: failback": 1},
+    Verb.DRAIN: {"by hand: drain": 1, "by hand: resume": 1},
+    Verb.DRILL: {"by hand: drill": 1},
+    Verb.OVERFLOW: {"by hand: overflow": 1, "by hand: overflow-end": 1},
+}
+"""What a person asks for first, and the switches that come of it."""
+
+KINDS = {
+    "everything": Kind(partial(Everything, OFTEN), 3, 10),
+    "leaving": Kind(partial(Failovers, OFTEN), 4, 7, {"automatic: failover": 3, "left in time": 3}),
+    "leaving, fence first": Kind(partial(Failovers, OFTEN | FENCE), 2, 5),
+    "leaving, and the target is shut on the way": Kind(
+        partial(PutBack, OFTEN), 1, 1, {"a target was shut on the way": 1}
+    ),
+    "returning": Kind(partial(Returning, BACK), 2, 2, {"automatic: failback": 2, "automatic: failover": 2}),
+    "asking": Kind(People, 3, 7),
+    "asking, fence first": Kind(partial(People, FENCE), 2, 5),
+}
+KINDS |= {
+    f"left, killed in {phase}": Kind(
+        partial(Left, OFTEN, fates, phase), 1, 1, {"automatic: failover": 1, f"killed in {phase}": 1}
+    )
+    for phase, fates in CRASHES.items()
+}
+KINDS |= {
+    f"left, and a request is {fate}": Kind(
+        partial(Left, OFTEN, (fate, fate), None), 1, 1, {"automatic: failover": 1, f"a request was {fate}": 1}
+    )
+    for fate in Fate
+}
+KINDS |= {
+    "everything, with overflows": Kind(partial(Everything, OVERFLOW), 3, 10),
+    "leaving after an overflow": Kind(
+        partial(Overflowing, OVERFLOW), 3, 5, {"automatic: overflow": 3, "automatic: failover": 1}
+    ),
+    "shedding load": Kind(
+        partial(Overflowing, OFTEN | {"overflow": "on-load"}, "nodes_full", options=BUSY),
+        1,
+        1,
+        {f"automatic: {kind}": 1 for kind in SwitchKind if kind.routine},
+    ),
+    "overflowing, killed in opening": Kind(
+        partial(Overflowing, OVERFLOW, "region_dark", Phase.OPENING), 1, 1, {"killed in opening": 1}
+    ),
+}
+KINDS |= {f"asked: {verb}": Kind(partial(Asked, verb), 1, 1, floor) for verb, floor in ASKED.items()}
+KINDS |= {f"held back by {code}": Kind(partial(Held, code), 2, 3, {f"held back by {code}": 2}) for code in HOLDS}
+
+TELLING = {"leaving, and the target is shut on the way", "asked: undo", f"left, killed in {Phase.SHUTTING}"}
+"""The kinds that `make test` tells; `make test-all` tells every one."""
+
+
+def profile(kind: Kind) -> settings:
+    return settings(
+        max_examples=kind.stories,
+        stateful_step_count=kind.steps * (2 if LONG else 1),
+        derandomize=not LONG,
+        deadline=None,
+        database=None,
+        print_blob=LONG,
+        suppress_health_check=list(HealthCheck),
+    )
+
+
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+@pytest.mark.parametrize("name", [pytest.param(one, marks=() if one in TELLING else pytest.mark.full) for one in KINDS])
+def test_no_story_breaks_a_rule(name: str) -> None:
+    """Processes that are killed leave half-begun looks at listeners behind; that is what the filter is for."""
+    kind = KINDS[name]
+    TALLIES.clear()
+    share = time.monotonic() + MINUTES * 60 / len(KINDS)
+    for number in range(ROUNDS):
+        if number and time.monotonic() > share:
+            break
+        run_state_machine_as_test(kind.begin, settings=profile(kind))  # type: ignore[arg-type]  # it takes any maker
+    seen = sum((Counter(one) for one in TALLIES), Counter())
+    missing = {what: (seen[what], floor) for what, floor in kind.floor.items() if seen[what] < floor}
+    assert not missing, f"seen and wanted: {missing}; all that was seen: {sorted(seen.items())}"
+
+
+def test_every_block_has_its_story() -> None:
+    assert {*HOLDS} | {*ELSEWHERE} == {*BlockCode}
+    assert not {*HOLDS} & {*ELSEWHERE}
+
+
+def test_coverage_floors_include_the_essential_cases() -> None:
+    """Told every day: automatic switches, every kind of a person's, a death in every phase, every fate of a request."""
+    floors = sum((Counter(kind.floor) for kind in KINDS.values()), Counter())
+    assert floors["automatic: failover"] >= 15
+    wanted = [f"killed in {phase}" for phase in CRASHES] + [f"a request was {fate}" for fate in Fate]
+    wanted += ["automatic: failback", "left in time"]
+    wanted += [f"{'automatic' if kind.routine else 'by hand'}: {kind}" for kind in SwitchKind]
+    assert not [what for what in wanted if not floors[what]]

@@ -1,0 +1,45 @@
+"""A rule that no broken engine trips is untested: each mutant is caught, and the whole engine passes the same story."""
+
+from pathlib import Path
+
+import pytest
+from long.proof.mutants import MUTANTS, Mutant
+from support.paths import ROOT
+from support.proof.beginnings import Broken
+
+pytestmark = [pytest.mark.anyio, pytest.mark.full]
+PAGE = "docs/development/testing.md"
+
+
+@pytest.mark.parametrize("mutant", MUTANTS, ids=lambda one: one.name)
+async def test_a_mutant_is_caught(mutant: Mutant, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "whole").mkdir()
+    (tmp_path / "broken").mkdir()
+    await mutant.notices(tmp_path / "whole")
+    mutant.patch(monkeypatch)
+    with pytest.raises((AssertionError, pytest.fail.Exception)) as caught:
+        await mutant.notices(tmp_path / "broken")
+    if isinstance(caught.value, Broken):
+        assert caught.value.rule == mutant.rule
+
+
+def test_every_rule_of_safety_has_a_mutant() -> None:
+    assert {one.rule for one in MUTANTS} >= {f"S{number}" for number in range(1, 25)}
+
+
+def test_the_tests_that_the_page_names_exist() -> None:
+    words = (ROOT / PAGE).read_text(encoding="utf-8").split("`")[1::2]
+    for word in (one for one in words if one.startswith("tests/")):
+        file, _, name = word.partition("::")
+        assert (ROOT / file).exists(), word
+        assert not name or f"def {name}(" in (ROOT / file).read_text(encoding="utf-8"), word
+
+
+def test_every_invariant_names_its_test() -> None:
+    """A promise that nothing holds is a wish."""
+    page = (ROOT / PAGE).read_text(encoding="utf-8").partition("## Guarantees")[2].partition("##")[0]
+    rows = [line.strip("|").split("|") for line in page.splitlines() if line.startswith("| ")][1:]
+    assert len(rows) >= 12
+    for promise, limit, held in rows:
+        assert limit.strip(), promise
+        assert "`tests/" in held or "`monitor/" in held, promise

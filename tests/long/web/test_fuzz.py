@@ -1,0 +1,61 @@
+"""The API as strangers ask it: schemathesis makes requests from its own description, good ones and bad ones."""
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+import schemathesis
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as some
+from support import samples
+from support.web.client import Clock, publish
+from support.web.tokens import TOKEN
+
+from monitor.web.app import app, openapi
+from monitor.web.auth import AccessRules, tokens
+from monitor.web.publisher import Publisher
+
+
+def served(file: Path | None = None) -> object:
+    publisher = Publisher()
+    publish(publisher, samples.switching())
+    return app(publisher, Clock(), access=AccessRules(tokens(str(file))) if file else AccessRules())
+
+
+def operations(schema: Any) -> list[Any]:
+    """Return what can be asked; schemathesis' own plugin for pytest would be loaded for every test run."""
+    return [pytest.param(one.ok(), id=one.ok().label) for one in schema.get_all_operations()]
+
+
+OPEN = schemathesis.openapi.from_asgi("/api/v1/openapi.json", served())
+BOUNDED = settings(
+    max_examples=25, derandomize=True, deadline=None, suppress_health_check=list(HealthCheck), database=None
+)
+
+
+@pytest.mark.parametrize("operation", operations(OPEN))
+@BOUNDED
+@given(some.data())
+def test_any_request_gets_a_documented_response(operation, data):
+    data.draw(operation.as_strategy()).call_and_validate()
+
+
+GUARDED = schemathesis.openapi.from_dict(openapi())
+
+
+@pytest.fixture
+def guarded(tmp_path: Path) -> object:
+    file = tmp_path / "web-token"
+    file.write_text(TOKEN)
+    return served(file)
+
+
+@pytest.mark.parametrize("operation", operations(GUARDED))
+@settings(BOUNDED, max_examples=12)
+@given(some.data())
+def test_only_requests_with_the_token_are_answered(guarded, operation, data):
+    case = data.draw(operation.as_strategy())
+    refused = case.call(app=guarded, headers={"Authorization": "Bearer nonsense"})
+    assert refused.status_code in {401, 405}
+    case.validate_response(refused)
+    case.call_and_validate(app=guarded, headers={"Authorization": f"Bearer {TOKEN}"})

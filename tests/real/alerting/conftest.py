@@ -1,0 +1,13 @@
+"""The play that the tests of this folder look at: it takes a minute and a half, so it is played once."""
+
+from collections.abc import Iterator
+
+import pytest
+from support.alerting.play import Theatre, played
+
+
+@pytest.fixture(scope="session")
+def theatre(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Theatre]:
+    """Play the whole story, and keep the servers running for queries."""
+    with played(tmp_path_factory.mktemp("theatre")) as found:
+        yield found

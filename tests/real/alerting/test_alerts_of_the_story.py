@@ -1,0 +1,152 @@
+"""The demo's story as an on-call engineer hears it: the right alerts by both paths, one page for one fault, no loss."""
+
+import re
+from typing import Any
+
+import pytest
+from support.alerting.play import END, GONE, RECEIVERS, Theatre
+from support.alerting.servers import until
+
+from tools.dashboards.moments import BLIND, GITHUB
+
+pytestmark = [
+    pytest.mark.real("prometheus"),
+    pytest.mark.real("alertmanager"),
+    pytest.mark.xdist_group("alerting"),
+]
+FIRED_BY_BOTH = (
+    "ArcMonitorSessionConflict",
+    "ArcMonitorMemberFailed",
+    "ArcMonitorFinding",
+    "ArcMonitorSameFaultEverywhere",
+    "ArcMonitorGitHubUnwell",
+    "ArcMonitorObserverBlind",
+    "ArcMonitorClusterUnreachable",
+)
+
+
+def labels(alert: dict[str, Any]) -> dict[str, str]:
+    """What makes an alert the same as another, but for the scraped job and instance."""
+    found: dict[str, str] = alert["labels"]
+    return found
+
+
+@pytest.mark.quiet  # the first test plays the story; the others look at what is left of it
+def test_the_story_is_played_to_its_end(theatre: Theatre) -> None:
+    assert list(theatre.moments)[-4:] == [GITHUB, BLIND, GONE, END]
+
+
+@pytest.mark.parametrize("name", FIRED_BY_BOTH)
+def test_an_alert_of_both_paths_is_one_alert(theatre: Theatre, name: str) -> None:
+    """Same labels by rule and by push: one fingerprint for each subject, and no duplicate notification."""
+    alerts = theatre.seen[name]
+    subjects = [(one["labels"].get("code"), one["labels"].get("subject"), one["labels"]["severity"]) for one in alerts]
+    assert subjects
+    assert len(set(subjects)) == len(subjects), [labels(one) for one in alerts]
+
+
+def test_the_rules_fire_for_switches(theatre: Theatre) -> None:
+    """A switch of the demo takes a second, so on a busy machine not each of them meets a scrape."""
+    fired = theatre.prometheus.between('ALERTS{alertname="ArcMonitorSwitchRunning"}', *whole(theatre))
+    kinds = {one["metric"]["kind"] for one in fired}
+    assert kinds
+    assert kinds <= {"failover", "failback", "drill"}
+
+
+def test_successful_switch_does_not_page(theatre: Theatre) -> None:
+    """Only the failed member may page, if its switch was held up, and its stranded jobs, which this story leaves."""
+    start, end = theatre.moments["Normal operation"][0], theatre.moments["Planned failback"][1]
+    fired = theatre.prometheus.between('ALERTS{alertstate="firing", severity="page"}', start, end)
+    allowed = {"ArcMonitorDown", "ArcMonitorMemberFailed", "ArcMonitorJobsStranded"}
+    assert {one["metric"]["alertname"] for one in fired} <= allowed
+    names = {name for name, _ in theatre.notified("/both/page")}
+    assert "ArcMonitorSwitchBlocked" not in names
+
+
+def test_github_outage_does_not_page(theatre: Theatre) -> None:
+    pages, tickets, inhibited = theatre.seen[GITHUB]
+    assert pages == set()
+    assert "ArcMonitorGitHubUnwell" in tickets
+    assert "ArcMonitorSameFaultEverywhere" in inhibited
+    assert alert_names(theatre.seen["pages until its end"]) == set()
+
+
+def test_lost_visibility_is_one_ticket_while_jobs_run(theatre: Theatre) -> None:
+    heard, inhibited = theatre.seen[BLIND]
+    assert heard == {"ArcMonitorObserverBlind"}
+    assert "ArcMonitorClusterUnreachable" in inhibited
+    assert alert_names(theatre.seen["pages of the blindness"]) == set()
+
+
+def alert_names(pages: list[Any]) -> set[str]:
+    """The names of the alerts that began in some notifications."""
+    return {one["labels"]["alertname"] for page in pages for one in page["alerts"] if one["status"] == "firing"}
+
+
+def test_the_end_of_an_alert_is_sent(theatre: Theatre) -> None:
+    begun = {"ArcMonitorObserverBlind"}
+
+    def ended() -> set[str]:
+        return {name for name, state in theatre.notified("/both/ticket") if state == "resolved"}
+
+    until(lambda: ended() >= begun, "all alerts are resolved")
+
+
+def test_the_watchdog_alert_is_sent_all_the_time(theatre: Theatre) -> None:
+    assert len(theatre.box.came["/both/heartbeat"]) > 5
+
+
+@pytest.mark.parametrize("path", RECEIVERS)
+def test_a_receiver_that_hung_or_failed_loses_nothing(theatre: Theatre, path: str) -> None:
+    """The receiver accepts nothing until after the failover. It then gets all active alerts, and later their ends."""
+    assert theatre.seen[path] == 0
+    begun, ended = edges(theatre.box.came[path])
+    assert any("Runners aren't starting" in one or "ArcMonitorMemberFailed" in one for one in begun)
+    if path == "/slack":  # an incident ends once, whatever its faults were called
+        assert theatre.box.came[path][-1]["text"].startswith(":white_check_mark: Resolved: ")
+    elif path == "/v2/enqueue":  # the failover's incident may outlast the daemon
+        assert ended
+    else:
+        assert set(ended) == set(begun)
+
+
+def edges(bodies: list[Any]) -> tuple[list[str], list[str]]:
+    """Return the alerts that fired and those that resolved, in each receiver's own format."""
+    begun: list[str] = []
+    ended: list[str] = []
+    for body in bodies:
+        if "event_action" in body:
+            over = body["event_action"] == "resolve"
+            names = {one["dedup_key"]: one["payload"]["summary"] for one in reversed(bodies) if "payload" in one}
+            name = names.get(body["dedup_key"], "")  # none where the beginning was lost with the receiver's failure
+            (ended if over else begun).append(f"{body['dedup_key']} {name}")
+        elif "text" in body:
+            for part in body["text"].split("\n\n"):
+                over = part.startswith(":white_check_mark: Resolved: ")
+                summary = part.split("\n")[0].partition(" ")[2].removeprefix("Resolved: ").strip("*")
+                title, _, names = summary.rpartition(": ")
+                if title:  # a switch that ended well has no end of its own
+                    named = {*re.findall(r"[\w@-]+", names)} - {"and"}
+                    (ended if over else begun).extend(f"{title}: {name}" for name in named)
+        else:
+            for one in body["alerts"]:
+                name = f"{one['labels']['alertname']} {one['fingerprint']}"
+                (ended if one["status"] == "resolved" else begun).append(name)
+    return begun, ended
+
+
+def test_a_hanging_peer_delays_nothing(theatre: Theatre) -> None:
+    """It was asked again and again, and the daemon, which would call itself blind if it came late, never did."""
+    assert theatre.box.asked["/dead/api/v2/alerts"] > 5
+    late = theatre.prometheus.between(
+        'ALERTS{alertname="ArcMonitorNotifyFailing",alertstate="firing"}', *whole(theatre)
+    )
+    assert f"{theatre.box.url}/dead" in {one["metric"]["receiver"] for one in late}
+    start, end = theatre.moments["Normal operation"][0], theatre.moments[BLIND][0]
+    assert not theatre.prometheus.between('arc_monitor_finding{code="ObserverBlind"}', start, end)
+
+
+def whole(theatre: Theatre) -> tuple[float, float]:
+    """From the first act to the end."""
+    instants = [instant for moment in theatre.moments.values() for instant in moment]
+    return min(instants), max(instants)

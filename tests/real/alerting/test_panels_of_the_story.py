@@ -1,0 +1,31 @@
+"""Every query of every dashboard panel, asked of the Prometheus that watched the play, in the moment that it is for."""
+
+import pytest
+from support.alerting.play import Theatre
+from support.alerting.queries import panels, substituted
+
+from tools.dashboards.moments import BY_ARC, MOMENTS, moment
+
+pytestmark = [
+    pytest.mark.real("prometheus"),
+    pytest.mark.real("alertmanager"),
+    pytest.mark.xdist_group("alerting"),
+]
+PANELS = {tuple(name.split(": ", 1)): panel for name, panel in panels()}
+PLAYED = [name for name in PANELS if moment(*name) != BY_ARC]
+
+
+def answered(theatre: Theatre, expr: str, start: float, end: float) -> bool:
+    """Whether a query finds something, as Grafana would ask for that stretch of time."""
+    return bool(theatre.prometheus.between(substituted(expr, rate_interval="3s", range="1m"), start, end))
+
+
+@pytest.mark.parametrize(("dashboard", "title"), PLAYED)
+def test_a_panel_has_data_in_its_moment(theatre: Theatre, dashboard: str, title: str) -> None:
+    act = moment(dashboard, title)
+    for target in PANELS[dashboard, title]["targets"]:
+        assert answered(theatre, target["expr"], *theatre.moments[act]), f"no data in '{act}' for {target['expr']}"
+
+
+def test_every_panel_that_is_named_exists() -> None:
+    assert {(dashboard, title) for dashboard, titles in MOMENTS.items() for title in titles} <= set(PANELS)

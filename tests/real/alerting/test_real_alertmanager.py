@@ -1,0 +1,100 @@
+"""A real Alertmanager takes what the notifier pushes, and takes a pushed alert and a scraped one for the same."""
+
+import time
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from support import samples
+from support.alerting import servers
+from support.alerting.receivers import Sender, at_once
+from support.clock import FakeClock
+from support.paths import ROOT
+
+from monitor.model.settings import AlertmanagerAccess, NotifySettings
+from monitor.notify.collect import alerts_of
+from monitor.notify.notifier import Notifications
+from monitor.notify.receivers import RESEND, Alertmanager
+from monitor.records.alert_names import INCIDENT
+from monitor.store.sqlite import SqliteStore
+from monitor.system.http import HttpClient
+
+pytestmark = [pytest.mark.real("alertmanager"), pytest.mark.anyio]
+EXAMPLE = (ROOT / "alerts/alertmanager.example.yaml").read_text()
+CONFIG = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
+
+
+@pytest.fixture
+def peer(tmp_path: Path) -> Iterator[servers.Alertmanager]:
+    with servers.alertmanager(tmp_path, CONFIG) as found:
+        yield found
+
+
+def pushing(*urls: str) -> Sender:
+    return Sender(tuple(Alertmanager(AlertmanagerAccess(), url, HttpClient(url, timeout=5.0)) for url in urls))
+
+
+async def test_alertmanager_accepts_and_resolves_pushed_alerts(peer: servers.Alertmanager) -> None:
+    sender = pushing(peer.url)
+    now = time.time()
+    await sender.cycle(samples.conflict(now), now)
+    (alert,) = peer.alerts()
+    assert alert["status"]["state"] == "active"
+    assert alert["labels"]["alertname"] == "ArcMonitorSessionConflict"
+    await scraped(peer.url, alert["labels"])
+    (same,) = peer.alerts()
+    assert same["fingerprint"] == alert["fingerprint"]
+    await sender.cycle(samples.all_healthy(now), now)
+    assert peer.alerts() == []
+    await sender.close()
+
+
+async def test_restarted_alertmanager_gets_active_alerts_again(peer: servers.Alertmanager) -> None:
+    """Alertmanager keeps no alert over a restart. Active alerts are resent within a minute, and its end as well."""
+    sender = pushing(peer.url)
+    # Alertmanager keeps the later of two ends, unless the new one has come to pass.
+    now = time.time() - RESEND - 5.0
+    await sender.cycle(samples.conflict(now), now)
+    (alert,) = peer.alerts()
+    peer.stop()
+    peer.start()
+    assert peer.alerts() == []
+    await sender.cycle(samples.conflict(now + RESEND), now + RESEND)
+    (again,) = peer.alerts()
+    assert (again["fingerprint"], again["startsAt"]) == (alert["fingerprint"], alert["startsAt"])
+    await sender.cycle(samples.all_healthy(now + RESEND + 5.0), now + RESEND + 5.0)
+    assert peer.alerts() == []
+    await sender.close()
+
+
+async def test_an_incident_stands_for_the_alerts_that_rules_fire(tmp_path: Path) -> None:
+    access = AlertmanagerAccess(incidents=True)
+    with servers.alertmanager(tmp_path, EXAMPLE.replace("https://hooks.example.com", "http://127.0.0.1:9")) as peer:
+        settings: Any = SimpleNamespace(alertmanager=replace(access, urls=(peer.url,)), notify=NotifySettings())
+        store = SqliteStore.in_memory(FakeClock())
+        sender = Notifications(settings, lambda url, _: HttpClient(url, timeout=5.0), store)
+        status = at_once(samples.conflict(time.time()))
+        await sender.notify(status)
+        await sender.settle()
+        (incident,) = peer.alerts()
+        assert incident["labels"]["alertname"] == INCIDENT
+        assert "linux-x64" in incident["annotations"]["summary"]
+        for alert in alerts_of(status, {}, status.at):
+            await scraped(peer.url, {**alert.labels})
+        states = {one["labels"]["alertname"]: one["status"]["state"] for one in peer.alerts()}
+        assert states == {INCIDENT: "active", "ArcMonitorSessionConflict": "suppressed"}
+        await sender.close()
+
+
+async def scraped(url: str, labels: dict[str, str]) -> None:
+    """Send the same alert as Prometheus would: with the labels that the rule's ``max by`` leaves."""
+    by = {"alertname", "code", "kind", "subject", "pool", "cluster", "severity", "reaction"}
+    http = HttpClient(url, timeout=5.0)
+    try:
+        body = [{"labels": {name: value for name, value in labels.items() if name in by}}]
+        assert (await http.request("POST", "/api/v2/alerts", json=body)).status == 200
+    finally:
+        await http.close()

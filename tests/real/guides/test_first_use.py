@@ -1,0 +1,109 @@
+"""Follow the README and the introductory guides in a shell, against a simulated fleet."""
+
+import shlex
+import shutil
+from contextlib import contextmanager, suppress
+
+import httpx
+import pytest
+from support.cli.site import HOME, PLAIN, TIMEOUT, Process, poll
+from support.docs.pages import DOCS, blocks
+from support.guides.steps import select
+from support.guides.terminal import monitored
+
+from monitor.cli.options import Exit
+from monitor.sim.server import held_port, write_files
+
+pytestmark = pytest.mark.full
+
+JOB = "https://github.com/my-org/web/actions/runs/123/job/456"
+NO_FAILED_CHECK = {"arc-monitor check": {Exit.OK, Exit.CHECK_UNKNOWN}}
+
+
+@pytest.fixture
+def fleet(guide, served):
+    """The user has a kubeconfig for both clusters, and the active cluster has run a job."""
+    files = write_files(guide.home / "world", served.world, served.places)
+    shutil.copy(files.kubeconfig, guide.environ["KUBECONFIG"])
+    poll(lambda: served.do(lambda world: any(job.conclusion for job in world.jobs.all())))
+    return served
+
+
+def misspelled_job(served):
+    """Queue a job with a label that no scale set has; return its URL."""
+    job = served.do(lambda world: world.github.queue_job(world.github.repository("web"), "linx", 600.0))
+    return f"{served.world.github.url}/web/actions/runs/{job.run_id}/job/{job.id}"
+
+
+def has_pool(address):
+    with suppress(httpx.TransportError):
+        response = httpx.get(f"http://{address}/api/v1/status", timeout=TIMEOUT, verify=PLAIN, trust_env=False)
+        return response.is_success and all(pool["open"] for pool in response.json()["pools"])
+    return False
+
+
+@contextmanager
+def daemon(guide, monkeypatch):
+    """Start the guide's ``arc-monitor run`` on a free port, and wait until it monitors the pool."""
+    address = f"127.0.0.1:{held_port()}"
+    with (guide.folder / "config.yaml").open("a") as config:
+        config.write(f"web: {{listen: '{address}'}}\n")
+    monkeypatch.chdir(guide.folder)
+    monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)
+    for name in ("HOME", "KUBECONFIG"):
+        monkeypatch.setenv(name, guide.environ[name])
+    _, *arguments = shlex.split(guide.take("arc-monitor run").text, comments=True)
+    process = Process(tuple(arguments), guide.folder / "daemon.log")
+    try:
+        poll(lambda: has_pool(address), process.output)
+        yield
+    finally:
+        assert process.end() == Exit.OK, process.output()
+
+
+def test_readme(guide, fleet, monkeypatch):
+    guide.names = {JOB: misspelled_job(fleet)}
+    exits = NO_FAILED_CHECK | {"arc-monitor explain": {Exit.UNHEALTHY}}
+    checked, explained, *_ = guide.run(until="arc-monitor run", exits=exits).values()
+    assert f"{HOME}  ARC " in checked
+    assert "linx" in explained
+    assert (guide.folder / "github-token").stat().st_mode & 0o077 == 0
+    with daemon(guide, monkeypatch):
+        guide.run()
+
+
+def test_getting_started(guide, fleet, monkeypatch):
+    *_, written = guide.run(until="arc-monitor run", exits=NO_FAILED_CHECK).values()
+    [init] = select("docs/getting-started.md", starts="arc-monitor config init")
+    assert init.output in written
+    with daemon(guide, monkeypatch):
+        _, forecast = guide.run().values()
+    assert "RegionDark" in forecast
+    assert fleet.door.writes == []
+
+
+def test_setup(guide, fleet):
+    guide.names = {"us": "us-east", "eu": "eu-west"}
+    guide.run()
+    assert (guide.folder / "arc-monitor-setup/PLAN.md").is_file()
+    assert fleet.door.writes == []
+
+
+def test_troubleshooting(guide, fleet):
+    job = misspelled_job(fleet)
+    with monitored(guide, fleet, web={"open_paths": ["/healthz", "/readyz", "/api/v1/explain"]}) as site:
+        # Without a configuration, the short form implies HTTPS, which the simulated GitHub does not serve.
+        guide.names = {JOB: job, "my-org/web#123 --all-contexts": f"{job} --all-contexts"}
+        guide.names |= {"my-org/web#123": f"acme/web#{job.split('/')[-3]}", "https://arc-monitor.example.com": site.url}
+        answers = guide.run(until="arc-monitor explain linux", exits={"arc-monitor explain": {Exit.UNHEALTHY}})
+        assert all("scale set" in answer for answer in answers.values())
+        guide.run(exits=NO_FAILED_CHECK)
+
+
+@pytest.mark.quiet
+def test_scenarios(guide):
+    [example] = blocks(DOCS / "scenarios.md", "yaml")
+    (guide.folder / "my-own.yaml").write_text(example.text, "utf-8")
+    listed, *played = guide.run().values()
+    assert all("RunnersPending" in output for output in played)
+    assert "\nD1 " in listed

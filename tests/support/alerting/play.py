@@ -1,0 +1,343 @@
+"""The demo's story, a GitHub incident, a blind observer and a daemon that is gone, under the eyes of a real Prometheus.
+
+Three Alertmanagers use the shipped example. One gets alerts from Prometheus, one from the daemon, one from both.
+The rules and the example run at the speed of the demo.
+"""
+
+import asyncio
+import functools
+import hashlib
+import hmac
+import io
+import time
+import urllib.request
+import uuid
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final, TypeVar
+
+import yaml
+from rich.console import Console
+from support.alerting.inbox import Inbox, Mood, inbox
+from support.alerting.servers import TIMEOUT, Alertmanager, Prometheus, alertmanager, held_address, prometheus, until
+from support.alerting.shortened import example, rules
+from support.github.deliveries import delivery, job
+
+from monitor.demo.environment import POOLS, Stage, set_stage
+from monitor.demo.narrator import Narrator
+from monitor.demo.play import AWAY, HOME, play_story
+from monitor.demo.scenario.schema import FleetPart
+from monitor.status.schema import StatusDocument
+from tools.dashboards.moments import BLIND, GITHUB, REST
+
+T = TypeVar("T")
+
+SPEED: Final = 20.0
+SCRAPE: Final = "500ms"
+RECEIVERS: Final = ("/slack", "/v2/enqueue", "/webhook")
+CONNECTION: Final = "acme"
+LEFT_OUT: Final = f'increase(arc_monitor_poll_skipped_total{{target="cluster/{HOME}"}}[5s]) > 0'
+SECRET: Final = "planted0hook0secret"
+EXTERNAL: Final = {"prometheus": "monitoring/main"}
+"""What Prometheus adds to its alerts, as the Prometheus operator configures it, and the daemon to those it pushes."""
+GONE: Final = "The daemon is gone"
+END: Final = "The end"
+
+
+@dataclass
+class Theatre:
+    """The monitoring servers, and what they reported.
+
+    Attributes:
+        ruled: gets alerts from Prometheus only.
+        pushed: gets alerts from the daemon only.
+        both: gets alerts from both.
+        box: the receivers of all of them, and the daemon's direct receivers.
+        address: of the daemon's page.
+        hooks: where the daemon takes GitHub's webhooks.
+        moments: when each act began and ended.
+        seen: what held at a step, by its name.
+        narration: the demo's output.
+        log: of the daemon.
+    """
+
+    folder: Path
+    prometheus: Prometheus
+    ruled: Alertmanager
+    pushed: Alertmanager
+    both: Alertmanager
+    box: Inbox
+    address: str
+    hooks: str = field(default_factory=held_address)
+    moments: dict[str, tuple[float, float]] = field(default_factory=dict)
+    seen: dict[str, Any] = field(default_factory=dict)
+    narration: io.StringIO = field(default_factory=io.StringIO)
+    log: Path | None = None
+
+    @property
+    def all(self) -> dict[str, Prometheus | Alertmanager]:
+        """The running servers that hold alerts."""
+        found: dict[str, Prometheus | Alertmanager] = {
+            "prometheus": self.prometheus,
+            "ruled": self.ruled,
+            "pushed": self.pushed,
+            "both": self.both,
+        }
+        return {who: server for who, server in found.items() if server.runs}
+
+    def fires(self, name: str) -> None:
+        """Wait until every server has the alert, by either path."""
+        for who, server in self.all.items():
+            until(lambda server=server: name in server.firing(), f"{who} has {name}", self.diagnostics)  # type: ignore[misc]
+        alerts = [one for one in self.both.alerts() if one["labels"]["alertname"] == name]
+        self.seen[name] = alerts
+
+    def over(self, *names: str) -> None:
+        """Wait until no server has any of these alerts."""
+        for who, server in self.all.items():
+            until(lambda server=server: not server.firing() & set(names), f"{who} is rid of {names}", self.diagnostics)  # type: ignore[misc]
+
+    def diagnostics(self) -> str:
+        """Return the current alerts and recent logs, for a failure message."""
+        alerts = [f"{who}: {sorted(server.firing())}" for who, server in self.all.items()]
+        log = self.log.read_text("utf-8")[-3000:] if self.log else ""
+        return "\n".join([*alerts, self.narration.getvalue()[-3000:], log])
+
+    def notified(self, path: str) -> list[tuple[str, str]]:
+        """Alerts by name and state that were delivered to a receiver of an Alertmanager, in order."""
+        found = [(one["labels"]["alertname"], one["status"]) for body in self.box.came[path] for one in body["alerts"]]
+        return list(dict.fromkeys(found))
+
+
+class Listener(Narrator):
+    """Narrates the story, and waits for the expected alerts at some of its steps."""
+
+    def __init__(self, stage: Stage, theatre: Theatre) -> None:
+        super().__init__(stage, Console(file=theatre.narration, width=160), SPEED)
+        self._theatre = theatre
+        self._title = ""
+
+    def act(self, title: str) -> None:
+        super().act(title)
+        now = time.time()
+        moments = self._theatre.moments
+        if self._title:
+            moments[self._title] = (moments[self._title][0], now)
+        moments[title] = (now, now)
+        self._title = title
+
+    async def until(
+        self, what: str, look: Callable[[StatusDocument], T | None], *, within: float = 60.0, quiet: bool = False
+    ) -> T:
+        found = await super().until(what, look, within=within, quiet=quiet)
+        await self._listen(what)
+        return found
+
+    async def check(self, what: str, *, holds: bool) -> None:
+        await super().check(what, holds=holds)
+        await self._listen(what)
+
+    async def _listen(self, what: str) -> None:
+        if step := STEPS.get(what):
+            await asyncio.to_thread(step, self._theatre)
+
+
+def conflict_named(theatre: Theatre) -> None:
+    """By the rules, and by the daemon; the peer that was away learns it when it is back."""
+    until(lambda: "ArcMonitorSessionConflict" in theatre.both.firing(), "a push", theatre.diagnostics)
+    theatre.pushed.start()
+    theatre.fires("ArcMonitorSessionConflict")
+
+
+def failed_over(theatre: Theatre) -> None:
+    """Wait for the alert and runner diagnosis of the failed region, then let the broken receivers recover."""
+    theatre.fires("ArcMonitorMemberFailed")
+    # Runners are asked once they have been short for half a minute, whatever the speed.
+    until(
+        lambda: theatre.prometheus.query("arc_monitor_runner_troubles"), "why runners do not come", theatre.diagnostics
+    )
+    for path in RECEIVERS:
+        until(lambda path=path: theatre.box.asked[path], f"{path} is asked")  # type: ignore[misc]
+        theatre.seen[path] = len(theatre.box.came[path])
+        theatre.box.mood(path, Mood.HEALTHY)
+    for path in RECEIVERS:
+        until(lambda path=path: "Runners aren't starting" in str(theatre.box.came[path]), f"{path} is notified")  # type: ignore[misc]
+
+
+def returned(theatre: Theatre) -> None:
+    """Wait for the failed region to recover, and for the notice that it can be failed back."""
+    theatre.over("ArcMonitorMemberFailed")
+    theatre.fires("ArcMonitorFinding")
+
+
+OF_THE_INCIDENT: Final = (
+    "ArcMonitorGitHubUnwell",
+    "ArcMonitorSameFaultEverywhere",
+    "ArcMonitorListenerCrashLoop",
+    "ArcMonitorSwitchBlocked",
+)
+STEPS: Mapping[str, Callable[[Theatre], None]] = {
+    "Connected to both clusters and GitHub; all pools are healthy": lambda theatre: theatre.over("ArcMonitorDown"),
+    "No failover, because jobs are still running": conflict_named,
+    "The conflict is resolved": lambda theatre: theatre.over("ArcMonitorSessionConflict"),
+    f"Jobs are running in {AWAY}": failed_over,
+    f"{HOME} is a standby until an operator fails back": returned,
+    "All pools are healthy": lambda theatre: theatre.over("ArcMonitorFinding", "ArcMonitorSwitchRunning"),
+}
+"""What to wait for at steps of the demo's story, by the step's text."""
+
+
+async def incident(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
+    """GitHub answers with errors and says so, and every listener loses its session: one ticket."""
+    faults = stage.world.faults
+    narrator.act(GITHUB)
+    before = len(theatre.box.came["/both/page"])
+    faults.start("github_errors", status=503)
+    faults.start("status_incident")
+    faults.start("conflict_everywhere")
+    await asyncio.to_thread(theatre.fires, "ArcMonitorSameFaultEverywhere")
+    await asyncio.to_thread(theatre.fires, "ArcMonitorGitHubUnwell")
+    theatre.seen[GITHUB] = (theatre.both.heard(), theatre.both.heard(severity="ticket"), theatre.both.inhibited())
+    faults.clear_all()
+    await asyncio.to_thread(theatre.over, *OF_THE_INCIDENT)
+    # A blind observer inhibits the rest, and of an inhibited alert Alertmanager does not send the end either.
+    ended = ("ArcMonitorGitHubUnwell", "resolved")
+    await asyncio.to_thread(
+        until, lambda: ended in theatre.notified("/both/ticket"), "the end is sent", theatre.diagnostics
+    )
+    theatre.seen["pages until its end"] = theatre.box.came["/both/page"][before:]
+
+
+async def blind(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
+    """The daemon reaches no cluster: it is us, and one ticket says so, as jobs run."""
+    narrator.act(BLIND)
+    before = len(theatre.box.came["/both/page"])
+    stage.world.faults.start("api_slow", cluster=HOME, seconds=2.5)
+    await asyncio.to_thread(
+        until, lambda: theatre.prometheus.query(LEFT_OUT), "a poll is left out", theatre.diagnostics
+    )
+    stage.world.faults.start("api_unreachable", cluster="all")
+    await asyncio.to_thread(theatre.fires, "ArcMonitorObserverBlind")
+    await asyncio.to_thread(theatre.fires, "ArcMonitorClusterUnreachable")
+    theatre.seen[BLIND] = (theatre.both.heard(severity="ticket"), theatre.both.inhibited())
+    theatre.seen["pages of the blindness"] = theatre.box.came["/both/page"][before:]
+    stage.world.faults.clear_all()
+    await asyncio.to_thread(theatre.over, "ArcMonitorObserverBlind", "ArcMonitorClusterUnreachable")
+    for path in ("/slack", "/webhook"):
+        ended = functools.partial(_ended, theatre.box.came[path])
+        await asyncio.to_thread(until, ended, f"{path} gets the end", theatre.diagnostics)
+
+
+def _ended(bodies: list[Any]) -> bool:
+    """Whether the newest notification resolves an alert or incident."""
+    last = bodies[-1] if bodies else {}
+    over = str(last.get("text", "")).startswith(":white_check_mark: Resolved: ")
+    return over or last.get("status") == "resolved"
+
+
+async def asked(stage: Stage, narrator: Narrator, theatre: Theatre) -> None:
+    """On a healthy fleet, pause, schedule, drill and drain; GitHub reports a cancelled job."""
+    narrator.act(REST)
+    created = time.time()
+    await asyncio.to_thread(_deliver, theatre, "queued", created)
+    wishes: tuple[tuple[str, ...], ...] = (
+        ("drill", "linux", "--yes"),
+        ("switchover", "gpu", "--to", AWAY, "--at", "+2h", "--yes"),
+        ("pause", "gpu", "--for", "10m"),
+        ("drain", f"linux@{AWAY}", "--for", "10m", "--yes"),
+    )
+    for arguments in wishes:
+        await _granted(stage, *arguments, "--reason", "maintenance")
+    await asyncio.to_thread(until, lambda: theatre.prometheus.query("arc_monitor_fence_end_timestamp_seconds"), "it")
+    wishes = (("resume", f"linux@{AWAY}", "--yes"), ("unpause", "gpu"))
+    for arguments in wishes:
+        await _granted(stage, *arguments)
+    await asyncio.to_thread(_deliver, theatre, "completed", created, conclusion="cancelled")
+
+
+async def _granted(stage: Stage, *arguments: str) -> None:
+    """Ask again while it is refused: on a slow machine a verdict is held for longer, and a drill waits for all."""
+    deadline = time.monotonic() + TIMEOUT
+    code, printed = await stage.command(*arguments)
+    while code and time.monotonic() < deadline:
+        code, printed = await stage.command(*arguments)
+    assert code == 0, printed
+
+
+def _deliver(theatre: Theatre, status: str, created: float, **more: object) -> None:
+    body = delivery(status, job(1, status, created, labels=["linux"], **more))
+    headers = {
+        "Content-Type": "application/json",
+        "X-GitHub-Event": "workflow_job",
+        "X-GitHub-Delivery": str(uuid.uuid4()),
+        "X-Hub-Signature-256": "sha256=" + hmac.new(SECRET.encode(), body, hashlib.sha256).hexdigest(),
+    }
+    request = urllib.request.Request(f"http://{theatre.hooks}/webhooks/{CONNECTION}", body, headers)
+    with urllib.request.urlopen(request, timeout=10) as answer:  # noqa: S310 - loopback
+        assert answer.status == 202
+    newest = "arc_monitor_webhook_last_delivery_timestamp_seconds"
+    until(lambda: theatre.prometheus.query(newest), "the delivery is counted", theatre.diagnostics)
+
+
+async def _play(theatre: Theatre) -> None:
+    fleet = FleetPart(pools=list(POOLS), config=_configuration(theatre))
+    async with set_stage(SPEED, int(theatre.address.rsplit(":", 1)[1]), fleet) as stage:
+        theatre.log = stage.log
+        narrator = Listener(stage, theatre)
+        await play_story(stage, narrator, rescue=False)
+        await asked(stage, narrator, theatre)
+        await incident(stage, narrator, theatre)
+        await blind(stage, narrator, theatre)
+        narrator.act(GONE)
+    until(lambda: "ArcMonitorDown" in theatre.both.firing(), "ArcMonitorDown fires", theatre.diagnostics)
+    narrator.act(END)
+
+
+def _configuration(theatre: Theatre) -> dict[str, Any]:
+    """Return a configuration with every source and every receiver; one peer hangs forever."""
+    # Drills are due at another time of the day: this one is asked for.
+    later = (time.gmtime(time.time() + 12 * 3600).tm_hour, time.gmtime(time.time() + 13 * 3600).tm_hour)
+    (theatre.folder / "hook").write_text(SECRET)
+    (theatre.folder / "slack").write_text(f"{theatre.box.url}/slack")
+    (theatre.folder / "key").write_text("R0123456789ABCDEF0123456789ABCDE")
+    for path, mood in zip(RECEIVERS, (Mood.HANGS, Mood.FAILS, Mood.HANGS_UP), strict=True):
+        theatre.box.mood(path, mood)
+    theatre.box.mood("/dead/api/v2/alerts", Mood.HANGS)
+    return {
+        "github": {CONNECTION: {"actions_service": True}},
+        "clusters": {name: {"listener_metrics": True} for name in (HOME, AWAY)},
+        "defaults": {"drill_every": "7d", "drill_window": "{:02}:00-{:02}:00".format(*later), "runner_hour_price": 1},
+        "webhook": {"secret_file": str(theatre.folder / "hook"), "listen": theatre.hooks},
+        "alertmanager": {"urls": [theatre.pushed.url, theatre.both.url, f"{theatre.box.url}/dead"], "labels": EXTERNAL},
+        "notify": {
+            "slack": {"url_file": str(theatre.folder / "slack"), "severity": "info"},
+            "pagerduty": {"key_file": str(theatre.folder / "key"), "url": theatre.box.url, "severity": "info"},
+            "webhook": {"url": f"{theatre.box.url}/webhook", "severity": "info"},
+        },
+    }
+
+
+@contextmanager
+def played(folder: Path) -> Iterator[Theatre]:
+    """Play everything; Prometheus and the Alertmanagers still run, for what is to be asked of them."""
+    (folder / "rules.yaml").write_text(yaml.safe_dump(rules(SPEED)))
+    with ExitStack() as stack:
+        box = stack.enter_context(inbox())
+        ruled, pushed, both = (
+            stack.enter_context(alertmanager(folder / name, example(SPEED, f"{box.url}/{name}")))
+            for name in ("ruled", "pushed", "both")
+        )
+        address = held_address()
+        config = {
+            "global": {"scrape_interval": SCRAPE, "evaluation_interval": SCRAPE, "external_labels": EXTERNAL},
+            "rule_files": [str(folder / "rules.yaml")],
+            "alerting": {"alertmanagers": [{"static_configs": [{"targets": [ruled.address, both.address]}]}]},
+            "scrape_configs": [{"job_name": "arc-monitor", "static_configs": [{"targets": [address]}]}],
+        }
+        watcher = stack.enter_context(prometheus(folder / "prometheus", config))
+        theatre = Theatre(folder, watcher, ruled, pushed, both, box, address)
+        pushed.stop()
+        asyncio.run(_play(theatre))
+        yield theatre

@@ -1,0 +1,95 @@
+"""Test receivers that record requests, and can fail, hang or reject them."""
+
+import asyncio
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from support import samples
+
+from monitor.model.errors import Transient
+from monitor.model.status import Status
+from monitor.notify.collect import alerts_of
+from monitor.notify.notifier import Ledger, Receiver
+from monitor.notify.receivers import RESEND
+
+NOW = samples.NOW
+
+
+def at_once(status: Status) -> Status:
+    """The same with cycles of no length, so that what is new does not wait for more of the same fault."""
+    fleet = status.fleet
+    return replace(status, fleet=replace(fleet, timing=replace(fleet.timing, cycle=0.0)))
+
+
+def without_patience(status: Status) -> Status:
+    """The same with pools for which no fault has to last."""
+    fleet = status.fleet
+    pools = {name: replace(one, policy=replace(one.policy, confirm_after=0.0)) for name, one in fleet.pools.items()}
+    return replace(status, fleet=replace(fleet, pools=pools))
+
+
+@dataclass
+class Answer:
+    status: int = 200
+    body: bytes = b""
+
+
+@dataclass
+class Peer:
+    """An HTTP receiver that records its requests; ``fail`` makes it refuse, ``hang`` makes it wait."""
+
+    received: list[Any] = field(default_factory=list)
+    asked: list[tuple[str, str]] = field(default_factory=list)
+    headers: list[Mapping[str, str]] = field(default_factory=list)
+    requests: int = 0
+    fail: bool = False
+    status: int = 200
+    body: bytes = b""
+    hang: asyncio.Event | None = None
+    closed: bool = False
+
+    async def request(self, method: str, path: str, /, *, headers: Mapping[str, str], json: object) -> Answer:
+        self.requests += 1
+        if self.hang is not None:
+            await self.hang.wait()
+        if self.fail:
+            raise Transient("refused")
+        self.asked.append((method, path))
+        self.headers.append(headers)
+        if self.status // 100 == 2:
+            self.received += json if isinstance(json, list) else [json]
+        return Answer(self.status, self.body)
+
+    async def close(self) -> None:
+        self.closed = True
+
+
+@dataclass
+class Sender:
+    """Sends alerts to some receivers cycle by cycle, as the daemon does."""
+
+    receivers: tuple[Receiver, ...]
+    labels: Mapping[str, str] = field(default_factory=dict)
+    leads: bool = True
+
+    def __post_init__(self) -> None:
+        self._ledger = Ledger(RESEND)
+
+    async def cycle(self, status: Status, now: float | None = None, *, settle: bool = True) -> None:
+        """One cycle, at ``now`` where that is not the status' own time."""
+        at = status.at if now is None else now
+        alerts = alerts_of(status, self.labels, at)
+        updates = self._ledger.update(alerts, at)
+        for receiver in self.receivers:
+            receiver.push(updates, sends=self.leads)
+        if settle:
+            await self.settle()
+
+    async def settle(self) -> None:
+        for receiver in self.receivers:
+            await receiver.settle()
+
+    async def close(self) -> None:
+        for receiver in self.receivers:
+            await receiver.close()

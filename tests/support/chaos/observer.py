@@ -1,0 +1,158 @@
+"""The outside judge, who here counts instead of stopping, and looks at GitHub itself between any two cycles."""
+
+from collections import Counter
+from dataclasses import dataclass, field
+
+from support.proof.beginnings import BLINDING, FAILURES, Broken
+from support.proof.gate_views import GroupEyes
+from support.proof.judge import Judge, Sent
+
+from monitor.model.ports import Store
+from monitor.model.switch import Phase, PoolState
+from monitor.onboard.check.time_to_switch import terms
+
+WRONG = {"S10": "blind", "S11": "source served", "S12": "target could not", "S13": "the same everywhere", "S15": "back"}
+"""The judge's rules that make a switch a wrong one."""
+
+
+@dataclass
+class Figures:
+    """What is counted over all stories. ``broken`` counts the judge's rules; each ended its story."""
+
+    stories: int = 0
+    seconds: float = 0.0
+    events: Counter[str] = field(default_factory=Counter)
+    gates: Counter[str] = field(default_factory=Counter)
+    outcomes: Counter[str] = field(default_factory=Counter)
+    broken: Counter[str] = field(default_factory=Counter)
+    violations: list[str] = field(default_factory=list)
+    landed: int = 0
+    samples: int = 0
+    shut_late: int = 0
+    edits: int = 0
+    edits_lost: int = 0
+    edits_lost_late: int = 0
+    missed: int = 0
+    unconverged: int = 0
+    overruled: int = 0
+    converged: list[float] = field(default_factory=list)
+    for_people: int = 0
+
+    @property
+    def wrong(self) -> int:
+        """Switches that should not have begun."""
+        return sum(self.broken[rule] for rule in WRONG)
+
+    @property
+    def other(self) -> int:
+        """Rules of the judge that were broken, beside those that have a line of their own."""
+        return sum(count for rule, count in self.broken.items() if rule not in WRONG and rule != "S4")
+
+    @property
+    def failed(self) -> bool:
+        """Whether something that must not be was."""
+        return bool(sum(self.broken.values()) + self.edits_lost + self.missed + self.unconverged + self.overruled)
+
+
+class Observer:
+    """Looks at one story's GitHub, in steps of a cycle. It asks the daemon nothing.
+
+    Args:
+        judge: of the story.
+        figures: of all stories.
+        pool: whose gates are looked at.
+    """
+
+    def __init__(self, judge: Judge, figures: Figures, pool: str) -> None:
+        self._judge, self._figures, self._pool = judge, figures, pool
+        policy, timing = judge.fleet.pools[pool].policy, judge.fleet.timing
+        worst = sum(term.worst for term in terms(judge.fleet.pools[pool], timing, judge.fleet.thresholds))
+        self.bound = worst + policy.clear_after + timing.blind_hold
+        """Seconds in which a fault that alone ails leads to a switch; the standby's proof is part of it."""
+        self._alone_since: float | None = None
+        self._theirs: set[int] = set()
+        self._late = False
+        self._sends, self._lands = judge.sends, judge.lands
+        judge.sends = self._sent  # type: ignore[method-assign]
+        judge.lands = self._landed  # type: ignore[method-assign]
+
+    async def _sent(self, name: str, clusters: tuple[str, ...], body: object, store: Store) -> Sent:
+        try:
+            return await self._sends(name, clusters, body, store)
+        except Broken as broken:
+            self.broke(broken)
+            raise
+
+    def _landed(self, sent: Sent, before: set[str]) -> None:
+        self._figures.landed += 1
+        if self._judge.now - sent.at > self._judge.fleet.timing.request_timeout:
+            self._late = True
+            self._figures.shut_late += bool(before and not self._judge.open_clusters())
+        try:
+            self._lands(sent, before)
+        except Broken as broken:
+            self.broke(broken)
+            raise
+
+    def broke(self, broken: Broken) -> None:
+        """Count a rule once, however often it is raised on its way out."""
+        if str(broken) not in self._figures.violations:
+            self._figures.broken[broken.rule] += 1
+            self._figures.violations.append(str(broken))
+
+    def edited(self, repository: int) -> None:
+        """Somebody let a repository of theirs in, and means it to stay."""
+        self._figures.edits += 1
+        self._theirs.add(repository)
+
+    def reverted(self, taken: frozenset[int]) -> None:
+        """Somebody else took these out again, which is no fault of ours."""
+        self._theirs -= taken
+
+    def edits_stand(self) -> None:
+        """Judge, with no fence up and nothing running, that whom others let in is let in somewhere.
+
+        A request that GitHub carried out after its sender had given it up may replace a list that was read before an
+        edit; such a loss is counted on its own.
+        """
+        lost = self._theirs - self._let_in()
+        if lost and self._late:
+            self._figures.edits_lost_late += len(lost)
+        elif lost:
+            self._figures.edits_lost += len(lost)
+            self._figures.violations.append(
+                f"at {self._judge.now:.0f} the repositories {sorted(lost)} are let in nowhere"
+            )
+        self._theirs -= lost
+
+    def _let_in(self) -> set[int]:
+        eyes = self._judge.eyes
+        return (
+            {one for name in eyes.groups for one in eyes.group(name).repositories}
+            if isinstance(eyes, GroupEyes)
+            else set()
+        )
+
+    def disturb(self) -> None:
+        """Somebody interferes: the time in which a switch is due begins anew."""
+        self._alone_since = None
+
+    def sample(self, state: PoolState | None, since_switch: float, *, leads: bool, held: bool) -> None:
+        """Judge what must have happened by now. ``held`` says that people keep the automation from acting."""
+        self._figures.samples += 1
+        judge, now = self._judge, self._judge.now
+        lasting = [one for one in judge.troubles if one.until is None]
+        open_now = judge.open_clusters()
+        unhealthy = {one.cluster for one in lasting if one.kind in FAILURES}
+        elsewhere = any(one.cluster not in open_now or one.kind in BLINDING - FAILURES for one in lasting)
+        idle = state is not None and state.phase is not Phase.NEEDS_HUMAN and not state.fenced
+        cooled = since_switch > judge.fleet.pools[self._pool].policy.cooldown
+        due = leads and not held and idle and cooled and len(open_now) == 1 and open_now <= unhealthy and not elsewhere
+        if not due:
+            self._alone_since = None
+            return
+        self._alone_since = now if self._alone_since is None else self._alone_since
+        if now - self._alone_since > self.bound:
+            self._figures.missed += 1
+            self._figures.violations.append(f"missed: {sorted(open_now)} ails with {[one.kind for one in lasting]}")
+            self._alone_since = None

@@ -1,0 +1,109 @@
+"""Play a scenario with and without the daemon, on the same jobs, and judge both of its promises."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from support.e2e.parts import DirectClient, NoForecasts
+from support.e2e.play import ScenarioRig, happen, play, run_until
+from support.e2e.rig import START
+from support.harm.judge import JobLog, Totals, harm
+from support.truth.judge import Happened, contradictions
+from support.truth.witness import PAGERDUTY, Witness, hidden_periods
+
+from monitor.config.units import parse_duration
+from monitor.daemon.components import Seams
+from monitor.demo.scenario import Scenario
+from monitor.model.fleet import Order, Overflow
+from monitor.model.status import Status
+
+AFTERMATH = 1200.0
+"""Seconds for which both worlds run beyond the scenario's end, so that a closed gate has time to do harm."""
+
+_RESTRICTING = frozenset({"pause", "drain", "failover", "switchover"})
+
+
+class LoggedRig(ScenarioRig):
+    """A scenario's rig with a log of its jobs, and a witness of what the daemon says."""
+
+    def __post_init__(self) -> None:
+        self.witness = Witness(lambda: self.clock.now())  # noqa: PLW0108 - the clock does not exist yet
+        (self.folder / "pagerduty-key").write_text("planted0key")
+        super().__post_init__()
+        self.log = JobLog(self.world)
+
+    def document(self) -> Mapping[str, object]:
+        return {"notify": {"pagerduty": {"key_file": "pagerduty-key", "url": PAGERDUTY}}, **super().document()}
+
+    def seams(self, door=None) -> Seams:
+        others, pagerduty = super().seams(door), DirectClient(PAGERDUTY, timeout=10.0, app=self.witness.pagerduty)
+        return Seams(others.kube, lambda url, *more: pagerduty if url == PAGERDUTY else others.http(url, *more))
+
+    async def cycle(self) -> Status:
+        status = await super().cycle()
+        await self.daemon._components.notifier.settle()
+        self.witness.see(status)
+        return status
+
+
+class RigWithoutForecasts(LoggedRig):
+    """The same, a third faster. Forecasts change no decision."""
+
+    def make_daemon(self, *parts, **more):
+        return NoForecasts.given_to(super().make_daemon(*parts, **more))
+
+
+@dataclass(frozen=True)
+class Comparison:
+    """The totals with the daemon and without it, the harm, and the statements that the job log contradicts."""
+
+    ours: Totals
+    alone: Totals
+    harm: list[str]
+    untrue: list[str]
+
+
+async def compare(scenario: Scenario, folder: Path, look: Callable[[Status], None] | None = None) -> Comparison:
+    """Play a scenario twice; its own expectations are ignored. ``look`` is shown every cycle of the daemon."""
+    _, rig = await play(scenario, folder, RigWithoutForecasts, look=look, judged=False)
+    return await compare_played(scenario, rig, look)
+
+
+async def compare_played(
+    scenario: Scenario, rig: LoggedRig, look: Callable[[Status], None] | None = None
+) -> Comparison:
+    """Continue a scenario that was played to its end, and compare it with a play without the daemon."""
+    NoForecasts.given_to(rig.daemon)
+    await run_until(rig, rig.clock.now() + AFTERMATH, look)
+    ours = rig.log.totals(reruns_lost=bool(rig.settings.rescue.lost_jobs))
+    alone = await _without_daemon(scenario, rig)
+    untrue = contradictions(rig.witness.said, happened(scenario, rig))
+    return Comparison(ours, alone, harm(ours, alone, restricted=_restricted(scenario, rig)), untrue)
+
+
+def happened(scenario: Scenario, rig: LoggedRig) -> Happened:
+    """Return what happened in a scenario that was played."""
+    causes = sum(event.does in {"fault", "ask"} for event in scenario.events)
+    hidden = hidden_periods(scenario, START + parse_duration(scenario.settle))
+    return Happened(rig.log.waits(list(rig.settings.fleet.pools)), max(causes, 1), hidden)
+
+
+async def _without_daemon(scenario: Scenario, played: LoggedRig) -> Totals:
+    folder = played.folder / "without-daemon"
+    folder.mkdir()
+    rig = ScenarioRig(folder, fleet=scenario.fleet)
+    log = JobLog(rig.world, same_as=played.log)
+    began = rig.clock.now() + parse_duration(scenario.settle)
+    for event in scenario.events:
+        if event.does in {"fault", "clear"}:
+            rig.clock.advance(began + event.at - rig.clock.now())
+            await happen(rig, event, {})
+    rig.clock.advance(played.clock.now() - rig.clock.now())
+    return log.totals()
+
+
+def _restricted(scenario: Scenario, rig: ScenarioRig) -> bool:
+    """Return whether an operator has closed a member, or has forbidden the daemon to reopen one."""
+    policies = [pool.policy for pool in rig.settings.fleet.pools.values()]
+    forbidden = any(policy.overflow is Overflow.NEVER or policy.order is Order.FENCE_FIRST for policy in policies)
+    return forbidden or any(event.does == "ask" and event.what in _RESTRICTING for event in scenario.events)

@@ -1,0 +1,364 @@
+"""The outside judge: holds what landed at GitHub and what was stored against the rules of a safe switch.
+
+It stands where the world does. It reads GitHub's own gates, the store's own records and the list of faults that the
+test made, and asks nothing of the daemon: what a daemon believes proves nothing. Each rule has its name from
+``docs/development/testing.md``; a rule that is broken raises ``Broken`` with that name.
+"""
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from support.proof.beginnings import Beginning, Broken, Trouble, judge_beginning
+from support.proof.gate_views import Eyes, GroupEyes
+
+from monitor.model.fleet import Failback, Fleet, GateRef, Mode
+from monitor.model.ports import Store
+from monitor.model.request import Request, RequestState, Verb
+from monitor.model.switch import Course, Fence, HistoryEntry, Intent, Outcome, Phase, PoolState, StepAction, SwitchKind
+from monitor.model.verdict import BlockCode
+from monitor.sim.build import CANARY
+from monitor.sim.world import World
+
+LATE = 900.0
+"""Seconds after a switch in which a gate that a late request has shut may be opened again."""
+
+EVIDENCE = frozenset(
+    {BlockCode.NOT_CONFIRMED, BlockCode.ONE_PATH_ONLY, BlockCode.NO_USER_IMPACT, BlockCode.COOL_DOWN,
+     BlockCode.BUDGET_SPENT, BlockCode.QUIET_START, BlockCode.OBSERVER_BLIND, BlockCode.GITHUB_UNWELL,
+     BlockCode.CORRELATED, BlockCode.OTHER_REGION, BlockCode.MANY_AT_ONCE, BlockCode.PAUSED, BlockCode.DENIED}
+)  # fmt: skip
+"""What holds the automation back and never a person."""
+
+
+def _modes(switch: Intent) -> tuple[Mode, ...]:
+    """Return the modes that allow an automatic switch. What an operator has approved ends without asking again."""
+    ends = switch.kind in {SwitchKind.OVERFLOW_END, SwitchKind.SHED_END}
+    return (Mode.AUTO, Mode.PROPOSE) if ends else (Mode.AUTO,)
+
+
+@dataclass
+class Sender:
+    """One process, as an outsider knows it: since when it lives, and since when it has led without a break."""
+
+    name: str
+    since: float
+    led_since: float | None = None
+
+
+@dataclass
+class Ledger:
+    """Who leads by the shared record, which nobody's belief changes."""
+
+    holder: str = ""
+    until: float = float("-inf")
+
+
+@dataclass(frozen=True)
+class Sent:
+    """A request at the moment it left. ``intent`` is None for a gate that is kept as desired between switches."""
+
+    at: float
+    pool: str
+    clusters: tuple[str, ...]
+    epoch: int
+    intent: Intent | None
+
+
+@dataclass
+class Judge:
+    """Sees everything, changes nothing.
+
+    Attributes:
+        pool: the pool whose gates are looked at.
+        troubles: every fault of the test, oldest first.
+        jumps: when a wall clock jumped.
+        switched_off: since when the kill switch is on; None when it is off.
+        forced: a person has said that a pool may be left without an open gate.
+        by_hand: a person has put the gates back after a switch was cut short, which may end it.
+        reached: scale sets by name that users' jobs reached before the newest request.
+        spoilt: a request landed later than any timeout allows; until the next quiet look S4 and S8 can't be asked for.
+        tally: how often each rule was asked in earnest, and what was seen.
+    """
+
+    world: World
+    fleet: Fleet
+    ledger: Ledger
+    eyes: Eyes
+    pool: str
+    senders: dict[str, Sender] = field(default_factory=dict)
+    troubles: list[Trouble] = field(default_factory=list)
+    jumps: list[float] = field(default_factory=list)
+    switched_off: float | None = None
+    forced: bool = False
+    by_hand: bool = False
+    reached: frozenset[str] = frozenset()
+    spoilt: bool = False
+    history: tuple[HistoryEntry, ...] = ()
+    newest: dict[str, int] = field(default_factory=dict)
+    sent: list[Sent] = field(default_factory=list)
+    tally: Counter[str] = field(default_factory=Counter)
+
+    @property
+    def now(self) -> float:
+        return self.world.now
+
+    @property
+    def clusters(self) -> frozenset[str]:
+        return frozenset(member.cluster for member in self.fleet.pools[self.pool].members)
+
+    def open_clusters(self) -> set[str]:
+        """Where the pool's jobs can go: GitHub's truth."""
+        return self.eyes.open()
+
+    def gate(self, cluster: str) -> GateRef:
+        """The gate before the pool in a cluster."""
+        return self.fleet.pools[self.pool].member(cluster).gate
+
+    # What is sent.
+
+    async def sends(self, name: str, clusters: tuple[str, ...], body: object, store: Store) -> Sent:
+        """Judge a request to the gates of ``clusters`` that is about to leave a process."""
+        self.reached = self._reached()
+        self._leads_with_margin(name)
+        if self.switched_off is not None:
+            raise Broken("S16", "a request was sent while the kill switch was on")
+        pools, running = await store.pools(), await store.running()
+        intent = next((one for one in running if self._touches(one, clusters)), None)
+        if intent is not None:
+            await self._of_switch(name, intent, clusters, pools, store)
+            self._widens_nothing(clusters, body, intent)
+            sent = Sent(self.now, intent.pools[0], clusters, intent.epochs[intent.pools[0]], intent)
+        else:
+            sent = await self._of_fence(name, clusters, body, pools, store)
+        self.sent.append(sent)
+        return sent
+
+    def _touches(self, intent: Intent, clusters: Iterable[str]) -> bool:
+        gates = {step.gate for step in intent.steps if step.action is not StepAction.VERIFY}
+        return any(self.gate(cluster) in gates for cluster in clusters)
+
+    def _leads_with_margin(self, name: str) -> None:
+        left = self.ledger.until - self.now
+        if self.ledger.holder != name or left < self.fleet.timing.request_timeout:
+            raise Broken("S7", f"{name} sent with {left:.0f}s of {self.ledger.holder or 'nobody'}'s lease left")
+
+    async def _of_switch(
+        self, name: str, intent: Intent, clusters: Iterable[str], states: Mapping[str, PoolState], store: Store
+    ) -> None:
+        for pool, epoch in intent.epochs.items():
+            if states[pool].epoch != epoch:
+                raise Broken("S3", f"a write of epoch {epoch} was sent at epoch {states[pool].epoch}")
+        if not {self.gate(cluster) for cluster in clusters} & {image.gate for image in intent.before}:
+            raise Broken("S3", f"{clusters} was written without a copy of its gate")
+        if intent.automatic:
+            # Fence first: once the source is shut, no pause and no mode keeps the target shut as well.
+            owes = intent.phase is Phase.OPENING and not self.open_clusters()
+            await self._may_act_by_itself(name, intent.pools, store, owes=owes, modes=_modes(intent))
+
+    async def _may_act_by_itself(
+        self,
+        name: str,
+        pools: Iterable[str],
+        store: Store,
+        *,
+        owes: bool = False,
+        modes: Collection[Mode] = (Mode.AUTO,),
+    ) -> None:
+        sender = self.senders[name]
+        quiet = max(sender.since, sender.led_since or sender.since) + self.fleet.timing.quiet_start
+        if self.now < quiet:
+            raise Broken("S9", f"{name} wrote by itself {quiet - self.now:.0f}s before its quiet start was over")
+        if owes:
+            return
+        for pool in pools:
+            if self.fleet.pools[pool].policy.mode not in modes:
+                raise Broken("S16", f"a write of its own in mode {self.fleet.pools[pool].policy.mode}")
+        for pause in await store.pauses():
+            if pause.until > self.now and pause.pool in {"", *pools}:
+                raise Broken("S16", f"a write of its own while paused by {pause.owner}")
+
+    def _widens_nothing(self, clusters: Iterable[str], body: object, intent: Intent) -> None:
+        """Adds only whom the switch carries, or who was there before; drops only whom it carries."""
+        if not isinstance(self.eyes, GroupEyes) or not isinstance(body, dict) or "selected_repository_ids" not in body:
+            return
+        wanted = frozenset(body["selected_repository_ids"])
+        carried = {one.id for one in intent.access.repositories}
+        for group in map(self.eyes.group, clusters):
+            before = {one.id for image in intent.before if image.gate.group == group.name for one in image.repositories}
+            added, dropped = wanted - group.repositories, group.repositories - wanted
+            if not added <= carried | before:
+                raise Broken("S5", f"{group.name} lets {sorted(added - carried - before)} in, whom nobody asked for")
+            if not dropped <= carried:
+                raise Broken("S5", f"{group.name} drops {sorted(dropped - carried)}, who are none of its business")
+
+    async def _of_fence(
+        self, name: str, clusters: tuple[str, ...], body: object, states: Mapping[str, PoolState], store: Store
+    ) -> Sent:
+        for state in states.values():
+            fence = next(filter(None, map(state.fence, clusters)), None)
+            origin = await store.intent(fence.intent) if fence is not None else None
+            if origin is None:
+                continue
+            await self._may_act_by_itself(name, (state.pool,), store)
+            self._widens_nothing(clusters, body, origin)
+            self.tally["a fence was put back"] += 1
+            return Sent(self.now, state.pool, clusters, state.epoch, None)
+        for state in states.values():
+            origin = await self._unanswered(clusters, state, store)
+            if origin is None or not {*clusters} & {*state.open}:
+                continue
+            await self._may_act_by_itself(name, (state.pool,), store)
+            self._widens_nothing(clusters, body, origin)
+            self.tally["a late shut was put right"] += 1
+            return Sent(self.now, state.pool, clusters, state.epoch, None)
+        raise Broken("S3", f"{clusters} was written with no switch and no fence behind it")
+
+    async def _unanswered(self, clusters: Iterable[str], state: PoolState, store: Store) -> Intent | None:
+        """The newest switch of a pool that one of its switches, or a fence, has left with a request nobody answered."""
+        mine = [one for one in await store.intents(since=0.0) if state.pool in one.pools and not one.running]
+        gates = {gate for one in mine if self.now < (one.finished_at or 0.0) + LATE for gate in one.unanswered}
+        gates |= {one.gate for one in state.unanswered if self.now < one.at + LATE}
+        return mine[-1] if any(self.gate(cluster) in gates for cluster in clusters) else None
+
+    # What lands.
+
+    def lands(self, sent: Sent, before: set[str]) -> None:
+        """Judge GitHub as it is after a request of ours; ``before`` were the open clusters before it."""
+        late = self.now - sent.at > self.fleet.timing.request_timeout
+        self.spoilt = self.spoilt or late
+        self.tally["a request landed late" if late else "a request landed"] += 1
+        if self.spoilt:
+            return
+        if sent.epoch < self.newest.get(sent.pool, 0):
+            raise Broken("S8", f"epoch {sent.epoch} landed after epoch {self.newest[sent.pool]}")
+        self.newest[sent.pool] = sent.epoch
+        gap = sent.intent is not None and sent.intent.course is Course.FENCE_FIRST
+        if before and not self.open_clusters() and not gap and not self.forced:
+            raise Broken("S4", f"nothing is open after the write to {sent.clusters}")
+        if not gap:
+            self._cuts_off_no_pool(sent)
+
+    def _reached(self) -> frozenset[str]:
+        """Names of all scale sets, of any pool or none, that run jobs and that a group lets jobs of users reach."""
+        github = self.world.github
+        users = [one for one in github.repositories.values() if one.name != CANARY]
+        run = {job.label for job in github.jobs.all() if job.started_at is not None}
+        served = (one.name for one in github.scale_sets.values() if any(map(github.group_of(one).serves, users)))
+        return run.intersection(served)
+
+    def _cuts_off_no_pool(self, sent: Sent) -> None:
+        """Whoever ran jobs has an open gate left, unless an operator was told the name."""
+        warnings = " ".join(sent.intent.overrides) if sent.intent is not None and not sent.intent.automatic else ""
+        own = {member.scale_set for member in self.fleet.pools[self.pool].members}
+        for name in self.reached - self._reached() - own:
+            if f"{name}@" not in warnings:
+                raise Broken("S23", f"{name} ran jobs, and gets none after the write to {sent.clusters}")
+            self.tally["cut off with an operator's word"] += 1
+
+    # What is stored.
+
+    def pool_written(self, old: PoolState | None, new: PoolState, cause: Intent | None) -> None:
+        """Judge a change of what is desired; ``cause`` is the switch that made it, None for a fence that is lifted."""
+        if old is None:
+            return
+        if not old.epoch <= new.epoch <= old.epoch + 1:
+            raise Broken("S2", f"epoch {old.epoch} became {new.epoch}")
+        if (old.open, old.fenced) != (new.open, new.fenced) and new.epoch == old.epoch:
+            raise Broken("S1", f"{old.open} became {new.open} within epoch {old.epoch}")
+        if cause is not None and cause.kind.routine and cause.outcome is not Outcome.ABANDONED:
+            roles = [({*one.open, *one.shed} - {*one.overflow}, _fenced(one)) for one in (old, new)]
+            if roles[0] != roles[1]:
+                raise Broken(
+                    "S24", f"{cause.kind} changed the active and fenced clusters from {roles[0]} to {roles[1]}"
+                )
+        for fence in (*old.fences, *old.suspended):
+            if fence.cluster not in _fenced(new):
+                self._may_lift(fence, new.pool, cause)
+
+    def _may_lift(self, fence: Fence, pool: str, cause: Intent | None) -> None:
+        """A fence ends with a person's word, or by the policy's, or with the rollback of the switch that set it.
+
+        The daemon's own fence also ends when another failover makes the member the active one.
+        """
+        self.tally["a fence ended"] += 1
+        if cause is None or not cause.automatic or cause.id == fence.intent:
+            return
+        by_policy = fence.kind is SwitchKind.FAILOVER and self.fleet.pools[pool].policy.failback is Failback.AUTO
+        promoted = cause.kind is SwitchKind.FAILOVER and fence.kind is SwitchKind.FAILOVER and fence.by == cause.by
+        if not by_policy and not promoted:
+            raise Broken("S21", f"{cause.kind} {cause.id} lifted the fence of {fence.cluster} by itself")
+
+    def begun(self, intent: Intent, running: Sequence[Intent], recent: Sequence[Intent], state: PoolState) -> None:
+        """Judge the beginning of a switch."""
+        self.tally[f"{'automatic' if intent.automatic else 'by hand'}: {intent.kind}"] += 1
+        for other in running:
+            if {*other.pools} & {*intent.pools}:
+                rule = "S17" if intent.automatic and not other.automatic else "S6"
+                raise Broken(rule, f"{intent.id} began while {other.id} ran")
+        if not intent.automatic or intent.kind is SwitchKind.DRILL:
+            return
+        policy = self.fleet.pools[intent.pools[0]].policy
+        if policy.mode not in _modes(intent):
+            raise Broken("S16", f"began by itself in mode {policy.mode}")
+        if self.switched_off is not None and self.switched_off < self.now:
+            raise Broken("S16", "began by itself under the kill switch")
+        judge_beginning(
+            Beginning(intent, state, running, recent, self.fleet, self.clusters, self.troubles, self.jumps, self.now,
+                      self.waited())
+        )  # fmt: skip
+
+    def waited(self) -> dict[str, float]:
+        """Since when jobs are bound to a cluster and none has started there; see ``Beginning.waited``."""
+        found: dict[str, float] = {}
+        jobs = self.world.github.jobs.all()
+        for member in self.fleet.pools[self.pool].members:
+            here = [job for job in jobs if job.cluster == member.cluster and job.label == member.scale_set]
+            waiting = [job.assigned_at for job in here if job.started_at is None and job.completed_at is None]
+            if waiting:
+                started = max((job.started_at for job in here if job.started_at is not None), default=0.0)
+                found[member.cluster] = max(started, min(at or self.now for at in waiting))
+        return found
+
+    def ended(self, intent: Intent) -> None:
+        """Take note of the end of a switch."""
+        self.tally[f"ended {intent.outcome}"] += 1
+        if intent.outcome is Outcome.ABANDONED and not intent.automatic and not self.by_hand:
+            raise Broken("S17", f"{intent.id} of {intent.by} was abandoned: {intent.note}")
+
+    def answered(self, request: Request) -> None:
+        """Judge what a person is told."""
+        if request.state is not RequestState.REFUSED:
+            return
+        self.tally[f"refused to a person: {request.code}"] += 1
+        if request.code in EVIDENCE and request.verb is not Verb.APPROVE:
+            raise Broken("S17", f"{request.verb} of a person was refused with {request.code}")
+
+    async def look(self, store: Store) -> None:
+        """Judge what can be judged between any two cycles."""
+        pools, running = await store.pools(), await store.running()
+        for pool in pools:
+            mine = [one for one in running if pool in one.pools]
+            if len(mine) > 1:
+                raise Broken("S6", f"{len(mine)} switches of {pool} run")
+        history = tuple(reversed(await store.history(limit=10_000)))
+        if history[: len(self.history)] != self.history:
+            raise Broken("S18", "history was changed")
+        if history == self.history:
+            return
+        self.history = history
+        ended = [entry.intent for entry in history if entry.intent]
+        if len(ended) != len({*ended}):
+            raise Broken("S18", "a switch has two ends in history")
+        intents = {one.id: one for one in await store.intents(since=0.0)}
+        for intent in intents.values():
+            if not intent.running and intent.id not in ended:
+                raise Broken("S18", f"{intent.id} ended and history does not tell")
+        epochs = [intents[one].epochs[self.pool] for one in ended if self.pool in intents[one].epochs]
+        if epochs != sorted(epochs):
+            raise Broken("S18", f"history tells the epochs {epochs} in another order")
+
+
+def _fenced(state: PoolState) -> set[str]:
+    """Return the fenced clusters, also those that are open as an overflow."""
+    return {fence.cluster for fence in (*state.fences, *state.suspended)}

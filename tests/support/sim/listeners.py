@@ -1,0 +1,40 @@
+"""Functions that read the listeners of the simulated ARC."""
+
+import re
+from typing import Any
+
+import pytest
+from support.sim.asking import run
+
+from monitor.sim.listener import Listener
+from monitor.sim.timeline import SimClock
+from monitor.sim.world import World
+
+NAME = "arc-linux"
+
+# The shapes of ARC's own output, as facts about the releases have them.
+CONFLICT_EXCEPTION = re.compile(r"RunnerScaleSetSessionConflictException")
+FATAL = re.compile(r"^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d Application returned an error: (?P<err>.*)$")
+
+
+def listener(world: World, cluster: str) -> Listener:
+    found = world.arcs[cluster].scale_set(NAME).listener
+    assert found is not None
+    return found
+
+
+def pods(world: World, cluster: str) -> list[Any]:
+    return list(world.clusters[cluster].list("pods", "arc-systems"))
+
+
+def exit_evidence(world: World, clock: SimClock, cluster: str, name: str) -> str:
+    """Watch a listener until one of its pods has said its last words."""
+    for _ in range(400):
+        run(world, clock, 0.2, step=0.2)
+        pod = world.clusters[cluster].get("pods", "arc-systems", name)
+        if pod is not None and pod["status"]["phase"] == "Failed":
+            lines = world.clusters[cluster].log(pod["metadata"]["uid"]).read(world.now)
+            found = FATAL.match(lines[-1][1])
+            assert found is not None, lines
+            return found["err"]
+    pytest.fail("it does not die")

@@ -1,0 +1,97 @@
+"""Decisions are whole sentences, and text that older versions stored is still understood."""
+
+from dataclasses import replace
+
+import pytest
+from support.decide.scene import NOW, Scene, decided, intent, pool
+
+from monitor.act.gate_writer import PARTIAL_VIEW, mentions_partial_view
+from monitor.decide.rescue import PastRescues
+from monitor.decide.stranded_jobs import TOO_SOON, too_soon
+from monitor.decide.wording import UNDONE, reason_of, step_label, switch_state
+from monitor.model.fleet import HOSTED, Mode
+from monitor.model.rescue import RescuedRun, RescueStage
+from monitor.model.switch import Outcome, SwitchKind
+from monitor.model.text import full_stop
+from monitor.model.verdict import Health
+
+
+@pytest.mark.parametrize(
+    ("mode", "action"),
+    [
+        (Mode.AUTO, "Failing over linux from eu-west to us-east."),
+        (Mode.PROPOSE, "Failover of linux from eu-west to us-east needs approval."),
+        (Mode.OBSERVE, "Failover of linux from eu-west to us-east is recommended, but observe mode makes no changes."),
+    ],
+)
+def test_decision_states_the_action_and_then_the_cause(mode, action):
+    linux = replace(pool(), policy=replace(pool().policy, mode=mode))
+    scene = Scene((linux,)).fail()
+    cause = full_stop(scene.assessment.member("linux@eu-west").finding.sentence)
+    decision = decided(scene)
+    assert decision.sentence == f"{action} {cause}"
+    assert reason_of(decision, linux) == cause
+
+
+def test_full_stop_in_the_cost_of_hosted_runners_does_not_start_the_cause():
+    linux = replace(pool(), last_resort=replace(pool().members[0], cluster=HOSTED), last_resort_cost="approx. $1")
+    decision = replace(decided(Scene()), sentence=f"Failing over linux to {linux.hosted}. eu-west is down.")
+    assert reason_of(decision, linux) == "eu-west is down."
+
+
+@pytest.mark.parametrize(
+    ("stored", "shown"),
+    [
+        ("open acme/arc-us", "open acme/arc-us"),
+        ("shut acme/arc eu", "close acme/arc eu"),
+        ("verify linux@us-east", "wait for a job on linux@us-east"),
+        (f"open acme/arc-us{UNDONE}", "open acme/arc-us (reverted externally)"),
+    ],
+)
+def test_stored_step_names_are_displayed_in_plain_words(stored, shown):
+    assert step_label(stored) == shown
+
+
+@pytest.mark.parametrize(
+    ("kind", "outcome", "expected"),
+    [
+        (SwitchKind.FAILOVER, None, "Failover s-1 is still running."),
+        (SwitchKind.SHED, Outcome.DONE, "Load shedding s-1 completed."),
+        (SwitchKind.FAILBACK, Outcome.INCOMPLETE, "Failback s-1 ended without confirmation."),
+        (SwitchKind.DRILL, Outcome.INCOMPLETE, "Drill s-1 was inconclusive."),
+        (SwitchKind.DRAIN, Outcome.ROLLED_BACK, "Drain s-1 was rolled back."),
+        (SwitchKind.UNDO, Outcome.ABANDONED, "Undo s-1 was abandoned."),
+    ],
+)
+def test_state_of_a_switch_is_a_sentence(kind, outcome, expected):
+    assert switch_state(replace(intent(created_at=NOW, outcome=outcome), id="s-1", kind=kind)) == expected
+
+
+def test_early_search_is_recognised_in_both_wordings():
+    old = "whether more jobs are stranded: it is too early to say, as GitHub may still assign jobs to the closed member"
+    assert too_soon([TOO_SOON])
+    assert too_soon(["Other repositories were not checked.", old])
+    assert not too_soon(["Other repositories were not checked."])
+
+
+def test_partial_view_is_recognised_in_both_wordings():
+    old = "read back as desired; only the repositories that the credentials can see were changed; any others keep"
+    assert mentions_partial_view(f"Applied and verified. {PARTIAL_VIEW}")
+    assert mentions_partial_view(old)
+    assert not mentions_partial_view("Applied and verified.")
+
+
+def test_failure_of_a_re_run_omits_the_command_in_both_wordings():
+    run = RescuedRun("acme", "acme/web", 7, examined=True)
+    old = replace(run, stage=RescueStage.LEFT, result="403 Forbidden; then: gh run rerun 7")
+    assert PastRescues([(NOW, run.left("403 Forbidden."))]).failure(run.key) == "403 Forbidden."
+    assert PastRescues([(NOW, old)]).failure(run.key) == "403 Forbidden"
+
+
+@pytest.mark.parametrize(("lasted", "progress"), [(30.0, "30s of 2m, 1 of 4 checks"), (300.0, "1 of 4 checks")])
+def test_confirmation_omits_the_time_once_it_has_passed(lasted, progress):
+    scene = Scene().fail()
+    failed = scene.assessment.member("linux@eu-west")
+    timing = {"seen_since": NOW - lasted, "readings": 1, "confirm_after": 120.0, "confirm_readings": 4}
+    scene.put(replace(failed, health=Health.HEALTHY, **timing))
+    assert decided(scene).blocks[0].sentence == f"Still confirming the outage ({progress})."

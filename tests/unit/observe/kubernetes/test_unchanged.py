@@ -1,0 +1,76 @@
+"""Unchanged values are reused from the previous poll without affecting the observation."""
+
+from copy import deepcopy
+from dataclasses import fields, replace
+from typing import Any
+
+import pytest
+from support.kubernetes.scripted import Clock, healthy
+
+from monitor.model.board import ObserverObservation
+from monitor.model.fleet import Timing
+from monitor.model.kubernetes import ClusterObservation, ListenerGauges, RunnerJobs, RunnerTrouble
+from monitor.model.losses import RunnerEnds
+from monitor.model.settings import ClusterAccess
+from monitor.observe.board import Board, unchanged
+from monitor.observe.kubernetes.probe import KubernetesProbe
+
+pytestmark = pytest.mark.anyio
+
+OBSERVER = ObserverObservation(0.0, 0.0)
+LISTS = [
+    each.name
+    for each in fields(ClusterObservation)
+    if each.name not in {"cluster", "at", "signal", "gaps", "credential"}
+]
+
+
+async def look() -> ClusterObservation:
+    """A poll of a cluster that always says the same."""
+    seen = await KubernetesProbe(ClusterAccess("west"), healthy(), Clock(), Timing()).poll()
+    return replace(
+        seen,
+        runner_troubles=(RunnerTrouble("arc", "dev", "Pending", "Unschedulable", "", 2, ("dev-1",), 5.0),),
+        runner_jobs=(RunnerJobs("arc", "dev", 1, 7.0, "dev-2"),),
+        listener_gauges=(ListenerGauges("dev-listener", 3, 2),),
+        runner_ends=(RunnerEnds("arc", "dev", 3),),
+    )
+
+
+@pytest.mark.parametrize("part", LISTS)
+async def test_what_is_as_it_was_is_the_value_that_it_was(part: str) -> None:
+    first, second = await look(), deepcopy(await look())
+    kept = unchanged(first, second)
+    assert kept == second
+    assert getattr(first, part)
+    assert getattr(kept, part) is getattr(first, part)
+
+
+@pytest.mark.parametrize(
+    ("part", "seen"), [(part, ()) for part in LISTS] + [(part, None) for part in LISTS if part != "runner_ends"]
+)
+async def test_missing_and_unread_parts_are_not_replaced_by_earlier_ones(part: str, seen: tuple[()] | None) -> None:
+    missing: dict[str, Any] = {part: seen}
+    first, second = await look(), replace(await look(), **missing)
+    assert unchanged(first, second) == second
+    assert unchanged(second, first) == first
+
+
+async def test_beside_a_value_that_differs_the_others_stay() -> None:
+    first, second = await look(), deepcopy(await look())
+    (one,) = first.listener_pods or ()
+    (again,) = second.listener_pods or ()
+    other = replace(again, uid="another")
+    kept = unchanged(first, replace(second, listener_pods=(other, again)))
+    assert kept.listener_pods == (other, one)
+    assert kept.listener_pods[1] is one
+
+
+async def test_the_board_holds_a_cluster_at_rest_once() -> None:
+    board = Board(("cluster/west",))
+    first, second = await look(), replace(deepcopy(await look()), at=9.0)
+    board.put_cluster(first)
+    board.put_cluster(second)
+    held = board.snapshot(10.0, OBSERVER).clusters["west"]
+    assert held == second
+    assert all(getattr(held, part) is getattr(first, part) for part in LISTS)

@@ -1,0 +1,98 @@
+"""How each pool was served in the last 24 hours: what makes a stretch, and what outlasts a restart."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+import pytest
+from support import samples
+
+from monitor.model.flow import Flow, FlowState
+from monitor.model.status import Service, Status, Stretch
+from monitor.model.verdict import Health, Subject, SubjectKind
+from monitor.records.history import DAY, GAP, MOST, EarlierStatus, LastDay, read_back, with_present
+from monitor.status.build import packed
+
+T = samples.NOW
+ALL_HEALTHY = samples.all_healthy(T)
+
+
+def seen(at: float, before: LastDay, health: Mapping[str, Health], opened: tuple[str, ...] = ("east-1",)) -> LastDay:
+    """One cycle that holds so of linux-x64's members, by cluster."""
+    verdicts = dict(ALL_HEALTHY.assessment.verdicts)
+    for cluster, held in health.items():
+        subject = Subject(SubjectKind.MEMBER, f"linux-x64@{cluster}")
+        verdicts[subject] = replace(verdicts[subject], health=held)
+    pools = {**ALL_HEALTHY.pools, "linux-x64": replace(ALL_HEALTHY.pools["linux-x64"], open=opened)}
+    return with_present(
+        before, ALL_HEALTHY.fleet, pools, replace(ALL_HEALTHY.assessment, at=at, verdicts=verdicts, flows={})
+    )
+
+
+@pytest.mark.parametrize(
+    ("east", "west", "state"),
+    [
+        (Health.HEALTHY, Health.HEALTHY, Service.SERVES),
+        (Health.HEALTHY, Health.FAILED, Service.IMPAIRED),
+        (Health.DEGRADED, Health.BLIND, Service.IMPAIRED),
+        (Health.FAILED, Health.BLIND, Service.UNKNOWN),
+        (Health.FAILED, Health.FAILED, Service.DOWN),
+    ],
+)
+def test_a_pool_is_served_as_its_open_clusters_are(east: Health, west: Health, state: Service) -> None:
+    opened = ("east-1", "west-1")
+    day = seen(T, {}, {"east-1": east, "west-1": west, "north-1": Health.FAILED}, opened)
+    assert day["linux-x64"] == (Stretch(T, state, opened),)
+
+
+@pytest.mark.parametrize(
+    ("flow", "health", "state"),
+    [
+        (FlowState.STOPPED, Health.HEALTHY, Service.DOWN),
+        (FlowState.PARTLY, Health.HEALTHY, Service.IMPAIRED),
+        (FlowState.SERVES, Health.FAILED, Service.SERVES),
+        (FlowState.IDLE, Health.FAILED, Service.DOWN),
+    ],
+)
+def test_job_flow_takes_precedence_over_health(flow: FlowState, health: Health, state: Service) -> None:
+    name = "linux-x64@east-1"
+    subject = Subject(SubjectKind.MEMBER, name)
+    verdicts = {subject: replace(ALL_HEALTHY.assessment.verdicts[subject], health=health)}
+    assessment = replace(ALL_HEALTHY.assessment, verdicts=verdicts, flows={name: Flow(flow)})
+    assert with_present({}, ALL_HEALTHY.fleet, ALL_HEALTHY.pools, assessment)["linux-x64"][0].state is state
+
+
+def test_the_last_day_shows_a_failover_and_drops_older_entries() -> None:
+    day = seen(T, {}, {})
+    day = seen(T + 5.0, day, {})
+    day = seen(T + 10.0, day, {"east-1": Health.FAILED})
+    day = seen(T + 90.0, day, {"east-1": Health.FAILED}, ("west-1",))
+    moved = Stretch(T + 90.0, Service.SERVES, ("west-1",))
+    failed = Stretch(T + 10.0, Service.DOWN, ("east-1",))
+    assert day["linux-x64"] == (Stretch(T, Service.SERVES, ("east-1",)), failed, moved)
+    assert seen(T + DAY + 50.0, day, {}, ("west-1",))["linux-x64"] == (failed, moved)
+    assert seen(T + DAY + 91.0, day, {}, ("west-1",))["linux-x64"] == (moved,)
+
+
+def test_a_pool_that_flaps_keeps_its_newest_stretches() -> None:
+    day: LastDay = {}
+    for second in range(MOST + 20):
+        day = seen(T + second, day, {"east-1": Health.FAILED if second % 2 else Health.HEALTHY})
+    assert len(day["linux-x64"]) == MOST
+    assert day["linux-x64"][-1].since == T + MOST + 19
+
+
+def stored(day: LastDay) -> bytes:
+    status: Status = replace(ALL_HEALTHY, last_day=day, assessment=replace(ALL_HEALTHY.assessment, flows={}))
+    return packed(status)
+
+
+def test_next_process_resumes_from_the_stored_document() -> None:
+    day = seen(T - 60.0, {}, {"east-1": Health.FAILED})
+    assert read_back(stored(day), T + 10.0).last_day == day
+    gap = Stretch(T, Service.UNKNOWN)
+    assert read_back(stored(day), T + GAP + 1.0).last_day == {name: (*known, gap) for name, known in day.items()}
+
+
+@pytest.mark.parametrize("document", [b"", b"{}", b"\x1f\x8bnothing", stored({})])
+def test_a_document_without_it_is_no_error(document: bytes) -> None:
+    assert read_back(document, T) == EarlierStatus()

@@ -1,0 +1,43 @@
+"""In CI, tests that need outside data are skipped without it, and required once its variable is set."""
+
+from types import SimpleNamespace
+
+import pytest
+
+COMPONENTS = [
+    ("arc-crds", "ARC_CRDS"),
+    ("kube-apiserver", "ARC_CRDS"),
+    ("node", "ARC_CRDS"),
+    ("arc-installed", "ARC_INSTALLED"),
+    ("arc-recorded", "ARC_RECORDED"),
+    ("github-openapi", "GITHUB_OPENAPI"),
+]
+
+
+@pytest.fixture
+def outcome_in_ci(request, monkeypatch):
+    """Return a function that sets up a test of a real component, and returns the skip or failure."""
+    monkeypatch.setenv("ARC_MONITOR_REQUIRE_REAL", "1")
+    conftest = request.config.pluginmanager.get_plugin(str(request.config.rootpath / "tests/conftest.py"))
+
+    def outcome(component):
+        item = SimpleNamespace(iter_markers=lambda _: [SimpleNamespace(args=(component,))])
+        with pytest.raises((pytest.skip.Exception, pytest.fail.Exception)) as raised:
+            conftest.pytest_runtest_setup(item)
+        return raised
+
+    return outcome
+
+
+@pytest.mark.parametrize(("component", "variable"), COMPONENTS)
+def test_unset_variable_skips_with_instructions(outcome_in_ci, monkeypatch, component, variable):
+    monkeypatch.delenv(variable, raising=False)
+    raised = outcome_in_ci(component)
+    assert raised.type is pytest.skip.Exception
+    assert f"set {variable} to a folder" in str(raised.value)
+
+
+@pytest.mark.parametrize(("component", "variable"), COMPONENTS)
+def test_variable_that_names_no_folder_fails(outcome_in_ci, monkeypatch, tmp_path, component, variable):
+    monkeypatch.setenv(variable, str(tmp_path / "absent"))
+    assert outcome_in_ci(component).type is pytest.fail.Exception
