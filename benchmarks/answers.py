@@ -25,8 +25,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
-from benchmarks.dressing import dress
 from benchmarks.fleet import CONTROLLER_NAMESPACE, RUNNER_NAMESPACE
+from benchmarks.full_objects import add_real_fields
 from monitor.model.kubernetes import LISTENER_SELECTOR
 from monitor.sim.build import CANARY
 from monitor.sim.kube_api import selection
@@ -72,7 +72,7 @@ def _templates() -> dict[str, str]:
         now[0] += 5.0
         world.step()
     cluster = world.clusters[_STANDS_FOR]
-    dress(cluster)
+    add_real_fields(cluster)
     found: dict[str, list[Any]] = {plural: list(cluster.list(plural)) for plural in _KINDS}
     found["pods"] = list(filter(selection({"labelSelector": LISTENER_SELECTOR}), found["pods"]))
     found["events"] = [event for event in found["events"] if event["reason"] == "Started"]

@@ -11,7 +11,7 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from benchmarks.dressing import dress
+from benchmarks.full_objects import add_real_fields
 from monitor.sim.server import Port, kube_app, kubeconfig
 from monitor.sim.world import World
 from monitor.system.open_files import allow_many
@@ -48,7 +48,7 @@ def build(workload: str) -> World:
         now[0] += 5.0
         world.step()
     for cluster in world.clusters.values():
-        dress(cluster)
+        add_real_fields(cluster)
     return world
 
 

@@ -140,7 +140,7 @@ class Change:
 
 
 @dataclass(slots=True)
-class Doors:
+class ApiFaults:
     """Simulated failures of the cluster's API server.
 
     Attributes:
@@ -184,7 +184,7 @@ class KubeCluster:
         self.has_arc = True
         self.server_certificate: Certificate | None = None
         self.client_certificate: Certificate | None = None
-        self.doors = Doors()
+        self.api_faults = ApiFaults()
         self.version = 1000
         self.history: deque[Change] = deque(maxlen=_HISTORY)
         self.logs: dict[str, Log] = {}

@@ -67,7 +67,7 @@ class InProcessKube:
         yield KubeStream(reply.status, stream, refused, {"content-type": reply.content_type, "date": self._app.date})
 
     def _check_timeout(self) -> None:
-        if self._app.cluster.doors.slow >= self._timeout:
+        if self._app.cluster.api_faults.slow >= self._timeout:
             raise Unreachable(f"no response within {self._timeout:g}s")
 
     async def log_in(self) -> None:

@@ -112,7 +112,7 @@ class Streams:
             self._world.step()
         else:
             await self._cluster.bell.wait()
-        if self._cluster.doors.refusing:
+        if self._cluster.api_faults.refusing:
             raise ConnectionResetError("connection closed by the server")
 
 
@@ -168,13 +168,13 @@ class KubeApi:
             ConnectionResetError: the request or its response was lost.
         """
         self._world.step()
-        if self.cluster.doors.refusing:
+        if self.cluster.api_faults.refusing:
             raise ConnectionRefusedError("connection refused")
-        if self.cluster.doors.lost and self._world.timeline.random.random() < self.cluster.doors.lost:
+        if self.cluster.api_faults.lost and self._world.timeline.random.random() < self.cluster.api_faults.lost:
             raise ConnectionResetError("connection reset")
         if path in {"/readyz", "/livez", "/healthz"}:
             return KubeReply(200, b"ok", "text/plain")
-        if token != self.cluster.token or self.cluster.doors.unauthorised:
+        if token != self.cluster.token or self.cluster.api_faults.unauthorised:
             return status(401, "Unauthorized", "Unauthorized")
         if not self.cluster.has_arc and path.startswith(f"/apis/{GROUP}"):
             return KubeReply(404, b"404 page not found\n", "text/plain; charset=utf-8")
@@ -189,7 +189,9 @@ class KubeApi:
     def _answer(self, target: Target, params: Mapping[str, str]) -> KubeReply:
         resource = f"{target.plural}/{target.part.partition('/')[0]}" if target.part else target.plural
         watch = params.get("watch") == "true"
-        if resource in self.cluster.doors.forbidden or (watch and f"watch {resource}" in self.cluster.doors.forbidden):
+        if resource in self.cluster.api_faults.forbidden or (
+            watch and f"watch {resource}" in self.cluster.api_faults.forbidden
+        ):
             return forbidden(resource, target, watch=watch)
         if not target.name:
             return self._list(target, params)
@@ -260,7 +262,7 @@ class KubeApi:
     @property
     def date(self) -> str:
         """Value of the ``Date`` header, with the API server's clock skew."""
-        return http_date(int(self._world.now + self.cluster.doors.skew))
+        return http_date(int(self._world.now + self.cluster.api_faults.skew))
 
     # Over HTTP.
 
@@ -270,10 +272,10 @@ class KubeApi:
         headers = {name.decode().lower(): value.decode() for name, value in scope["headers"]}
         token = headers.get("authorization", "").removeprefix("Bearer ").strip()
         path = scope["path"]
-        if self.cluster.doors.refusing and self._live:
+        if self.cluster.api_faults.refusing and self._live:
             await hung_up(receive)
-        if self._live and self.cluster.doors.slow:
-            await asyncio.sleep(self.cluster.doors.slow)
+        if self._live and self.cluster.api_faults.slow:
+            await asyncio.sleep(self.cluster.api_faults.slow)
         if scope["method"] != "GET":
             self.cluster.writes.append(f"{scope['method']} {path}")
             refusal = status(403, "Forbidden", f"the simulated cluster is read-only: {scope['method']} {path}")

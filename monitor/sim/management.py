@@ -23,7 +23,7 @@ _LARGEST = 1024 * 1024
 
 
 class ManagementApi:
-    """The API server; each client connects through its own ``ManagementDoor``.
+    """The API server; each client connects through its own ``ManagementProxy``.
 
     Attributes:
         namespaces: existing ones.
@@ -108,7 +108,7 @@ class ManagementApi:
         return self.objects[place]
 
 
-class ManagementDoor:
+class ManagementProxy:
     """One client's connection to the API server; implements ``ManagementTransport``.
 
     Attributes:

@@ -155,7 +155,7 @@ Written = tuple[int, bytes, Mapping[str, str]]
 """Status, body and headers of a response."""
 
 
-class Door:
+class Frontend:
     """Parses, checks and counts requests, and writes responses.
 
     Args:

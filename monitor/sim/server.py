@@ -25,7 +25,7 @@ from monitor.sim.middleware import (
     API_PREFIX,
     RESET,
     Ask,
-    Door,
+    Frontend,
     Needs,
     Reply,
     Router,
@@ -49,9 +49,9 @@ def github_app(world: World, *, live: bool = False, remote: bool = False) -> ASG
         live: simulated delays take real time, and the message queue holds a request for up to 50 simulated seconds.
         remote: also serve the remote control below ``/_simulated``.
     """
-    door = Door(world, live=live)
-    router = Router([*rest.routes(door, API_PREFIX), *service.routes(door), *rest.routes(door)])
-    nowhere = door.endpoint(_not_found, Needs.NOTHING)
+    frontend = Frontend(world, live=live)
+    router = Router([*rest.routes(frontend, API_PREFIX), *service.routes(frontend), *rest.routes(frontend)])
+    nowhere = frontend.endpoint(_not_found, Needs.NOTHING)
     control = Starlette(routes=remote_control.routes(world)) if remote else None
 
     async def app(scope: Scope, receive: Receive, send: Send) -> None:
@@ -317,7 +317,7 @@ async def serve(world: World, github_port: int, *, host: str = HOST, remote: boo
     clusters = {
         name: Port(
             kube_app(world, name, live=True),
-            lambda cluster=cluster: cluster.doors.refusing,  # type: ignore[misc]
+            lambda cluster=cluster: cluster.api_faults.refusing,  # type: ignore[misc]
             host=host,
             certificate=cluster.server_certificate,
         )

@@ -11,7 +11,7 @@ from monitor.sim.accounts import DEFAULT_GROUP
 from monitor.sim.dispatch import message_body
 from monitor.sim.github import Grant, ScaleSetExists, ScaleSetNotFound, SessionConflict
 from monitor.sim.jobs import JobState
-from monitor.sim.middleware import API_PREFIX, Ask, Door, Handler, Json, Needs, Problem, Reply, Route, comes
+from monitor.sim.middleware import API_PREFIX, Ask, Frontend, Handler, Json, Needs, Problem, Reply, Route, comes
 from monitor.sim.organization import Group, Runner, ScaleSet, Session
 from monitor.sim.timeline import rfc3339
 
@@ -23,7 +23,7 @@ _CAPACITY_IF_UNKNOWN = "1000000"
 """Capacity of a listener that advertises none (up to ARC 0.6 at least), so that it is offered every job."""
 
 
-def routes(door: Door) -> list[Route]:
+def routes(frontend: Frontend) -> list[Route]:
     """Return all routes of the service, and of the registration through which clients find it."""
     sets, agents = f"{TENANT}/_apis/runtime/runnerscalesets", f"{TENANT}/_apis/distributedtask/pools/0/agents"
     one, queue = f"{sets}/{{id:int}}", f"{TENANT}/_apis/runtime/messages/{{session}}"
@@ -50,7 +50,7 @@ def routes(door: Door) -> list[Route]:
         ("GET", queue, get_message),
         ("DELETE", f"{queue}/{{message:int}}", acknowledge),
     ]
-    return [Route(method, path, door.endpoint(handler, Needs.SERVICE)) for method, path, handler in table]
+    return [Route(method, path, frontend.endpoint(handler, Needs.SERVICE)) for method, path, handler in table]
 
 
 def failed(status: int, kind: str, message: str) -> Problem:

@@ -299,13 +299,13 @@ async def crash_at(folder: Path, request: int, *, lands: bool) -> bool:
     outage.github.cancel_delay = 3.0
     (job,) = outage.strand()
     await outage.fail_over()
-    outage.rig.door.last, outage.rig.door.lands = request, lands
+    outage.rig.proxy.last, outage.rig.proxy.lands = request, lands
     try:
         await outage.rig.run(120, lambda status: any(entry.what == "rescue ended" for entry in status.history))
     except* Killed:
         outage.rig.crash()
-    crashed = bool(outage.rig.door.method)
-    outage.rig.door.last = None
+    crashed = bool(outage.rig.proxy.method)
+    outage.rig.proxy.last = None
     await outage.rig.run(240, lambda _: outage.ran_away(job))
     await outage.rig.run(30)
     assert (outage.latest(job).attempt, outage.writes().count("rerun")) == (2, 1), request

@@ -29,7 +29,7 @@ async def test_killed_at_any_request_of_a_switch_the_next_process_finishes_it(tm
                 assert number > FEWEST[kind]
                 return
             await goes_on(rig, target, next(switches))
-            if rig.door.method == "GET":
+            if rig.proxy.method == "GET":
                 break
 
 
@@ -37,7 +37,7 @@ async def dies(rig: Rig, target: str, number: int, *, lands: bool) -> bool:
     """Ask for a switchover, and let the process die with its ``number``-th request; False where it makes fewer."""
     await rig.look()
     name = await submit(rig, Verb.SWITCHOVER, "linux", to=target)
-    rig.door.last, rig.door.lands = number, lands
+    rig.proxy.last, rig.proxy.lands = number, lands
     try:
         for _ in range(6):  # without a poll, so that every request is one of the switch
             await rig.daemon.cycle()
@@ -48,7 +48,7 @@ async def dies(rig: Rig, target: str, number: int, *, lands: bool) -> bool:
     asked = await rig.store.request(name)
     if asked is not None and asked.code == "no-ready-target":
         # A runner that has just begun to wait there proves nothing yet: ask again.
-        rig.door.last = None
+        rig.proxy.last = None
         return await dies(rig, target, number, lands=lands)
     return False
 

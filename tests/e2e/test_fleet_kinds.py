@@ -67,7 +67,7 @@ async def test_runner_container_that_restarts_in_a_running_pod_is_not_running(si
 
 async def test_role_without_the_right_to_watch_keeps_working(site):
     arc = site.single()
-    arc.cluster.doors.forbidden.add("watch pods")
+    arc.cluster.api_faults.forbidden.add("watch pods")
     site.jobs("linux")
     site.wait(2 * MINUTE)
     assert any(one.minor and "lose their runner may not be noticed" in one.sentence for one in await site.check())

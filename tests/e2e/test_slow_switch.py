@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from support.e2e.rig import AWAY, HOME, SETTLED, Door, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, GitHubProxy, Rig
 
 from monitor.model.status import Status
 from monitor.model.switch import Outcome
@@ -14,7 +14,7 @@ from monitor.sim.server import github_app
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 
 
-class SlowToChange(Door):
+class SlowToChange(GitHubProxy):
     """GitHub takes nine seconds over whatever changes it, one less than a request may take."""
 
     def __init__(self, rig: Rig) -> None:
@@ -29,7 +29,7 @@ class SlowToChange(Door):
 
 async def test_cycle_delayed_by_a_switch_is_not_late(tmp_path: Path) -> None:
     rig = Rig(tmp_path)
-    rig.door = SlowToChange(rig)
+    rig.proxy = SlowToChange(rig)
     rig.crash()
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)

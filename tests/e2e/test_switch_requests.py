@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from support.e2e.rig import AWAY, HOME, SETTLED, Door, Rig
+from support.e2e.rig import AWAY, HOME, SETTLED, GitHubProxy, Rig
 
 from monitor.model.fleet import GateStrategy, Order
 from monitor.onboard.check.time_to_switch import requests
@@ -15,7 +15,7 @@ READING = 2
 """Requests that read a runner group: it, and its list."""
 
 
-class Counting(Door):
+class Counting(GitHubProxy):
     """Notes the method of each request."""
 
     def __init__(self, rig: Rig) -> None:
@@ -30,19 +30,19 @@ class Counting(Door):
 @pytest.mark.parametrize("order", [Order.MAKE_BEFORE_BREAK, Order.FENCE_FIRST])
 async def test_no_request_of_a_switch_is_left_out_of_the_bound(tmp_path: Path, order: Order) -> None:
     rig = Rig(tmp_path, changes={"defaults": {"order": str(order), "overflow": "never"}})
-    door = rig.door = Counting(rig)
+    proxy = rig.proxy = Counting(rig)
     rig.crash()
     await rig.run(SETTLED)
     rig.world.faults.start("runners_pending", cluster=HOME)
     while rig.serving() != {AWAY}:
         for target in rig.daemon.targets:
             await rig.daemon.poll(target)
-        door.methods.clear()  # what polls ask is not the switch's
+        proxy.methods.clear()  # what polls ask is not the switch's
         await rig.daemon.cycle()
         rig.clock.advance(rig.settings.fleet.timing.cycle)
         rig.world.step()
-    first, last = (index for index, method in enumerate(door.methods) if method == "PUT")
+    first, last = (index for index, method in enumerate(proxy.methods) if method == "PUT")
     # For the plan both gates are read at the same time; all else comes one after the other.
-    in_a_row = door.methods[: last + 1 + READING][READING:]
+    in_a_row = proxy.methods[: last + 1 + READING][READING:]
     assert first < last
     assert len(in_a_row) == requests(GateStrategy.RUNNER_GROUP_ACCESS, order)

@@ -123,7 +123,7 @@ async def test_one_rejection_does_not_prove_a_deletion(tmp_path: Path, status: i
     """The way back is refused once; whom it would let in again is on no list then, and must not be dropped."""
     rig = await ready(tmp_path, order="fence-first")
     there = await ask(rig, Verb.SWITCHOVER, "linux", to=AWAY)
-    lists, app, left = f"/runner-groups/{group_of(rig, HOME).id}/repositories", rig.door._app, [status]
+    lists, app, left = f"/runner-groups/{group_of(rig, HOME).id}/repositories", rig.proxy._app, [status]
 
     async def refusing(scope: Any, receive: Any, send: Any) -> None:
         if left and scope["method"] == "PUT" and scope["path"].endswith(lists):
@@ -131,7 +131,7 @@ async def test_one_rejection_does_not_prove_a_deletion(tmp_path: Path, status: i
         else:
             await app(scope, receive, send)
 
-    rig.door._app = refusing
+    rig.proxy._app = refusing
     assert (await ask(rig, Verb.UNDO, there.intent)).code in {"ok", "rolled-back"}
     await rig.run(120.0)
     assert rig.serving() in ({HOME}, {AWAY})

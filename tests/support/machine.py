@@ -26,9 +26,13 @@ def used(folder: Path = FOLDER, *, quiet: bool) -> Iterator[None]:
         quiet: wait until no other test runs, and then allow one at a time.
     """
     folder.mkdir(exist_ok=True)
-    with (folder / "door").open("w") as door, (folder / "room").open("w") as room, (folder / "seat").open("w") as seat:
-        # A quiet test waits at the door, so that others which begin meanwhile do not make it wait for ever.
-        fcntl.flock(door, fcntl.LOCK_EX)
+    with (
+        (folder / "entry").open("w") as entry,
+        (folder / "room").open("w") as room,
+        (folder / "seat").open("w") as seat,
+    ):
+        # A quiet test holds the entry lock while it waits, so that tests that start later can't starve it.
+        fcntl.flock(entry, fcntl.LOCK_EX)
         if quiet:
             fcntl.flock(room, fcntl.LOCK_EX)
         else:
@@ -36,5 +40,5 @@ def used(folder: Path = FOLDER, *, quiet: bool) -> Iterator[None]:
                 fcntl.flock(room, fcntl.LOCK_SH | fcntl.LOCK_NB)
             except BlockingIOError:
                 fcntl.flock(seat, fcntl.LOCK_EX)
-        fcntl.flock(door, fcntl.LOCK_UN)
+        fcntl.flock(entry, fcntl.LOCK_UN)
         yield

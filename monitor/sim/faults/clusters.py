@@ -12,48 +12,48 @@ class ClusterFaults(FaultGroup):
 
     def region_dark(self, *, cluster: str) -> Lasting:
         for arc in self._arcs(cluster):
-            arc.cluster.doors.shut_by.add("power")
+            arc.cluster.api_faults.shut_by.add("power")
             arc.power_off()
         yield
         for arc in self._arcs(cluster):
-            arc.cluster.doors.shut_by.discard("power")
+            arc.cluster.api_faults.shut_by.discard("power")
             arc.power_on()
 
     def api_unreachable(self, *, cluster: str) -> Lasting:
         for arc in self._arcs(cluster):
-            arc.cluster.doors.shut_by.add("unreachable")
+            arc.cluster.api_faults.shut_by.add("unreachable")
         yield
         for arc in self._arcs(cluster):
-            arc.cluster.doors.shut_by.discard("unreachable")
+            arc.cluster.api_faults.shut_by.discard("unreachable")
 
     def api_slow(self, *, cluster: str, seconds: float) -> Lasting:
         for arc in self._arcs(cluster):
-            arc.cluster.doors.slow = seconds
+            arc.cluster.api_faults.slow = seconds
         yield
         for arc in self._arcs(cluster):
-            arc.cluster.doors.slow = 0.0
+            arc.cluster.api_faults.slow = 0.0
 
     def api_flaky(self, *, cluster: str, share: float = 0.3) -> Lasting:
         """Reset the connections of this share of the requests to a cluster."""
         for arc in self._arcs(cluster):
-            arc.cluster.doors.lost = share
+            arc.cluster.api_faults.lost = share
         yield
         for arc in self._arcs(cluster):
-            arc.cluster.doors.lost = 0.0
+            arc.cluster.api_faults.lost = 0.0
 
     def api_forbidden(self, *, cluster: str, resource: str) -> Lasting:
         for arc in self._arcs(cluster):
-            arc.cluster.doors.forbidden.add(resource)
+            arc.cluster.api_faults.forbidden.add(resource)
         yield
         for arc in self._arcs(cluster):
-            arc.cluster.doors.forbidden.discard(resource)
+            arc.cluster.api_faults.forbidden.discard(resource)
 
     def api_unauthorised(self, *, cluster: str) -> Lasting:
         for arc in self._arcs(cluster):
-            arc.cluster.doors.unauthorised = True
+            arc.cluster.api_faults.unauthorised = True
         yield
         for arc in self._arcs(cluster):
-            arc.cluster.doors.unauthorised = False
+            arc.cluster.api_faults.unauthorised = False
 
     def runners_pending(self, *, cluster: str, reason: str = "Unschedulable") -> Lasting:
         for arc in self._arcs(cluster):

@@ -167,7 +167,7 @@ def test_a_pause_is_kept_shown_and_lifted(ask: Here, site: Site) -> None:
 
 
 def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(ask: Here, served: Served) -> None:
-    before = list(served.door.writes)
+    before = list(served.proxy.writes)
     result = granted(ask, "switchover", "linux", "--to", AWAY, "--dry-run")
     assert (result.code, result.err) == (0, "")
     calls = re.findall(
@@ -176,20 +176,20 @@ def test_a_dry_run_prints_the_exact_calls_and_sends_nothing(ask: Here, served: S
     assert len(calls) == 2
     assert [list(json.loads(body)) for _, body in calls] == [["selected_repository_ids"]] * 2
     assert "linux, gpu" in result.out, "pools that share a gate move too, and are named"
-    assert served.door.writes == before
+    assert served.proxy.writes == before
 
 
 @pytest.mark.parametrize(
     ("answer", "expected"), [("n\n", "nothing was changed"), ("", "--yes")], ids=["no", "no input"]
 )
 def test_without_a_yes_nothing_is_sent(site: Site, served: Served, answer: str, expected: str) -> None:
-    before = list(served.door.writes)
+    before = list(served.proxy.writes)
     result = site.run("switchover", "linux", "--to", AWAY, given=answer)
     assert result.code == Exit.REFUSED
     assert "PUT /orgs/acme" in result.out
     assert expected in result.err
     assert "nothing was changed" in result.err
-    assert (served.door.writes, served.serving()) == (before, {HOME})
+    assert (served.proxy.writes, served.serving()) == (before, {HOME})
 
 
 def test_plan_and_prompt_go_to_stderr_with_json_output(site: Site) -> None:
@@ -265,12 +265,12 @@ def test_a_forced_failover_is_undone_exactly(ask: Here, served: Served) -> None:
 
 
 def test_a_standby_is_drained_and_resumed_without_a_call(ask: Here, served: Served) -> None:
-    before = list(served.door.writes)
+    before = list(served.proxy.writes)
     drained = ask("drain", AWAY, "--reason", "upgrade", "--for", "1h", "--yes")
     assert drained.code == 0, drained.err
     assert ask("drain", AWAY, "--reason", "again", "--yes").line.startswith("arc-monitor: refused (nothing-to-do): ")
     resumed = ask("resume", AWAY, "--yes")
-    assert (resumed.code, "Re-enabled" in resumed.out, served.door.writes) == (0, True, before)
+    assert (resumed.code, "Re-enabled" in resumed.out, served.proxy.writes) == (0, True, before)
 
 
 def test_what_is_scheduled_is_kept_and_withdrawn(ask: Here, served: Served) -> None:

@@ -89,7 +89,7 @@ GITHUB: dict[str, tuple[Callable[[Served], AbstractContextManager[object]], str]
 def test_github_error_is_reported_without_failover(
     site: Site, served: Served, trouble: Callable[[Served], AbstractContextManager[object]], expected: str
 ) -> None:
-    before = list(served.door.writes)
+    before = list(served.proxy.writes)
     with trouble(served):
         status, text = site.until(
             lambda found: (found, _github_errors(found)) if expected in _github_errors(found) else None
@@ -102,7 +102,7 @@ def test_github_error_is_reported_without_failover(
         assert decision.kind in {"none", "alert", "hold"}
         assert not status.running
     site.until(lambda found: (not _github_errors(found) and not found.github[0].verdict.unknown) or None)
-    assert served.door.writes == before
+    assert served.proxy.writes == before
 
 
 def test_a_token_that_is_replaced_is_read_again(site: Site, served: Served) -> None:
@@ -147,7 +147,7 @@ def test_full_disk_stops_switches_but_not_monitoring(
     assert site.daemon is not None
     target = other(served)
     history = ask("history", "-n", "1000", "-o", "json").out
-    before = list(served.door.writes)
+    before = list(served.proxy.writes)
     _limit(site.daemon.pid, SMALL)
     try:
         status = site.until(lambda found: found if "StoreUnwritable" in codes(found) else None)
@@ -166,7 +166,7 @@ def test_full_disk_stops_switches_but_not_monitoring(
         later = site.later()
         assert not later.running
         assert later.github[0].verdict.seen == "healthy"
-        assert served.door.writes == before
+        assert served.proxy.writes == before
     finally:
         _limit(site.daemon.pid, resource.RLIM_INFINITY)
     site.until(lambda found: "StoreUnwritable" not in codes(found) or None)

@@ -23,13 +23,13 @@ def test_a_request_under_way_is_read_to_its_end_and_the_next_start_goes_on(serve
         daemon, before, target = site.start(), served.serving(), other(served)
         site.ready()
         with served.rule(WRITES, delay=TIMEOUT) as slow:
-            asked, earlier = asks(site, target), len(served.door.writes)
+            asked, earlier = asks(site, target), len(served.proxy.writes)
             poll(lambda: slow.hits, daemon.output)
             daemon.send_signal(signal.SIGTERM)
             poll(lambda: "stopping" in daemon.output(), daemon.output)
         assert daemon.wait() == 0
         asked.kill()
-        writes = len(served.door.writes) - earlier
+        writes = len(served.proxy.writes) - earlier
         lines = [json.loads(line) for line in daemon.output().splitlines()]
         events = [line["event"] for line in lines]
         assert events.index("stopping") < events.index("gate written"), "its answer came after the signal"

@@ -7,7 +7,7 @@ from support.chaos import story
 from support.chaos.observer import Figures
 from support.e2e.rig import AWAY, HOME
 from support.proof.beginnings import Broken
-from support.proof.judged_fleet import House
+from support.proof.judged_system import JudgedSystem
 from support.proof.memory import ConfigMaps
 
 from monitor.model.request import Verb
@@ -17,40 +17,40 @@ from monitor.store.kubernetes.lease import KubernetesLease
 pytestmark = pytest.mark.anyio
 
 
-async def led(folder: Path) -> House:
+async def led(folder: Path) -> JudgedSystem:
     """Two replicas, of which ``a`` leads, and a switch that a person asked for."""
-    house = House(folder, remembers=ConfigMaps)
-    house.start("a")
-    house.start("b")
-    await house.run(130)
-    assert (house.judge.open_clusters(), house.ledger.holder) == ({HOME}, "a")
-    return house
+    system = JudgedSystem(folder, remembers=ConfigMaps)
+    system.start("a")
+    system.start("b")
+    await system.run(130)
+    assert (system.judge.open_clusters(), system.ledger.holder) == ({HOME}, "a")
+    return system
 
 
 async def test_a_replica_without_the_store_stops_and_the_other_one_continues(tmp_path: Path) -> None:
-    house = await led(tmp_path)
-    house.memory.cut("a", off=True)
-    await house.ask(Verb.SWITCHOVER, to=AWAY)
+    system = await led(tmp_path)
+    system.memory.cut("a", off=True)
+    await system.ask(Verb.SWITCHOVER, to=AWAY)
 
     async def over() -> bool:
-        return bool(await house.switches()) and not await house.store.running()
+        return bool(await system.switches()) and not await system.store.running()
 
-    assert await house.run_until(over, 600)
-    (switch,) = await house.switches()
-    assert (switch.outcome, house.judge.open_clusters(), house.ledger.holder) == (Outcome.DONE, {AWAY}, "b")
+    assert await system.run_until(over, 600)
+    (switch,) = await system.switches()
+    assert (switch.outcome, system.judge.open_clusters(), system.ledger.holder) == (Outcome.DONE, {AWAY}, "b")
 
 
 async def test_judge_identifies_the_lease_holder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """One that takes itself for the leader for ever writes on a fence that was opened, and is found out."""
-    house = await led(tmp_path)
-    await house.ask(Verb.FAILOVER, to=AWAY)
-    await house.run(60)
+    system = await led(tmp_path)
+    await system.ask(Verb.FAILOVER, to=AWAY)
+    await system.run(60)
     monkeypatch.setattr(KubernetesLease, "remaining", lambda _self: 60.0)
     monkeypatch.setattr(KubernetesLease, "acquire", _leads)
-    house.ledger.holder = "b"
-    house.revert(HOME)
+    system.ledger.holder = "b"
+    system.revert(HOME)
     with pytest.raises(Broken, match="S7"):
-        await house.run(120)
+        await system.run(120)
 
 
 async def _leads(_self: KubernetesLease) -> bool:

@@ -12,7 +12,7 @@ from support.e2e.rig import AWAY, HOME
 from support.proof import breakages as broken
 from support.proof.beginnings import Broken
 from support.proof.judge import Judge
-from support.proof.judged_fleet import POOL, Fate, House
+from support.proof.judged_system import POOL, Fate, JudgedSystem
 
 from monitor.act.executor import Executor
 from monitor.act.starter import SwitchStarter
@@ -22,7 +22,7 @@ from monitor.model.request import Verb
 from monitor.model.switch import Intent
 
 pytestmark = pytest.mark.anyio
-Scene = Callable[[House, Observer], Awaitable[None]]
+Scene = Callable[[JudgedSystem, Observer], Awaitable[None]]
 
 
 def made(folder: Path) -> Path:
@@ -33,36 +33,36 @@ def made(folder: Path) -> Path:
 async def watched(folder: Path, scene: Scene, **policy: object) -> Figures:
     """What the observer counts while a scene is played."""
     figures = Figures()
-    house = House(made(folder), dict(policy))
-    observer = Observer(house.judge, figures, POOL)
-    house.start()
-    await house.run(150)
+    system = JudgedSystem(made(folder), dict(policy))
+    observer = Observer(system.judge, figures, POOL)
+    system.start()
+    await system.run(150)
     try:
-        await scene(house, observer)
+        await scene(system, observer)
     except Broken as what:
         observer.broke(what)
     return figures
 
 
-async def switched_over(house: House, _observer: Observer) -> None:
-    await house.ask(Verb.SWITCHOVER, to=AWAY)
-    await house.run(60)
+async def switched_over(system: JudgedSystem, _observer: Observer) -> None:
+    await system.ask(Verb.SWITCHOVER, to=AWAY)
+    await system.run(60)
 
 
 async def test_both_gates_closed_by_the_daemon(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert not (await watched(tmp_path, switched_over)).failed
     # The request that opens the target says that it did, and did not.
-    monkeypatch.setattr(Judge, "open_clusters", lambda self: self.eyes.open() - {AWAY})
+    monkeypatch.setattr(Judge, "open_clusters", lambda self: self.gate_view.open() - {AWAY})
     figures = await watched(tmp_path, switched_over)
     assert (figures.broken["S4"], figures.failed) == (1, True)
 
 
 async def test_both_shut_by_a_request_that_landed_late(tmp_path: Path) -> None:
-    async def scene(house: House, observer: Observer) -> None:
-        house.fates += [(Fate.DELIVERED, 0.0), (Fate.LATE, 240.0)]
-        await switched_over(house, observer)
-        await house.ask(Verb.UNDO, (await house.switches())[-1].id)
-        await house.run(300)
+    async def scene(system: JudgedSystem, observer: Observer) -> None:
+        system.fates += [(Fate.DELIVERED, 0.0), (Fate.LATE, 240.0)]
+        await switched_over(system, observer)
+        await system.ask(Verb.UNDO, (await system.switches())[-1].id)
+        await system.run(300)
 
     figures = await watched(tmp_path, scene)
     assert (figures.shut_late, figures.failed) == (1, False)
@@ -70,13 +70,13 @@ async def test_both_shut_by_a_request_that_landed_late(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("known", [True, False], ids=["known cause", "unknown cause"])
 async def test_an_edit_that_is_lost(tmp_path: Path, *, known: bool) -> None:
-    async def scene(house: House, observer: Observer) -> None:
-        theirs = house.world.github.add_repository("theirs").id
-        house.edit(HOME, repository=theirs)
+    async def scene(system: JudgedSystem, observer: Observer) -> None:
+        theirs = system.world.github.add_repository("theirs").id
+        system.edit(HOME, repository=theirs)
         observer.edited(theirs)
         if known:
             observer.reverted(frozenset({theirs}))
-        house.revert(HOME)
+        system.revert(HOME)
         observer.edits_stand()
 
     figures = await watched(tmp_path, scene)
@@ -84,28 +84,28 @@ async def test_an_edit_that_is_lost(tmp_path: Path, *, known: bool) -> None:
 
 
 async def test_an_edit_that_stands_or_goes_with_a_late_request(tmp_path: Path) -> None:
-    async def scene(house: House, observer: Observer) -> None:
-        theirs = house.world.github.add_repository("theirs").id
-        house.edit(HOME, repository=theirs)
+    async def scene(system: JudgedSystem, observer: Observer) -> None:
+        theirs = system.world.github.add_repository("theirs").id
+        system.edit(HOME, repository=theirs)
         observer.edited(theirs)
         observer.edits_stand()
-        house.fates.append((Fate.LATE, 25.0))
-        await switched_over(house, observer)
-        house.revert(HOME)
-        house.revert(AWAY)
+        system.fates.append((Fate.LATE, 25.0))
+        await switched_over(system, observer)
+        system.revert(HOME)
+        system.revert(AWAY)
         observer.edits_stand()
 
     figures = await watched(tmp_path, scene)
     assert (figures.edits_lost, figures.edits_lost_late) == (0, 1)
 
 
-async def sampled(house: House, observer: Observer) -> None:
+async def sampled(system: JudgedSystem, observer: Observer) -> None:
     """A fault that alone ails, sampled until long past the bound."""
-    house.fault("region_dark", HOME)
-    end = house.clock.now() + observer.bound + 60.0
-    while house.clock.now() < end:
-        await house.run(5.0)
-        observer.sample((await house.store.pools())[POOL], 1e6, leads=True, held=False)
+    system.fault("region_dark", HOME)
+    end = system.clock.now() + observer.bound + 60.0
+    while system.clock.now() < end:
+        await system.run(5.0)
+        observer.sample((await system.store.pools())[POOL], 1e6, leads=True, held=False)
 
 
 async def test_a_switch_that_is_missed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -116,11 +116,11 @@ async def test_a_switch_that_is_missed(tmp_path: Path, monkeypatch: pytest.Monke
 
 
 async def test_a_wrong_switch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    async def scene(house: House, _observer: Observer) -> None:
-        house.fault("status_incident")
-        await house.run(60)
-        house.fault("region_dark", HOME)
-        await house.run(200)
+    async def scene(system: JudgedSystem, _observer: Observer) -> None:
+        system.fault("status_incident")
+        await system.run(60)
+        system.fault("region_dark", HOME)
+        await system.run(200)
 
     assert (await watched(tmp_path / "whole", scene)).wrong == 0
     broken.without(guard.github_unwell)(monkeypatch)
@@ -131,11 +131,11 @@ async def test_a_wrong_switch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
 async def test_another_rule_that_is_broken(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     broken.SAME_EPOCH(monkeypatch)
 
-    async def scene(house: House, observer: Observer) -> None:
-        await house.ask(Verb.SWITCHOVER, to=AWAY)
-        await house.run(8)
-        await house.ask(Verb.UNDO, (await house.switches())[-1].id)
-        await house.run(60)
+    async def scene(system: JudgedSystem, observer: Observer) -> None:
+        await system.ask(Verb.SWITCHOVER, to=AWAY)
+        await system.run(8)
+        await system.ask(Verb.UNDO, (await system.switches())[-1].id)
+        await system.run(60)
         observer.disturb()
 
     figures = await watched(tmp_path, scene)
@@ -155,7 +155,7 @@ async def test_fleet_that_does_not_settle(tmp_path: Path, monkeypatch: pytest.Mo
 
 
 async def _asked(played: Any) -> None:
-    await played.house.ask(Verb.SWITCHOVER, to=AWAY, reason="chaos")
+    await played.system.ask(Verb.SWITCHOVER, to=AWAY, reason="chaos")
 
 
 async def _begins_nothing(_self: SwitchStarter, *_wanted: object) -> Intent:
@@ -168,11 +168,11 @@ async def _stands_still(_self: Executor, intent: Intent, *_where: object) -> Int
 
 @pytest.mark.parametrize("kind", [MovingRig, VariableRig])
 async def test_the_judge_sees_the_other_gates(tmp_path: Path, kind: type[MovingRig | VariableRig]) -> None:
-    house = House(tmp_path, kind=kind)
-    house.start()
-    await house.run(300)
-    assert house.judge.open_clusters() == {HOME}
-    await house.ask(Verb.SWITCHOVER, to=AWAY)
-    await house.run(60)
-    assert house.judge.open_clusters() == {AWAY}
-    assert house.tally["a request landed"] == len(house.judge.sent) > 0
+    system = JudgedSystem(tmp_path, kind=kind)
+    system.start()
+    await system.run(300)
+    assert system.judge.open_clusters() == {HOME}
+    await system.ask(Verb.SWITCHOVER, to=AWAY)
+    await system.run(60)
+    assert system.judge.open_clusters() == {AWAY}
+    assert system.tally["a request landed"] == len(system.judge.sent) > 0

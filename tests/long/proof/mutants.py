@@ -21,7 +21,7 @@ from support.e2e.rig import AWAY, HOME
 from support.proof import breakages as broken
 from support.proof.breakages import Patch, any_mode, decides, put, together, without
 from support.proof.holds import HOLDS
-from support.proof.judged_fleet import POOL, House
+from support.proof.judged_system import POOL, JudgedSystem
 from unit.assess.test_assess_clusters import TestObserver
 
 from monitor.decide import blocks, guard
@@ -76,9 +76,9 @@ def _plain(test: Callable[..., None], *args: object) -> Notices:
     return notices
 
 
-def _played(policy: Mapping[str, object], play: Callable[[House], Awaitable[None]], **house: object) -> Notices:
+def _played(policy: Mapping[str, object], play: Callable[[JudgedSystem], Awaitable[None]], **system: object) -> Notices:
     async def notices(folder: Path) -> None:
-        running = House(folder, dict(policy), **house)  # type: ignore[arg-type]
+        running = JudgedSystem(folder, dict(policy), **system)  # type: ignore[arg-type]
         running.start()
         await running.run(130)
         await play(running)
@@ -91,108 +91,108 @@ def _held(code: BlockCode) -> Notices:
     """The story of that block, and some time more."""
     hold = HOLDS[code]
 
-    async def play(house: House) -> None:
-        await hold.bring(house)
-        await house.run(300)
+    async def play(system: JudgedSystem) -> None:
+        await hold.bring(system)
+        await system.run(300)
 
-    return _played(hold.policy, play, **hold.house)
-
-
-async def _a_short_fault(house: House) -> None:
-    house.fault("runners_pending", HOME)
-    await house.run(250)
-    house.heal()
-    await house.run(60)
+    return _played(hold.policy, play, **hold.system)
 
 
-async def _a_fault_in_each_in_turn(house: House) -> None:
-    house.fault("runners_pending", HOME)
-    await house.run(300)
-    house.heal()
-    await house.ask(Verb.RESUME, f"{POOL}@{HOME}", force="true")
-    await house.run(300)
-    house.fault("runners_pending", AWAY)
-    await house.run(300)
+async def _a_short_fault(system: JudgedSystem) -> None:
+    system.fault("runners_pending", HOME)
+    await system.run(250)
+    system.heal()
+    await system.run(60)
 
 
-async def _a_fault_that_is_over(house: House) -> None:
-    house.fault("region_dark", HOME)
-    await house.run(300)
-    house.heal()
-    await house.run(900)
+async def _a_fault_in_each_in_turn(system: JudgedSystem) -> None:
+    system.fault("runners_pending", HOME)
+    await system.run(300)
+    system.heal()
+    await system.ask(Verb.RESUME, f"{POOL}@{HOME}", force="true")
+    await system.run(300)
+    system.fault("runners_pending", AWAY)
+    await system.run(300)
 
 
-async def _a_return_that_fails(house: House) -> None:
+async def _a_fault_that_is_over(system: JudgedSystem) -> None:
+    system.fault("region_dark", HOME)
+    await system.run(300)
+    system.heal()
+    await system.run(900)
+
+
+async def _a_return_that_fails(system: JudgedSystem) -> None:
     for _ in range(2):
-        house.fault("runners_pending", HOME)
-        await house.run(400)
-        house.heal()
-        await house.run(900)
+        system.fault("runners_pending", HOME)
+        await system.run(400)
+        system.heal()
+        await system.run(900)
 
 
-async def _outage_with_an_unhealthy_standby(house: House) -> None:
-    house.fault("api_unreachable", AWAY)
-    await house.run(130)
-    house.fault("runners_pending", HOME)
-    await house.run(300)
+async def _outage_with_an_unhealthy_standby(system: JudgedSystem) -> None:
+    system.fault("api_unreachable", AWAY)
+    await system.run(130)
+    system.fault("runners_pending", HOME)
+    await system.run(300)
 
 
-async def _a_fault_alone(house: House) -> None:
-    house.fault("runners_pending", HOME)
-    await house.run(300)
+async def _a_fault_alone(system: JudgedSystem) -> None:
+    system.fault("runners_pending", HOME)
+    await system.run(300)
 
 
-async def _a_fault_beside_others(house: House) -> None:
+async def _a_fault_beside_others(system: JudgedSystem) -> None:
     """Runners of another pool in the group go on, so that GitHub shows the fault later."""
-    await _a_fault_alone(house)
-    await house.run(300)
+    await _a_fault_alone(system)
+    await system.run(300)
 
 
-async def _target_closed_externally(house: House) -> None:
-    house.fault("runners_pending", HOME)
-    assert await house.shut_on_the_way(AWAY, 600)
-    await house.run(200)
+async def _target_closed_externally(system: JudgedSystem) -> None:
+    system.fault("runners_pending", HOME)
+    assert await system.shut_on_the_way(AWAY, 600)
+    await system.run(200)
 
 
-async def _a_process_that_begins_anew(house: House) -> None:
-    house.fault("controller_down", HOME)
-    await house.run(130)
-    await house.kill("a")
-    house.start("a")
-    await house.run(20)
-    status = house.processes["a"].status
+async def _a_process_that_begins_anew(system: JudgedSystem) -> None:
+    system.fault("controller_down", HOME)
+    await system.run(130)
+    await system.kill("a")
+    system.start("a")
+    await system.run(20)
+    status = system.processes["a"].status
     assert status is not None
     readings = status.assessment.cluster(HOME).readings
     assert readings <= 2, f"S11: a process that has just begun says that it has seen {readings} readings"
 
 
-async def _a_switch_back_and_forth(house: House) -> None:
+async def _a_switch_back_and_forth(system: JudgedSystem) -> None:
     """Two people, one of them before the other one's switch has ended."""
-    await house.ask(Verb.SWITCHOVER, to=AWAY)
-    await house.run(8)
-    await house.ask(Verb.SWITCHOVER, to=HOME)
-    await house.run(60)
+    await system.ask(Verb.SWITCHOVER, to=AWAY)
+    await system.run(8)
+    await system.ask(Verb.SWITCHOVER, to=HOME)
+    await system.run(60)
 
 
-async def _a_switch_that_is_taken_back(house: House) -> None:
-    await house.ask(Verb.SWITCHOVER, to=AWAY)
-    await house.run(8)
-    await house.ask(Verb.UNDO, (await house.switches())[-1].id)
-    await house.run(60)
+async def _a_switch_that_is_taken_back(system: JudgedSystem) -> None:
+    await system.ask(Verb.SWITCHOVER, to=AWAY)
+    await system.run(8)
+    await system.ask(Verb.UNDO, (await system.switches())[-1].id)
+    await system.run(60)
 
 
-async def _a_start_after_an_edit(house: House) -> None:
-    await house.kill("a")
-    before = await house.store.pools()
-    house.start("a")
-    await house.run(30)
-    assert await house.store.pools() == before, "S22: a start changed what is desired"
+async def _a_start_after_an_edit(system: JudgedSystem) -> None:
+    await system.kill("a")
+    before = await system.store.pools()
+    system.start("a")
+    await system.run(30)
+    assert await system.store.pools() == before, "S22: a start changed what is desired"
 
 
-async def _a_switch_without_force(house: House) -> None:
-    await house.run(60)
-    await house.ask(Verb.SWITCHOVER, to=AWAY)
-    await house.run(60)
+async def _a_switch_without_force(system: JudgedSystem) -> None:
+    await system.run(60)
+    await system.ask(Verb.SWITCHOVER, to=AWAY)
+    await system.run(60)
 
 
 def _in_turn(code: BlockCode) -> tuple[Callable[..., object], BlockCode]:

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from support.e2e.rig import AWAY, HOME
 from support.proof.beginnings import LINGER, Beginning, Broken, Trouble, judge_beginning
-from support.proof.judged_fleet import POOL, House
+from support.proof.judged_system import POOL, JudgedSystem
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 HEALED_FOR = 300.0
@@ -36,33 +36,33 @@ async def test_outage_lasts_while_jobs_are_stuck(tmp_path: Path, name: str) -> N
 
 
 async def beginning(folder: Path) -> Beginning:
-    """A failover of a house, as the judge was shown it."""
-    house = House(folder)
-    house.start()
-    await house.run(300.0)
-    house.fault("region_dark", HOME)
+    """A failover of a system, as the judge was shown it."""
+    system = JudgedSystem(folder)
+    system.start()
+    await system.run(300.0)
+    system.fault("region_dark", HOME)
 
     async def begun() -> bool:
-        return bool(await house.switches())
+        return bool(await system.switches())
 
-    assert await house.run_until(begun, 600.0)
-    (intent,) = await house.switches()
-    state, judge = (await house.store.pools())[POOL], house.judge
+    assert await system.run_until(begun, 600.0)
+    (intent,) = await system.switches()
+    state, judge = (await system.store.pools())[POOL], system.judge
     before = replace(state, epoch=0, open=(HOME,), fences=())
-    return Beginning(intent, before, (), (intent,), judge.fleet, judge.clusters, (), (), house.clock.now())
+    return Beginning(intent, before, (), (intent,), judge.fleet, judge.clusters, (), (), system.clock.now())
 
 
 async def test_the_judge_reads_at_github_where_jobs_wait(tmp_path: Path) -> None:
-    house = House(tmp_path, {"mode": "observe"})
-    house.start()
-    await house.run(300.0)
-    served = house.judge.waited().get(HOME, house.clock.now())
-    house.fault("runners_pending", HOME)
-    failed_at = house.clock.now()
-    await house.run(400.0)
-    assert house.judge.waited()[HOME] <= failed_at + 60.0
-    assert AWAY not in house.judge.waited()
+    system = JudgedSystem(tmp_path, {"mode": "observe"})
+    system.start()
+    await system.run(300.0)
+    served = system.judge.waited().get(HOME, system.clock.now())
+    system.fault("runners_pending", HOME)
+    failed_at = system.clock.now()
+    await system.run(400.0)
+    assert system.judge.waited()[HOME] <= failed_at + 60.0
+    assert AWAY not in system.judge.waited()
     assert served > failed_at - 100.0
-    house.heal()
-    await house.run(300.0)
-    assert house.judge.waited().get(HOME, house.clock.now()) > failed_at + 400.0
+    system.heal()
+    await system.run(300.0)
+    assert system.judge.waited().get(HOME, system.clock.now()) > failed_at + 400.0

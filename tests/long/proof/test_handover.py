@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from support.e2e.gate_rigs import MovingRig, VariableRig
 from support.e2e.rig import AWAY, HOME, Rig
-from support.proof.judged_fleet import Fate, House
+from support.proof.judged_system import Fate, JudgedSystem
 
 from monitor.model.request import Verb
 from monitor.model.switch import Outcome
@@ -24,22 +24,22 @@ CASES = [(kind, 1 + at % writes, fate) for kind, writes in WRITES.items() for at
 async def test_the_next_leader_finishes_the_switch_once(
     tmp_path: Path, kind: type[Rig], number: int, fate: tuple[Fate, float]
 ) -> None:
-    """The judge stands at the door all the while; a process that dies is replaced by the other replica."""
-    house = House(tmp_path, kind=kind)
-    house.start("a")
-    house.start("b")
-    await house.run(130)
-    assert (house.judge.open_clusters(), house.ledger.holder) == ({HOME}, "a")
-    house.fates = [(Fate.DELIVERED, 0.0)] * (number - 1) + [fate]
-    name = await house.ask(Verb.SWITCHOVER, to=AWAY)
+    """The judge checks every request; a process that dies is replaced by the other replica."""
+    system = JudgedSystem(tmp_path, kind=kind)
+    system.start("a")
+    system.start("b")
+    await system.run(130)
+    assert (system.judge.open_clusters(), system.ledger.holder) == ({HOME}, "a")
+    system.fates = [(Fate.DELIVERED, 0.0)] * (number - 1) + [fate]
+    name = await system.ask(Verb.SWITCHOVER, to=AWAY)
 
     async def over() -> bool:
-        return bool(await house.switches()) and not await house.store.running() and not house.under_way
+        return bool(await system.switches()) and not await system.store.running() and not system.under_way
 
-    assert await house.run_until(over, 900), await house.answered(name)
-    await house.run(60)
-    (switch,) = await house.switches()
-    assert (switch.outcome, house.judge.open_clusters()) == (Outcome.DONE, {AWAY})
+    assert await system.run_until(over, 900), await system.answered(name)
+    await system.run(60)
+    (switch,) = await system.switches()
+    assert (switch.outcome, system.judge.open_clusters()) == (Outcome.DONE, {AWAY})
     died = fate[0] in {Fate.LAST, Fate.LAST_BUT_LANDS}
-    assert house.ledger.holder == ("b" if died else "a")
-    assert (await house.answered(name)).code == "ok"
+    assert system.ledger.holder == ("b" if died else "a")
+    assert (await system.answered(name)).code == "ok"

@@ -28,7 +28,7 @@ from support.proof.chapters import (
     Returning,
 )
 from support.proof.holds import ELSEWHERE, HOLDS
-from support.proof.judged_fleet import Fate
+from support.proof.judged_system import Fate
 from support.proof.stories import TALLIES
 
 from monitor.model.request import Verb

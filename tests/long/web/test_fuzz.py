@@ -8,7 +8,8 @@ import schemathesis
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as some
 from support import samples
-from support.web.client import Clock, publish
+from support.clock import FakeClock
+from support.web.client import publish
 from support.web.tokens import TOKEN
 
 from monitor.web.app import app, openapi
@@ -19,7 +20,7 @@ from monitor.web.publisher import Publisher
 def served(file: Path | None = None) -> object:
     publisher = Publisher()
     publish(publisher, samples.switching())
-    return app(publisher, Clock(), access=AccessRules(tokens(str(file))) if file else AccessRules())
+    return app(publisher, FakeClock(samples.NOW), access=AccessRules(tokens(str(file))) if file else AccessRules())
 
 
 def operations(schema: Any) -> list[Any]:

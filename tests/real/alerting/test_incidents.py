@@ -71,8 +71,8 @@ class NotifyingRig(Rig):
         self.inbox = Inbox(lambda: self.clock.now())  # noqa: PLW0108 - there is no clock yet
         super().__post_init__()
 
-    def seams(self, door: AsgiApp | None = None) -> Seams:
-        seams, inbox = super().seams(door), self.inbox
+    def seams(self, proxy: AsgiApp | None = None) -> Seams:
+        seams, inbox = super().seams(proxy), self.inbox
         takes: dict[str, Callable[[Any], None]] = {
             "https://slack.example": lambda body: inbox.slack.append((inbox.now(), body["text"])),
             "https://pagerduty.example": lambda body: inbox.pagerduty.append((inbox.now(), body)),

@@ -43,7 +43,7 @@ async def shell(rig):
             output, _ = await process.communicate()
             assert process.returncode == 0, (line, output)
 
-        config = uvicorn.Config(rig.door, interface="asgi3", lifespan="off", log_config=None, ws="none")
+        config = uvicorn.Config(rig.proxy, interface="asgi3", lifespan="off", log_config=None, ws="none")
         server = uvicorn.Server(config)
         serving = asyncio.create_task(server.serve([listener]))
         try:

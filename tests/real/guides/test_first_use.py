@@ -79,14 +79,14 @@ def test_getting_started(guide, fleet, monkeypatch):
     with daemon(guide, monkeypatch):
         _, forecast = guide.run().values()
     assert "RegionDark" in forecast
-    assert fleet.door.writes == []
+    assert fleet.proxy.writes == []
 
 
 def test_setup(guide, fleet):
     guide.names = {"us": "us-east", "eu": "eu-west"}
     guide.run()
     assert (guide.folder / "arc-monitor-setup/PLAN.md").is_file()
-    assert fleet.door.writes == []
+    assert fleet.proxy.writes == []
 
 
 def test_troubleshooting(guide, fleet):

@@ -47,7 +47,7 @@ class Stage:
         self.site.document["store"] = {"sqlite": str(self.store)}
         # On a full disk it would be deleted, and that is room.
         self.site.document["recording"] = "off"
-        self.served.door.witness = self._asked
+        self.served.proxy.witness = self._asked
 
     @property
     def store(self) -> Path:
@@ -56,7 +56,7 @@ class Stage:
     @property
     def writes(self) -> list[str]:
         """The clusters whose group was asked to change, in order; a request that was tried again counts once."""
-        asked = (cluster for one in self.served.door.writes for cluster in (HOME, AWAY)
+        asked = (cluster for one in self.served.proxy.writes for cluster in (HOME, AWAY)
                  if f"/runner-groups/{self.group(cluster)}/" in f"{one}/")  # fmt: skip
         return [cluster for cluster, _ in groupby(asked)]
 

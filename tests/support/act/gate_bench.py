@@ -57,7 +57,7 @@ class Bench:
 
     world: World
     clock: SimClock
-    door: Interrupted
+    proxy: Interrupted
     client: GitHubClient
     gate: Gate
     refs: dict[str, GateRef]
@@ -98,22 +98,22 @@ def _world(
     for name in ("web", "api", "canary", "stranger"):
         world.github.add_repository(name)
     (folder / "token").write_text(world.github.token)
-    door = Interrupted(github_app(world))
+    proxy = Interrupted(github_app(world))
     settings = GitHubAccess("acme", GitHubUrl.parse(url), token_file=str(folder / "token"))
     settings = replace(settings, **access)  # type: ignore[arg-type]
-    http = HttpClient(settings.url.api, timeout=10.0, app=door)
-    return world, clock, door, GitHubClient(settings, http, clock)
+    http = HttpClient(settings.url.api, timeout=10.0, app=proxy)
+    return world, clock, proxy, GitHubClient(settings, http, clock)
 
 
 def access_of_organization(folder: Path) -> Bench:
     """``runner-group-access`` over the runner groups of an organisation."""
-    world, clock, door, client = _world(folder)
+    world, clock, proxy, client = _world(folder)
     github = world.github
     web, api, canary, unrelated = github.repositories_of(github.home)
     github.add_group("arc-eu", (web, api, canary))
     github.add_group("arc-us", (canary,))
     return Bench(
-        world, clock, door, client,
+        world, clock, proxy, client,
         make_gates({"acme": client}, clock)[GateStrategy.RUNNER_GROUP_ACCESS],
         {EU: GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "acme", "acme", "arc-eu"),
          US: GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "acme", "acme", "arc-us")},
@@ -128,7 +128,7 @@ def access_of_organization(folder: Path) -> Bench:
 
 def access_of_enterprise(folder: Path) -> Bench:
     """``runner-group-access`` over the runner groups of an enterprise, which list organisations."""
-    world, clock, door, client = _world(folder, "https://github.example/enterprises/globex")
+    world, clock, proxy, client = _world(folder, "https://github.example/enterprises/globex")
     github = world.github
     one, two, canary, unrelated = (github.add_organization(name) for name in ("one", "two", "canary", "stranger"))
     globex = github.add_enterprise("globex", "one", "two", "canary", "stranger")
@@ -136,7 +136,7 @@ def access_of_enterprise(folder: Path) -> Bench:
     github.add_group("arc-us", account=globex, organizations=(canary,))
     ref = GateRef(GateStrategy.RUNNER_GROUP_ACCESS, "acme", "globex", "arc-eu", enterprise=True)
     return Bench(
-        world, clock, door, client,
+        world, clock, proxy, client,
         make_gates({"acme": client}, clock)[GateStrategy.RUNNER_GROUP_ACCESS],
         {EU: ref, US: replace(ref, group="arc-us")},
         serves=lambda cluster: {one.id, two.id} <= _group(globex, cluster).organizations,
@@ -150,7 +150,7 @@ def access_of_enterprise(folder: Path) -> Bench:
 
 def scale_set_group(folder: Path) -> Bench:
     """``scale-set-group``: the sets are both called ``linux``, so that each has a parking group of its own."""
-    world, clock, door, client = _world(folder, actions_service=True)
+    world, clock, proxy, client = _world(folder, actions_service=True)
     github = world.github
     everybody = github.repositories_of(github.home)
     made = {}
@@ -161,7 +161,7 @@ def scale_set_group(folder: Path) -> Bench:
     ref = GateRef(GateStrategy.SCALE_SET_GROUP, "acme", "acme", "arc-eu", "linux", "parked-eu")
     bystander = next(one for one in github.scale_sets.values() if one.name == "other")
     return Bench(
-        world, clock, door, client,
+        world, clock, proxy, client,
         make_gates({"acme": client}, clock)[GateStrategy.SCALE_SET_GROUP],
         {EU: ref, US: replace(ref, group="arc-us", parking_group="parked-us")},
         serves=lambda cluster: bool(_true(github.home, made[cluster].group_id).repositories),
@@ -182,7 +182,7 @@ def variable_of_repository(folder: Path) -> Bench:
 
 
 def _variable(folder: Path, repository: str) -> Bench:
-    world, clock, door, client = _world(folder, f"{ORGANISATION}/{repository}".rstrip("/"), variables=True)
+    world, clock, proxy, client = _world(folder, f"{ORGANISATION}/{repository}".rstrip("/"), variables=True)
     github = world.github
     web, api, *_ = github.repositories_of(github.home)
     variables = github.home.of_repository(web.id) if repository else github.home.variables
@@ -212,7 +212,7 @@ def _variable(folder: Path, repository: str) -> Bench:
         return bool(kept and other and other.value == "untouched")
 
     return Bench(
-        world, clock, door, client,
+        world, clock, proxy, client,
         make_gates({"acme": client}, clock)[GateStrategy.RUNS_ON_VARIABLE],
         {EU: ref, US: replace(ref, scale_set="linux-us")},
         serves=lambda cluster: _value() == names[cluster],

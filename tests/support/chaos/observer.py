@@ -4,7 +4,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 
 from support.proof.beginnings import BLINDING, FAILURES, Broken
-from support.proof.gate_views import GroupEyes
+from support.proof.gate_views import GroupView
 from support.proof.judge import Judge, Sent
 
 from monitor.model.ports import Store
@@ -126,10 +126,10 @@ class Observer:
         self._theirs -= lost
 
     def _let_in(self) -> set[int]:
-        eyes = self._judge.eyes
+        gate_view = self._judge.gate_view
         return (
-            {one for name in eyes.groups for one in eyes.group(name).repositories}
-            if isinstance(eyes, GroupEyes)
+            {one for name in gate_view.groups for one in gate_view.group(name).repositories}
+            if isinstance(gate_view, GroupView)
             else set()
         )
 

@@ -10,8 +10,8 @@ from support.chaos.observer import Figures, Observer
 from support.e2e.gate_rigs import MovingRig, VariableRig
 from support.e2e.rig import AWAY, HOME, Rig
 from support.proof.beginnings import FAILURES, Broken
-from support.proof.gate_views import GroupEyes
-from support.proof.judged_fleet import CLUSTERS, POOL, Fate, House
+from support.proof.gate_views import GroupView
+from support.proof.judged_system import CLUSTERS, POOL, Fate, JudgedSystem
 from support.proof.memory import Memory, OneFile
 
 from monitor.model.request import Verb
@@ -58,13 +58,13 @@ class Story:
         if kind is VariableRig:
             order = "make-before-break"  # one write opens and shuts: the configuration knows no other order
         policy = {"order": order, "max_switches_per_day": 100, "cooldown": "5m"}
-        self.house = House(self.folder, policy, kind=kind, remembers=self.remembers)
+        self.system = JudgedSystem(self.folder, policy, kind=kind, remembers=self.remembers)
         self.figures.gates[GATES[kind]] += 1
-        self.observer = Observer(self.house.judge, self.figures, POOL)
-        began = self.house.clock.now()
+        self.observer = Observer(self.system.judge, self.figures, POOL)
+        began = self.system.clock.now()
         try:
             for name in "ab":
-                self.house.start(name)
+                self.system.start(name)
             await self._run(200.0)
             for _ in range(self.rounds):
                 await self._trouble()
@@ -72,28 +72,28 @@ class Story:
         except Broken as broken:
             self.observer.broke(broken)
         self.figures.stories += 1
-        self.figures.seconds += self.house.clock.now() - began
-        self.figures.outcomes.update(f"{one.kind} {one.outcome}" for one in await self.house.switches() if one.outcome)
+        self.figures.seconds += self.system.clock.now() - began
+        self.figures.outcomes.update(f"{one.kind} {one.outcome}" for one in await self.system.switches() if one.outcome)
 
     async def _run(self, seconds: float) -> None:
         """Let everything go on, and sample it between any two cycles."""
-        house = self.house
-        end = house.clock.now() + seconds
-        while house.clock.now() < end:
-            await house.run(STEP)
-            switches = await house.switches()
-            last = max((one.finished_at or house.clock.now() for one in switches), default=0.0)
-            held = house.judge.switched_off is not None or any(
-                pause.until > house.clock.now() for pause in await house.store.pauses()
+        system = self.system
+        end = system.clock.now() + seconds
+        while system.clock.now() < end:
+            await system.run(STEP)
+            switches = await system.switches()
+            last = max((one.finished_at or system.clock.now() for one in switches), default=0.0)
+            held = system.judge.switched_off is not None or any(
+                pause.until > system.clock.now() for pause in await system.store.pauses()
             )
-            awake = [one for one in house.processes.values() if one.stopped_until <= house.clock.now()]
+            awake = [one for one in system.processes.values() if one.stopped_until <= system.clock.now()]
             self.observer.sample(
-                (await house.store.pools()).get(POOL),
-                house.clock.now() - last,
-                leads=len(awake) == len(house.processes) == len("ab")
+                (await system.store.pools()).get(POOL),
+                system.clock.now() - last,
+                leads=len(awake) == len(system.processes) == len("ab")
                 and not self.cut_off
                 and not any(self.slow.values()),
-                held=held or bool(house.fates),
+                held=held or bool(system.fates),
             )
 
     async def _trouble(self) -> None:
@@ -112,31 +112,31 @@ class Story:
         await self._resume()
 
     def _recover(self) -> None:
-        house = self.house
-        house.heal()
-        house.fates.clear()
-        house.off()
+        system = self.system
+        system.heal()
+        system.fates.clear()
+        system.off()
         for name in "ab":
-            if name not in house.processes:
-                house.start(name)
-            house.processes[name].stopped_until = 0.0
-            house.memory.cut(name, off=False)
-            house.memory.slow_down(name, 0.0)
+            if name not in system.processes:
+                system.start(name)
+            system.processes[name].stopped_until = 0.0
+            system.memory.cut(name, off=False)
+            system.memory.slow_down(name, 0.0)
         self.cut_off.clear()
         self.slow.clear()
 
     async def _converge(self) -> None:
-        house = self.house
-        healed, since = house.clock.now(), None
-        while house.clock.now() - healed < TIMEOUT:
+        system = self.system
+        healed, since = system.clock.now(), None
+        while system.clock.now() - healed < TIMEOUT:
             await self._run(STEP)
-            if (house.clock.now() - healed) % ANSWERED < STEP:
+            if (system.clock.now() - healed) % ANSWERED < STEP:
                 await self._answer()
             if not await self._as_wanted():
                 since = None
             elif since is None:
-                since = house.clock.now()
-            elif house.clock.now() - since >= SETTLED:
+                since = system.clock.now()
+            elif system.clock.now() - since >= SETTLED:
                 self.figures.converged.append(since - healed)
                 break
         else:
@@ -144,147 +144,147 @@ class Story:
             self.figures.violations.append(f"{self.seed}: not as desired {TIMEOUT:.0f}s after healing")
 
     async def _resume(self) -> None:
-        house = self.house
-        state = (await house.store.pools()).get(POOL)
+        system = self.system
+        state = (await system.store.pools()).get(POOL)
         if state is not None and (state.fenced or state.phase is Phase.NEEDS_HUMAN):
             self.figures.for_people += state.phase is Phase.NEEDS_HUMAN
             for cluster in state.fenced:
-                await house.ask(Verb.RESUME, f"{POOL}@{cluster}", reason="chaos", force="true")
+                await system.ask(Verb.RESUME, f"{POOL}@{cluster}", reason="chaos", force="true")
             await self._run(120.0)
-        state = (await house.store.pools()).get(POOL)
+        state = (await system.store.pools()).get(POOL)
         if state is not None and not state.fenced and await self._as_wanted():
             self.observer.edits_stand()
 
     async def _answer(self) -> None:
         """Where others changed a gate, the daemon tells people and waits: one of them puts it right, or gives in."""
-        state = (await self.house.store.pools()).get(POOL)
-        if state is None or self.house.under_way:
+        state = (await self.system.store.pools()).get(POOL)
+        if state is None or self.system.under_way:
             return
-        open_now = self.house.judge.open_clusters()
+        open_now = self.system.judge.open_clusters()
         for cluster in sorted({*state.open} - {*state.fenced} - open_now):
-            self.house.let_in(cluster)
+            self.system.let_in(cluster)
         for cluster in sorted({*state.fenced} & open_now):
-            await self.house.ask(Verb.RESUME, f"{POOL}@{cluster}", reason="chaos", force="true")
+            await self.system.ask(Verb.RESUME, f"{POOL}@{cluster}", reason="chaos", force="true")
 
     async def _as_wanted(self) -> bool:
         """Nothing runs, something is open, and GitHub has what the store wants; or a person was asked for."""
-        house = self.house
-        state = (await house.store.pools()).get(POOL)
-        if state is None or house.under_way or await house.store.running():
+        system = self.system
+        state = (await system.store.pools()).get(POOL)
+        if state is None or system.under_way or await system.store.running():
             return False
-        open_now = house.judge.open_clusters()
+        open_now = system.judge.open_clusters()
         return state.phase is Phase.NEEDS_HUMAN or (bool(open_now) and open_now >= {*state.open} - {*state.fenced}
                                                      and not open_now & {*state.fenced})  # fmt: skip
 
     # What can happen.
 
     async def cluster_fails(self) -> None:
-        serving = sorted(self.house.judge.open_clusters()) or list(CLUSTERS)
+        serving = sorted(self.system.judge.open_clusters()) or list(CLUSTERS)
         cluster = self.dice.choice([*serving, *serving, *CLUSTERS])
-        self.house.fault(self.dice.choice(sorted(FAILURES)), cluster)
+        self.system.fault(self.dice.choice(sorted(FAILURES)), cluster)
 
     async def blinds(self) -> None:
-        self.house.fault("api_unreachable", self.dice.choice(CLUSTERS))
+        self.system.fault("api_unreachable", self.dice.choice(CLUSTERS))
 
     async def github_fails(self) -> None:
         kind, how = self.dice.choice(GITHUB)
-        self.house.fault(kind, **how)
+        self.system.fault(kind, **how)
 
     async def heals(self) -> None:
-        self.house.heal()
+        self.system.heal()
 
     async def request_lost(self) -> None:
         fates = [self.dice.choice(list(Fate)) for _ in range(self.dice.randint(1, 3))]
-        self.house.fates += [(fate, self.dice.choice([2.0, 9.0, 25.0])) for fate in fates]
+        self.system.fates += [(fate, self.dice.choice([2.0, 9.0, 25.0])) for fate in fates]
 
     async def killed(self) -> None:
-        await self.house.kill(self.dice.choice("ab"))
+        await self.system.kill(self.dice.choice("ab"))
 
     async def starts(self) -> None:
         for name in "ab":
-            if name not in self.house.processes:
-                self.house.start(name)
-                self.house.memory.cut(name, off=name in self.cut_off)
-                self.house.memory.slow_down(name, self.slow.get(name, 0.0))
+            if name not in self.system.processes:
+                self.system.start(name)
+                self.system.memory.cut(name, off=name in self.cut_off)
+                self.system.memory.slow_down(name, self.slow.get(name, 0.0))
 
     async def frozen(self) -> None:
-        if self.house.processes:
-            self.house.stop(self.dice.choice(sorted(self.house.processes)), self.dice.choice([15.0, 65.0, 200.0]))
+        if self.system.processes:
+            self.system.stop(self.dice.choice(sorted(self.system.processes)), self.dice.choice([15.0, 65.0, 200.0]))
 
     async def edited(self) -> None:
-        if not isinstance(self.house.judge.eyes, GroupEyes):
+        if not isinstance(self.system.judge.gate_view, GroupView):
             return  # the other gates have no list that anybody could be lost from
-        github = self.house.world.github
+        github = self.system.world.github
         repository = github.add_repository(f"theirs-{len(github.repositories)}")
-        self.house.edit(self.dice.choice(CLUSTERS), repository=repository.id)
+        self.system.edit(self.dice.choice(CLUSTERS), repository=repository.id)
         self.observer.edited(repository.id)
 
     async def reverted(self) -> None:
         cluster = self.dice.choice(CLUSTERS)
-        self.observer.reverted(self.house.groups.group(cluster).repositories)
-        self.house.revert(cluster)
+        self.observer.reverted(self.system.groups.group(cluster).repositories)
+        self.system.revert(cluster)
 
     async def asked(self) -> None:
         to = self.dice.choice([HOME, AWAY])
         verb = self.dice.choice([Verb.SWITCHOVER, Verb.FAILOVER, Verb.DRAIN, Verb.RESUME, Verb.PAUSE])
         if verb in {Verb.DRAIN, Verb.RESUME}:
-            await self.house.ask(verb, f"{POOL}@{to}", reason="chaos")
+            await self.system.ask(verb, f"{POOL}@{to}", reason="chaos")
         elif verb is Verb.PAUSE:
-            await self.house.ask(verb, POOL, reason="chaos", until=str(self.house.clock.now() + 120.0))
+            await self.system.ask(verb, POOL, reason="chaos", until=str(self.system.clock.now() + 120.0))
         else:
-            await self.house.ask(verb, POOL, to=to, reason="chaos")
+            await self.system.ask(verb, POOL, to=to, reason="chaos")
 
     async def store_goes(self) -> None:
         """One replica reaches the store no more; one that did not already reaches it again."""
         name = self.dice.choice("ab")
         self.cut_off ^= {name}
-        self.house.memory.cut(name, off=name in self.cut_off)
+        self.system.memory.cut(name, off=name in self.cut_off)
 
     async def store_slows(self) -> None:
         """Each request of one replica to the store takes a second or two; one that was slow is quick again."""
         name = self.dice.choice("ab")
         self.slow[name] = 0.0 if self.slow.get(name) else self.dice.choice([1.0, 2.0])
-        self.house.memory.slow_down(name, self.slow[name])
+        self.system.memory.slow_down(name, self.slow[name])
 
     async def moved_by_hand(self) -> None:
         """Both replicas die in the middle of a switch, a person puts the gates back, and hours later they start."""
-        house = self.house
-        serving = house.judge.open_clusters()
-        if not isinstance(house.judge.eyes, GroupEyes) or len(serving) != 1 or house.under_way:
+        system = self.system
+        serving = system.judge.open_clusters()
+        if not isinstance(system.judge.gate_view, GroupView) or len(serving) != 1 or system.under_way:
             return
-        house.heal()
-        house.fates.clear()
+        system.heal()
+        system.fates.clear()
         (home,), (away,) = serving, {*CLUSTERS} - serving
-        await house.ask(Verb.SWITCHOVER, POOL, to=away, reason="chaos", force="true")
+        await system.ask(Verb.SWITCHOVER, POOL, to=away, reason="chaos", force="true")
 
         async def between() -> bool:
-            running = await house.store.running()
-            return bool(running) and running[0].phase is Phase.VERIFYING and house.judge.open_clusters() == {away}
+            running = await system.store.running()
+            return bool(running) and running[0].phase is Phase.VERIFYING and system.judge.open_clusters() == {away}
 
-        if not await house.run_until(between, 60.0):
+        if not await system.run_until(between, 60.0):
             return
         for name in "ab":
-            await house.kill(name)
-        house.let_in(home)
-        self.observer.reverted(house.groups.group(away).repositories)
-        house.shut(away)
-        house.clock.advance(self.dice.choice([1800.0, 6 * 3600.0]))
-        house.judge.by_hand = True
+            await system.kill(name)
+        system.let_in(home)
+        self.observer.reverted(system.groups.group(away).repositories)
+        system.shut(away)
+        system.clock.advance(self.dice.choice([1800.0, 6 * 3600.0]))
+        system.judge.by_hand = True
         await self.starts()
         self.figures.events["an old switch met work done by hand"] += 1
         for _ in range(40):
             await self._run(STEP)
-            if house.judge.open_clusters() != {home}:
+            if system.judge.open_clusters() != {home}:
                 self.figures.overruled += 1
                 self.figures.violations.append(f"{self.seed}: a pool that a person had put back to {home} was moved")
                 break
-        house.judge.by_hand = False
+        system.judge.by_hand = False
 
     async def switched_off(self) -> None:
-        self.house.off("chaos")
+        self.system.off("chaos")
 
     async def switched_on(self) -> None:
-        self.house.off()
+        self.system.off()
 
 
 EVENTS = {

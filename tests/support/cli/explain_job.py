@@ -40,10 +40,10 @@ class Here:
         return f"{self.origin}/{job.repository.full_name}/actions/runs/{job.run_id}/job/{job.id}"
 
     async def ask(self, job, *contexts, address="", reach=None):
-        kube, door = kube_apps(self.world), github_app(self.world)
+        kube, proxy = kube_apps(self.world), github_app(self.world)
         seams = Seams(
             kube=lambda access, _: InProcessKube(kube[(reach or {}).get(access.name, access.name)]),
-            http=lambda url, timeout, _: HttpClient(url, timeout=timeout, app=door),
+            http=lambda url, timeout, _: HttpClient(url, timeout=timeout, app=proxy),
         )
         named = JobAddress.parse(address or self.address(job))
         sources = Sources(None, contexts or (EU, US), "", str(self.token))

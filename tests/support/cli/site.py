@@ -77,7 +77,7 @@ class Rule:
 
 
 class Gatekeeper:
-    """GitHub's door with rules before it; counts every write that came.
+    """A proxy in front of GitHub that applies rules and counts writes.
 
     Attributes:
         witness: is called for each write before it is handled.
@@ -133,7 +133,7 @@ class Served:
             pace=SPEED,
             url=organization_url(port),
         )
-        self.door = Gatekeeper(github_app(self.world, live=True))
+        self.proxy = Gatekeeper(github_app(self.world, live=True))
         self.places: Places = Places("", "", "")
         self._up = threading.Event()
         self._stop = asyncio.Event()
@@ -168,13 +168,13 @@ class Served:
 
     @contextmanager
     def rule(self, match: str, status: int = 0, **more: Any) -> Iterator[Rule]:
-        """A rule at GitHub's door for as long as the block lasts."""
+        """Apply a rule to GitHub's responses within the block."""
         one = Rule(match, status, **more)
-        self.door.rules.append(one)
+        self.proxy.rules.append(one)
         try:
             yield one
         finally:
-            self.door.rules.remove(one)
+            self.proxy.rules.remove(one)
 
     def serving(self) -> set[str]:
         """The clusters whose group lets jobs in: GitHub's truth."""
@@ -202,7 +202,7 @@ class Served:
 
     async def _serve(self, port: int) -> None:
         world = self.world
-        github = Port(self.door, lambda: world.github.traffic.refusing, port)
+        github = Port(self.proxy, lambda: world.github.traffic.refusing, port)
         page = Port(status_app(world, live=True), lambda: world.status_page.refusing)
         clusters = {name: Port(kube_app(world, name, live=True), _refuses(world, name)) for name in world.clusters}
         ports = (github, page, *clusters.values())
@@ -221,7 +221,7 @@ class Served:
 
 
 def _refuses(world: World, cluster: str) -> Callable[[], bool]:
-    return lambda: world.clusters[cluster].doors.refusing
+    return lambda: world.clusters[cluster].api_faults.refusing
 
 
 @dataclass

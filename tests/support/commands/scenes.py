@@ -42,8 +42,8 @@ OLD_RUNNER = "2.330.0"
 class OneClusterTwice(ScenarioRig):
     """Both contexts lead to one cluster."""
 
-    def seams(self, door: AsgiApp | None = None) -> Seams:
-        whole = super().seams(door)
+    def seams(self, proxy: AsgiApp | None = None) -> Seams:
+        whole = super().seams(proxy)
         return replace(whole, kube=lambda access, timing: whole.kube(replace(access, name=HOME), timing))
 
 

@@ -157,7 +157,7 @@ class Shell:
     async def _github(self, host: str, method: str, path: str) -> str:
         assert host == urlsplit(self.rig.world.github.url).hostname, "the command asks another GitHub"
         base = "https://api.github.com" if host == "github.com" else f"https://{host}/api/v3"
-        client = DirectClient(base, timeout=10.0, app=self.rig.door)
+        client = DirectClient(base, timeout=10.0, app=self.rig.proxy)
         headers = {"authorization": f"Bearer {self.rig.world.github.token}"}
         reply = await client.request(method, f"{base}/{path.lstrip('/')}", headers=headers)
         if reply.status >= 300:

@@ -38,9 +38,9 @@ class Paged(Rig):
         }
         super().__post_init__()
 
-    def seams(self, door: AsgiApp | None = None) -> Seams:
+    def seams(self, proxy: AsgiApp | None = None) -> Seams:
         """The world's seams, and the way to the pager."""
-        seams = super().seams(door)
+        seams = super().seams(proxy)
         pager: Any = self.pager
         return replace(seams, http=lambda url, *more: pager if url == RECEIVER else seams.http(url, *more))
 

@@ -7,21 +7,21 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from support.e2e.rig import ONE_STEP, Door, Killed, Rig
+from support.e2e.rig import ONE_STEP, GitHubProxy, Killed, Rig
 from support.store.management import MANAGEMENT, management_lease, management_store
 
 from monitor.config import parse
 from monitor.daemon.daemon import Daemon
 from monitor.model.errors import Transient
 from monitor.model.status import Status
-from monitor.sim.management import ManagementApi, ManagementDoor
+from monitor.sim.management import ManagementApi, ManagementProxy
 from monitor.sim.server import github_app
 from monitor.store.kubernetes.lease import KubernetesLease
 from monitor.store.kubernetes.store import KubernetesStore
 from monitor.system.http import AsgiApp
 
 
-class Way(Door):
+class ReplicaProxy(GitHubProxy):
     """One replica's connection to GitHub, which reports its writes. Only a cycle's requests count for ``last``.
 
     Attributes:
@@ -45,8 +45,8 @@ class Replica:
     """One process. ``alive`` until it is killed."""
 
     name: str
-    github: Way
-    management: ManagementDoor
+    github: ReplicaProxy
+    management: ManagementProxy
     lease: KubernetesLease
     store: KubernetesStore
     daemon: Daemon
@@ -83,8 +83,8 @@ class Replicas:
         self._next_poll = self._next_cycle = self.clock.now()
 
     def _replica(self, name: str) -> Replica:
-        github = Way(github_app(self.rig.world), lambda call: self._wrote(name, call))
-        management = ManagementDoor(self.api)
+        github = ReplicaProxy(github_app(self.rig.world), lambda call: self._wrote(name, call))
+        management = ManagementProxy(self.api)
         store = management_store(self.api, self.clock, management, reuse=1.0)
         lease = management_lease(self.api, self.clock.now, name, management)
         document = dict(self.rig.document())
@@ -166,11 +166,11 @@ class Replicas:
         chance = random.Random(seed)  # noqa: S311 - the test's own dice
         for replica in self.all:
 
-            async def roll(_method: str, _path: str, door: ManagementDoor = replica.management) -> None:
-                door.mute = False
+            async def roll(_method: str, _path: str, proxy: ManagementProxy = replica.management) -> None:
+                proxy.mute = False
                 if chance.random() < share:
-                    door.mute = chance.random() < 0.5
-                    if not door.mute:
+                    proxy.mute = chance.random() < 0.5
+                    if not proxy.mute:
                         raise Transient("the management cluster hung up")
 
             replica.management.waits = roll

@@ -59,8 +59,8 @@ class Killed(BaseException):
     """The process is gone; nothing in it may catch this."""
 
 
-class Door:
-    """GitHub as the daemon reaches it. Once armed, its n-th request is the last thing that the process does.
+class GitHubProxy:
+    """A proxy between the daemon and GitHub that can kill the daemon at its n-th request.
 
     Attributes:
         last: which request that is, counted from when it was set; None for never.
@@ -127,7 +127,7 @@ class Rig:
             **self.options,
         )
         self.clock.moved.append(self.world.step)
-        self.door = Door(github_app(self.world))
+        self.proxy = GitHubProxy(github_app(self.world))
         (self.folder / "token").write_text(self.world.github.token)
         self.settings: Settings = parse(json.dumps(self.document()), str(self.folder / "config.yaml"))
         # What the store's file goes through in a crash has tests of its own; this one outlives every daemon in memory.
@@ -179,9 +179,9 @@ class Rig:
         kind = Daemon if self.whole else UnrenderedDaemon
         return kind(settings or self.settings, self.clock, store, lease, seams, recorder)
 
-    def seams(self, door: AsgiApp | None = None) -> Seams:
-        """The simulated world's two seams, with ``door`` as the way to GitHub if given."""
-        github, page, kube = door or self.door, status_app(self.world), kube_apps(self.world)
+    def seams(self, proxy: AsgiApp | None = None) -> Seams:
+        """Return the clients of the simulated world; GitHub is reached through ``proxy`` if given."""
+        github, page, kube = proxy or self.proxy, status_app(self.world), kube_apps(self.world)
         client = HttpClient if self.whole else DirectClient
         return Seams(
             kube=lambda access, timing: InProcessKube(kube[access.name], timeout=timing.request_timeout),
@@ -190,7 +190,7 @@ class Rig:
 
     def crash(self) -> None:
         """The process is gone without a word; the next one starts on what it left."""
-        self.door.last = None
+        self.proxy.last = None
         self.daemon = self.start()
         # What was due while no daemon ran is not made up for.
         self._next_poll, self._next_cycle = (max(at, self.clock.now()) for at in (self._next_poll, self._next_cycle))

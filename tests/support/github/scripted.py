@@ -11,6 +11,7 @@ from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
+from support.clock import FakeClock
 
 from monitor.model.fleet import GateRef, GateStrategy, Member, Pool, Timing
 from monitor.model.settings import GitHubAccess
@@ -30,30 +31,6 @@ SECONDARY = {"message": "You have exceeded a secondary rate limit. Please wait."
 
 
 Answer = Callable[[Request], Response]
-
-
-class TestClock:
-    """Time that stands still; ``sleep`` moves it."""
-
-    __test__ = False
-
-    def __init__(self) -> None:
-        self.at = START
-        self.slept: list[float] = []
-
-    def now(self) -> float:
-        return self.at
-
-    def jump(self) -> float:
-        return 0.0
-
-    def steady(self) -> float:
-        return self.at
-
-    async def sleep(self, seconds: float) -> None:
-        self.slept.append(seconds)
-        await asyncio.sleep(0)
-        self.at += seconds
 
 
 @dataclass
@@ -76,7 +53,7 @@ class Seen:
 class ScriptedGitHub:
     """Answers by method and path; what is not scripted is 404. The last answer of a script repeats."""
 
-    clock: TestClock
+    clock: FakeClock
     scripts: dict[str, list[Answer | Exception]] = field(default_factory=dict)
     seen: list[Seen] = field(default_factory=list)
     skew: float = 0.0
@@ -200,7 +177,7 @@ def pool(*group_names: str, name: str = "linux", scale_set: str = "arc-linux") -
 class Bench:
     """A client on a scripted GitHub."""
 
-    clock: TestClock
+    clock: FakeClock
     github: ScriptedGitHub
     access: GitHubAccess
     http: HttpClient
@@ -218,7 +195,7 @@ def bench(
     timeout: float = 10.0,
 ) -> Bench:
     """A client that takes its token from the environment unless ``access`` says otherwise."""
-    clock = TestClock()
+    clock = FakeClock(START)
     github = ScriptedGitHub(clock)
     access = access or GitHubAccess(
         "main", GitHubUrl.parse(url), token_env=TOKEN_VARIABLE, sentinel_repositories=sentinels

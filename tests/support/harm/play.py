@@ -35,8 +35,8 @@ class LoggedRig(ScenarioRig):
     def document(self) -> Mapping[str, object]:
         return {"notify": {"pagerduty": {"key_file": "pagerduty-key", "url": PAGERDUTY}}, **super().document()}
 
-    def seams(self, door=None) -> Seams:
-        others, pagerduty = super().seams(door), DirectClient(PAGERDUTY, timeout=10.0, app=self.witness.pagerduty)
+    def seams(self, proxy=None) -> Seams:
+        others, pagerduty = super().seams(proxy), DirectClient(PAGERDUTY, timeout=10.0, app=self.witness.pagerduty)
         return Seams(others.kube, lambda url, *more: pagerduty if url == PAGERDUTY else others.http(url, *more))
 
     async def cycle(self) -> Status:

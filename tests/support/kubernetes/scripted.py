@@ -34,25 +34,8 @@ def refusal(status: int, message: str = "no") -> KubeAnswer:
     return KubeAnswer(status, json.dumps({"kind": "Status", "message": message}).encode())
 
 
-@dataclass
-class Clock:
-    """Seconds since the epoch; ``sleep`` moves them and lets ``asleep`` change the world."""
-
-    at: float = objects.CREATED_AT + 3600.0
-    asleep: Callable[[], None] = lambda: None
-
-    def now(self) -> float:
-        return self.at
-
-    def jump(self) -> float:
-        return 0.0
-
-    def steady(self) -> float:
-        return self.at
-
-    async def sleep(self, seconds: float) -> None:
-        self.at += seconds
-        self.asleep()
+POLLED_AT = objects.CREATED_AT + 3600.0
+"""The time at which a scripted cluster is polled."""
 
 
 class Feed:

@@ -14,7 +14,7 @@ import yaml
 from support.commands.kubectl import Failed
 from support.commands.shell import Shell
 from support.e2e.parts import DirectClient
-from support.e2e.rig import START, Door, HeldLease, Rig
+from support.e2e.rig import START, GitHubProxy, HeldLease, Rig
 from support.onboard.tools import Tools
 from typer.testing import CliRunner
 
@@ -63,7 +63,7 @@ class Site(Rig):
         self.clock = SimClock(START)
         self.world = build(msgspec.convert(yaml.safe_load(world), WorldPart), self.clock.now, "https://github.example")
         self.clock.moved.append(self.world.step)
-        self.door, self.tools = Door(github_app(self.world)), Tools(self.world)
+        self.proxy, self.tools = GitHubProxy(github_app(self.world)), Tools(self.world)
         self.daemon = self.store = self.status = None
         self.recorded = self.whole = False
         (folder / "token").write_text(self.world.github.token)
@@ -74,8 +74,8 @@ class Site(Rig):
         monkeypatch.setattr("monitor.daemon.components.REAL", self.seams())
         monkeypatch.setattr("monitor.system.clock.SystemClock", lambda: self.clock)
 
-    def seams(self, door=None) -> Seams:
-        github, page, kube = door or self.door, status_app(self.world), kube_apps(self.world)
+    def seams(self, proxy=None) -> Seams:
+        github, page, kube = proxy or self.proxy, status_app(self.world), kube_apps(self.world)
         return Seams(
             kube=lambda access, timing: InProcessKube(kube[access.name], timeout=timing.request_timeout),
             http=lambda url, timeout, _: DirectClient(url, timeout=timeout, app=page if "status" in url else github),

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import initialize, rule
 from support.proof.beginnings import FAILURES
 from support.proof.holds import HOLDS
-from support.proof.judged_fleet import CLUSTERS, POOL, Fate
+from support.proof.judged_system import CLUSTERS, POOL, Fate
 from support.proof.stories import TIMEOUT, Story
 
 from monitor.metrics import render
@@ -148,32 +148,32 @@ class Failovers(Story):
         self.do(scenario())
 
     async def leave(self, kind: str, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
-        house = self.it
+        system = self.it
         if not await self.calm():
             return
-        known, source, target = len(await house.switches()), self.serving(), self.spare()
-        leader = house.leader
+        known, source, target = len(await system.switches()), self.serving(), self.spare()
+        leader = system.leader
         free = await self.acts_by_itself()
-        house.fates, house.store.doomed = list(fates), doom
-        house.fault(kind, source)
-        fleet = house.judge.fleet
+        system.fates, system.store.doomed = list(fates), doom
+        system.fault(kind, source)
+        fleet = system.judge.fleet
         bound = sum(term.worst for term in terms(fleet.pools[POOL], fleet.timing, fleet.thresholds))
-        begun = await house.run_until(lambda: self.begins_another(known), bound)
+        begun = await system.run_until(lambda: self.begins_another(known), bound)
         # Whoever leads newly looks first, and so does a process that had begun just before; and people may hold it.
-        led = leader is not None and leader is house.leader
+        led = leader is not None and leader is system.leader
         undisturbed = led and free and not fates and doom is None
-        if not begun and target in house.judge.open_clusters() and self.no_job_waits_unnoticed(source):
+        if not begun and target in system.judge.open_clusters() and self.no_job_waits_unnoticed(source):
             # The overflow gets every new job, so a second source may never show that the first region has failed.
-            house.tally["served by an overflow alone"] += 1
-            house.store.doomed = None
+            system.tally["served by an overflow alone"] += 1
+            system.store.doomed = None
             return
         if undisturbed:
             assert begun, f"L1: {source} has {kind}, {target} is ready, and {bound:.0f}s later nothing has begun"
-        await house.run_until(self.is_over, TIMEOUT)
-        house.store.doomed = None
+        await system.run_until(self.is_over, TIMEOUT)
+        system.store.doomed = None
         if undisturbed:
-            assert house.judge.open_clusters() == {target}, "L1: the switch did not bring the jobs over"
-            house.tally["left in time"] += 1
+            assert system.judge.open_clusters() == {target}, "L1: the switch did not bring the jobs over"
+            system.tally["left in time"] += 1
 
     def no_job_waits_unnoticed(self, cluster: str) -> bool:
         """Return whether no job is stuck in the cluster, or a finding about the cluster pages."""
@@ -209,20 +209,20 @@ class PutBack(Story):
         self.do(self.left())
 
     async def left(self) -> None:
-        house = self.it
+        system = self.it
         assert await self.calm()
         source, target = self.serving(), self.spare()
-        house.fault("region_dark", source)
-        assert await house.shut_on_the_way(target, TIMEOUT)
-        await house.run_until(self.is_over, TIMEOUT)
-        assert house.judge.open_clusters() == {target}, "L1: what somebody shut on the way was not opened again"
+        system.fault("region_dark", source)
+        assert await system.shut_on_the_way(target, TIMEOUT)
+        await system.run_until(self.is_over, TIMEOUT)
+        assert system.judge.open_clusters() == {target}, "L1: what somebody shut on the way was not opened again"
 
 
 class Overflowing(Failovers):
     """The active member fails or is overloaded for a while, and the standby opens next to it."""
 
-    def __init__(self, policy: Mapping[str, object], cause: str = "", doom: Phase | None = None, **house: Any) -> None:
-        super().__init__(policy, **house)
+    def __init__(self, policy: Mapping[str, object], cause: str = "", doom: Phase | None = None, **system: Any) -> None:
+        super().__init__(policy, **system)
         self.cause, self.doom = cause, doom
 
     @initialize()
@@ -237,19 +237,19 @@ class Overflowing(Failovers):
 
     async def overflows(self, cause: str, fates: Sequence[tuple[Fate, float]], doom: Phase | None) -> None:
         """Start a fault, and end it once the standby is open or, under load, the active member is shed."""
-        house = self.it
+        system = self.it
         if not await self.calm():
             return
         active, standby = self.serving(), self.spare()
-        house.fates, house.store.doomed = list(fates), doom
-        house.fault(cause, active, **LOAD.get(cause, {}))
+        system.fates, system.store.doomed = list(fates), doom
+        system.fault(cause, active, **LOAD.get(cause, {}))
 
         async def relieved() -> bool:
             await self.a_process_runs()
-            opened = house.judge.open_clusters()
+            opened = system.judge.open_clusters()
             return opened == {standby} if cause in LOAD else standby in opened
 
-        await house.run_until(relieved, TIMEOUT)
+        await system.run_until(relieved, TIMEOUT)
         await self.calm()
 
 
@@ -405,7 +405,7 @@ class Held(Processes):
     """A switch is wanted and one block holds it back, whatever becomes of the processes; it is told so."""
 
     def __init__(self, code: BlockCode) -> None:
-        super().__init__(HOLDS[code].policy, **HOLDS[code].house)
+        super().__init__(HOLDS[code].policy, **HOLDS[code].system)
         self.code = code
 
     @initialize()
@@ -441,14 +441,14 @@ class Returning(Story):
         self.do(self.there_and_back(kind, doom))
 
     async def there_and_back(self, kind: str, doom: Phase | None) -> None:
-        house = self.it
+        system = self.it
         if not await self.calm():
             return
-        known, source = len(await house.switches()), self.serving()
-        house.fault(kind, source)
-        await house.run_until(lambda: self.begins_another(known), TIMEOUT)
-        await house.run_until(self.is_over, TIMEOUT)
-        house.heal()
-        house.store.doomed = doom
-        await house.run_until(lambda: self.begins_another(known + 1), 2 * TIMEOUT)
-        await house.run_until(self.is_over, TIMEOUT)
+        known, source = len(await system.switches()), self.serving()
+        system.fault(kind, source)
+        await system.run_until(lambda: self.begins_another(known), TIMEOUT)
+        await system.run_until(self.is_over, TIMEOUT)
+        system.heal()
+        system.store.doomed = doom
+        await system.run_until(lambda: self.begins_another(known + 1), 2 * TIMEOUT)
+        await system.run_until(self.is_over, TIMEOUT)

@@ -1,4 +1,4 @@
-"""Where an outsider looks for a gate: GitHub's own truth, by the kind of the gate. Nothing here asks the daemon."""
+"""Read the real state of each kind of gate from the simulated GitHub, without the daemon's code."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -11,7 +11,7 @@ from monitor.sim.world import World
 CHANGES = frozenset({"PUT", "PATCH", "POST", "DELETE"})
 
 
-class Eyes(Protocol):
+class GateView(Protocol):
     """Tells which clusters a pool's jobs may reach, and whose gate a request writes."""
 
     def open(self) -> set[str]:
@@ -22,7 +22,7 @@ class Eyes(Protocol):
 
 
 @dataclass
-class GroupEyes:
+class GroupView:
     """Runner groups: open is that every repository of the organisation, the canary aside, may use the group."""
 
     world: World
@@ -40,11 +40,11 @@ class GroupEyes:
         return found
 
     def open(self) -> set[str]:
-        """See ``Eyes``."""
+        """See ``GateView``."""
         return {name for name in self.groups if self._lets_all_in(self.group(name))}
 
     def written(self, method: str, path: str) -> tuple[str, ...]:
-        """See ``Eyes``."""
+        """See ``GateView``."""
         _, found, tail = path.partition("/runner-groups/")
         if not found or method not in CHANGES:
             return ()
@@ -56,7 +56,7 @@ class GroupEyes:
 
 
 @dataclass
-class ParkingEyes:
+class ParkingView:
     """Scale sets that are moved aside: open is that the scale set lies in a group which lets somebody in."""
 
     world: World
@@ -64,7 +64,7 @@ class ParkingEyes:
     pool: str
 
     def open(self) -> set[str]:
-        """See ``Eyes``."""
+        """See ``GateView``."""
         groups = self.world.github.groups
         return {
             name for name in self.clusters
@@ -72,7 +72,7 @@ class ParkingEyes:
         }  # fmt: skip
 
     def written(self, method: str, path: str) -> tuple[str, ...]:
-        """See ``Eyes``."""
+        """See ``GateView``."""
         _, found, tail = path.partition("/runnerscalesets/")
         if not found or method not in CHANGES:
             return ()
@@ -81,7 +81,7 @@ class ParkingEyes:
 
 
 @dataclass
-class VariableEyes:
+class VariableView:
     """A variable that workflows name: open is the one cluster whose scale set it names. A write touches all of them."""
 
     world: World
@@ -89,10 +89,10 @@ class VariableEyes:
     variable: str
 
     def open(self) -> set[str]:
-        """See ``Eyes``."""
+        """See ``GateView``."""
         found = self.world.github.home.variables.get(self.variable)
         return {name for name, scale_set in self.scale_sets.items() if found is not None and found.value == scale_set}
 
     def written(self, method: str, path: str) -> tuple[str, ...]:
-        """See ``Eyes``."""
+        """See ``GateView``."""
         return tuple(self.scale_sets) if method in CHANGES and "/actions/variables/" in path else ()

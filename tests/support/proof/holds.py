@@ -6,34 +6,34 @@ from typing import Any
 
 from support.e2e.gate_rigs import SHORT, MovingRig
 from support.e2e.rig import AWAY, HOME
-from support.proof.judged_fleet import POOL, Fate, House
+from support.proof.judged_system import POOL, Fate, JudgedSystem
 
 from monitor.model.request import Verb
 from monitor.model.switch import Phase
 from monitor.model.verdict import BlockCode
 from monitor.sim.build import Layout
 
-Way = Callable[[House], Awaitable[None]]
+Way = Callable[[JudgedSystem], Awaitable[None]]
 
 
 @dataclass(frozen=True)
 class Hold:
-    """How a block comes about in a healthy house whose switches would begin.
+    """How a block comes about in a healthy system whose switches would begin.
 
     Attributes:
         bring: brings it about; the fault that asks for a switch is part of it.
         policy: of the pool.
-        house: further arguments of the house.
+        system: further arguments of the system.
     """
 
     bring: Way
     policy: Mapping[str, object] = field(default_factory=dict)
-    house: Mapping[str, Any] = field(default_factory=dict)
+    system: Mapping[str, Any] = field(default_factory=dict)
 
 
 def _failing(kind: str = "runners_pending", cluster: str = HOME) -> Way:
-    async def bring(house: House) -> None:
-        house.fault(kind, cluster)
+    async def bring(system: JudgedSystem) -> None:
+        system.fault(kind, cluster)
 
     return bring
 
@@ -41,101 +41,101 @@ def _failing(kind: str = "runners_pending", cluster: str = HOME) -> Way:
 def _with(*kinds: tuple[str, str]) -> Way:
     """Other faults, each with its cluster, for a while before the one that asks for a switch."""
 
-    async def bring(house: House) -> None:
+    async def bring(system: JudgedSystem) -> None:
         for kind, cluster in kinds:
-            house.fault(kind, cluster)
-        await house.run(60)
-        house.fault("runners_pending", HOME)
+            system.fault(kind, cluster)
+        await system.run(60)
+        system.fault("runners_pending", HOME)
 
     return bring
 
 
-async def _kill_switch(house: House) -> None:
-    house.off("ann: hands off")
-    house.fault("runners_pending", HOME)
+async def _kill_switch(system: JudgedSystem) -> None:
+    system.off("ann: hands off")
+    system.fault("runners_pending", HOME)
 
 
-async def _paused(house: House) -> None:
-    await house.ask(Verb.PAUSE, reason="a test", until=str(house.clock.now() + 3600))
-    house.fault("runners_pending", HOME)
+async def _paused(system: JudgedSystem) -> None:
+    await system.ask(Verb.PAUSE, reason="a test", until=str(system.clock.now() + 3600))
+    system.fault("runners_pending", HOME)
 
 
-async def _blind(house: House) -> None:
-    house.fault("region_dark", HOME)
-    house.fault("region_dark", AWAY)
+async def _blind(system: JudgedSystem) -> None:
+    system.fault("region_dark", HOME)
+    system.fault("region_dark", AWAY)
 
 
-async def _led_anew(house: House) -> None:
+async def _led_anew(system: JudgedSystem) -> None:
     """Whoever leads dies as the fault begins; the next one has watched all the while, and looks first."""
-    house.start("b")
-    await house.run(30)
-    house.fault("region_dark", HOME)
-    await house.run(60)
-    await house.kill("a")
+    system.start("b")
+    await system.run(30)
+    system.fault("region_dark", HOME)
+    await system.run(60)
+    await system.kill("a")
 
 
-async def _unread(house: House) -> None:
-    house.fault("github_pages_fail", page=1)
-    house.fault("runners_pending", HOME)
+async def _unread(system: JudgedSystem) -> None:
+    system.fault("github_pages_fail", page=1)
+    system.fault("runners_pending", HOME)
 
 
-async def _the_same(house: House) -> None:
-    house.fault("controller_down", HOME)
-    house.fault("controller_down", AWAY)
+async def _the_same(system: JudgedSystem) -> None:
+    system.fault("controller_down", HOME)
+    system.fault("controller_down", AWAY)
 
 
-async def _running(house: House) -> None:
+async def _running(system: JudgedSystem) -> None:
     """The target of a person's switch fails while its proof is waited for."""
-    await house.ask(Verb.SWITCHOVER, to=AWAY, reason="a test")
+    await system.ask(Verb.SWITCHOVER, to=AWAY, reason="a test")
 
     async def waits() -> bool:
-        return any(one.phase is Phase.VERIFYING for one in await house.store.running())
+        return any(one.phase is Phase.VERIFYING for one in await system.store.running())
 
-    await house.run_until(waits, 120)
-    house.fault("region_dark", AWAY)
-
-
-async def _full(house: House) -> None:
-    house.store.full = True
-    house.fault("runners_pending", HOME)
+    await system.run_until(waits, 120)
+    system.fault("region_dark", AWAY)
 
 
-async def _denied(house: House) -> None:
-    house.fault("runners_pending", HOME)
+async def _full(system: JudgedSystem) -> None:
+    system.store.full = True
+    system.fault("runners_pending", HOME)
+
+
+async def _denied(system: JudgedSystem) -> None:
+    system.fault("runners_pending", HOME)
 
     async def proposed() -> bool:
-        return bool(await house.store.proposals())
+        return bool(await system.store.proposals())
 
-    await house.run_until(proposed, 600)
-    for proposal in await house.store.proposals():
-        await house.ask(Verb.DENY, proposal.id)
+    await system.run_until(proposed, 600)
+    for proposal in await system.store.proposals():
+        await system.ask(Verb.DENY, proposal.id)
 
 
-async def _one_after_the_other(house: House) -> None:
+async def _one_after_the_other(system: JudgedSystem) -> None:
     """One region is left, is well again and taken back; then the other one fails."""
-    house.fault("region_dark", HOME)
+    system.fault("region_dark", HOME)
 
     async def left() -> bool:
-        return bool(await house.switches()) and not await house.store.running()
+        return bool(await system.switches()) and not await system.store.running()
 
-    await house.run_until(left, 900)
-    house.heal()
-    await house.run(200)
-    await house.ask(Verb.RESUME, f"{POOL}@{HOME}", reason="a test", force="true")
-    await house.run(20)
-    house.fault("region_dark", AWAY)
-
-
-async def _last_gate(house: House) -> None:
-    await house.ask(Verb.DRAIN, f"{POOL}@{AWAY}", reason="a test")
-    await house.run(30)
-    house.fault("region_dark", HOME)
+    await system.run_until(left, 900)
+    system.heal()
+    await system.run(200)
+    await system.ask(Verb.RESUME, f"{POOL}@{HOME}", reason="a test", force="true")
+    await system.run(20)
+    system.fault("region_dark", AWAY)
 
 
-async def _many(house: House) -> None:
+async def _last_gate(system: JudgedSystem) -> None:
+    await system.ask(Verb.DRAIN, f"{POOL}@{AWAY}", reason="a test")
+    await system.run(30)
+    system.fault("region_dark", HOME)
+
+
+async def _many(system: JudgedSystem) -> None:
     """Three pools fail at once, one may change gates at a time, and GitHub does not answer the first one's requests."""
-    house.fates = [(Fate.LOST, 0.0)] * 3
-    house.fault("region_dark", HOME)
+    system.fates = [(Fate.LOST, 0.0)] * 3
+    system.fault("region_dark", HOME)
 
 
 class ManyRig(MovingRig):
@@ -169,11 +169,11 @@ HOLDS: Mapping[BlockCode, Hold] = {
     BlockCode.SWITCH_RUNNING: Hold(_running),
     BlockCode.STORE_UNWRITABLE: Hold(_full),
     BlockCode.DENIED: Hold(_denied, {"mode": "propose"}),
-    BlockCode.SHARED_GATE: Hold(_failing("listener_hang"), house={"options": {"pools": (POOL, "gpu")}}),
+    BlockCode.SHARED_GATE: Hold(_failing("listener_hang"), system={"options": {"pools": (POOL, "gpu")}}),
     BlockCode.COOL_DOWN: Hold(_one_after_the_other, {"cooldown": "1h"}),
     BlockCode.OTHER_REGION: Hold(_one_after_the_other, {"cooldown": "1m"}, {"region_gap": "1h"}),
     BlockCode.MANY_AT_ONCE: Hold(
-        _many, house={"kind": ManyRig, "options": {"pools": (POOL, "macos", "windows")}, "max_at_once": 1}
+        _many, system={"kind": ManyRig, "options": {"pools": (POOL, "macos", "windows")}, "max_at_once": 1}
     ),
     BlockCode.BUDGET_SPENT: Hold(_one_after_the_other, {"cooldown": "1m", "max_switches_per_day": 1}),
 }
@@ -184,4 +184,4 @@ ELSEWHERE = {
     BlockCode.LESS_CAPACITY: "tests/unit/decide/test_overflow.py",
     BlockCode.TARGET_UNTESTED: "tests/unit/decide/test_blocks.py",
 }
-"""What needs other jobs than the house has, and where it is tested."""
+"""What needs other jobs than the system has, and where it is tested."""

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from support.proof.beginnings import Beginning, Broken, Trouble, judge_beginning
-from support.proof.gate_views import Eyes, GroupEyes
+from support.proof.gate_views import GateView, GroupView
 
 from monitor.model.fleet import Failback, Fleet, GateRef, Mode
 from monitor.model.ports import Store
@@ -84,7 +84,7 @@ class Judge:
     world: World
     fleet: Fleet
     ledger: Ledger
-    eyes: Eyes
+    gate_view: GateView
     pool: str
     senders: dict[str, Sender] = field(default_factory=dict)
     troubles: list[Trouble] = field(default_factory=list)
@@ -109,7 +109,7 @@ class Judge:
 
     def open_clusters(self) -> set[str]:
         """Where the pool's jobs can go: GitHub's truth."""
-        return self.eyes.open()
+        return self.gate_view.open()
 
     def gate(self, cluster: str) -> GateRef:
         """The gate before the pool in a cluster."""
@@ -180,11 +180,15 @@ class Judge:
 
     def _widens_nothing(self, clusters: Iterable[str], body: object, intent: Intent) -> None:
         """Adds only whom the switch carries, or who was there before; drops only whom it carries."""
-        if not isinstance(self.eyes, GroupEyes) or not isinstance(body, dict) or "selected_repository_ids" not in body:
+        if (
+            not isinstance(self.gate_view, GroupView)
+            or not isinstance(body, dict)
+            or "selected_repository_ids" not in body
+        ):
             return
         wanted = frozenset(body["selected_repository_ids"])
         carried = {one.id for one in intent.access.repositories}
-        for group in map(self.eyes.group, clusters):
+        for group in map(self.gate_view.group, clusters):
             before = {one.id for image in intent.before if image.gate.group == group.name for one in image.repositories}
             added, dropped = wanted - group.repositories, group.repositories - wanted
             if not added <= carried | before:

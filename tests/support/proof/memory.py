@@ -1,4 +1,4 @@
-"""What the processes of one house share: a store that shows each change to the judge, and who leads.
+"""What the processes of one system share: a store that shows each change to the judge, and who leads.
 
 It lies in one file, or in the ConfigMaps and the Lease of a simulated management cluster, to which each process has a
 way of its own.
@@ -17,7 +17,7 @@ from monitor.model.ports import Lease, Store
 from monitor.model.request import Request
 from monitor.model.switch import HistoryEntry, Intent, Phase, PoolState
 from monitor.observe.kubernetes.transport import KubeAnswer
-from monitor.sim.management import ManagementApi, ManagementDoor
+from monitor.sim.management import ManagementApi, ManagementProxy
 from monitor.sim.timeline import SimClock
 from monitor.store.kubernetes.configmaps import Objects
 from monitor.store.kubernetes.store import KubernetesStore
@@ -180,25 +180,25 @@ class ConfigMaps:
         self._clock, self._seconds = clock, seconds
         self.ledger = Ledger()
         self._api = WatchedApi(self._lease_written)
-        self._doors: dict[str, ManagementDoor] = {}
+        self._proxies: dict[str, ManagementProxy] = {}
         self._lives: dict[str, str] = {}
-        self.store: Witnessed = self._opened(ManagementDoor(self._api), 0.0)
+        self.store: Witnessed = self._opened(ManagementProxy(self._api), 0.0)
         self.store.outside = self.store
 
     def process(self, name: str) -> tuple[Store, Lease]:
         """See ``Memory``. A process that begins anew is another one to the Lease."""
-        door = self._doors[name] = ManagementDoor(self._api)
+        proxy = self._proxies[name] = ManagementProxy(self._api)
         life = f"{name}-{len(self._lives)}"
         self._lives[life] = name
-        store = self._opened(door, REUSE)
+        store = self._opened(proxy, REUSE)
         store.outside = self.store
-        lease = management_lease(self._api, self._clock.now, life, door, self._seconds)
+        lease = management_lease(self._api, self._clock.now, life, proxy, self._seconds)
         return store, lease
 
     def cut(self, name: str, *, off: bool) -> None:
         """See ``Memory``."""
-        if name in self._doors:
-            self._doors[name].away = off
+        if name in self._proxies:
+            self._proxies[name].away = off
 
     def slow_down(self, name: str, seconds: float) -> None:
         """See ``Memory``."""
@@ -206,11 +206,11 @@ class ConfigMaps:
         async def wait(_method: str, _path: str) -> None:
             self._clock.advance(seconds)
 
-        if name in self._doors:
-            self._doors[name].waits = wait if seconds else None
+        if name in self._proxies:
+            self._proxies[name].waits = wait if seconds else None
 
-    def _opened(self, door: ManagementDoor, reuse: float) -> Witnessed:
-        return WitnessedConfigMaps(Objects(door, MANAGEMENT), self._clock, reuse=reuse)  # type: ignore[call-arg, arg-type]
+    def _opened(self, proxy: ManagementProxy, reuse: float) -> Witnessed:
+        return WitnessedConfigMaps(Objects(proxy, MANAGEMENT), self._clock, reuse=reuse)  # type: ignore[call-arg, arg-type]
 
     def _lease_written(self, lease: Mapping[str, Any]) -> None:
         life = lease["spec"].get("holderIdentity") or ""

@@ -1,4 +1,4 @@
-"""What every story stands on: its house, what must hold after each step and at the end, and a way back to calm."""
+"""The base of every story: its system, and the checks after each step and at the end."""
 
 import asyncio
 import tempfile
@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import structlog
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
-from support.proof.judged_fleet import CLUSTERS, POOL, House
+from support.proof.judged_system import CLUSTERS, POOL, JudgedSystem
 
 from monitor.decide import Situation, decide
 from monitor.model.request import Verb
@@ -26,7 +26,7 @@ NOTHING: Mapping[str, Any] = {}
 
 
 class Story(RuleBasedStateMachine):
-    """One story. The judge speaks up by itself; ``policy`` and ``options`` are those of the house."""
+    """One story, on a system with the given ``policy`` and ``options``. The judge raises when a rule is broken."""
 
     def __init__(self, policy: Mapping[str, object] = NOTHING, **options: Any) -> None:
         super().__init__()
@@ -34,19 +34,19 @@ class Story(RuleBasedStateMachine):
         structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(50))
         self.loop = asyncio.Runner()
         self.folder = tempfile.TemporaryDirectory()
-        self.house: House | None = None
+        self.system: JudgedSystem | None = None
 
     def do(self, what: Coroutine[Any, Any, T]) -> T:
         return self.loop.run(what)
 
     @property
-    def it(self) -> House:
-        assert self.house is not None
-        return self.house
+    def it(self) -> JudgedSystem:
+        assert self.system is not None
+        return self.system
 
     @initialize()
     def begins(self) -> None:
-        self.house = House(Path(self.folder.name), dict(self.policy), **self.options)
+        self.system = JudgedSystem(Path(self.folder.name), dict(self.policy), **self.options)
         self.it.start("a")
         self.do(self.it.run(100))
 
@@ -54,12 +54,12 @@ class Story(RuleBasedStateMachine):
     def goes_on(self, seconds: int) -> None:
         self.do(self.it.run(seconds))
 
-    @precondition(lambda self: self.house is not None)
+    @precondition(lambda self: self.system is not None)
     @invariant()
     def the_books_are_in_order(self) -> None:
         self.do(self.it.judge.look(self.it.store))
 
-    @precondition(lambda self: self.house is not None and self.house.leader is not None)
+    @precondition(lambda self: self.system is not None and self.system.leader is not None)
     @invariant()
     def the_answer_is_the_same_in_any_order(self) -> None:
         """S20, and L7: what holds a wanted switch back is told."""
@@ -83,38 +83,38 @@ class Story(RuleBasedStateMachine):
 
     async def calm(self) -> bool:
         """All is healed, nothing is fenced, nothing runs, and one cluster serves while the other one is ready."""
-        house = self.it
-        house.heal()
-        house.off()
-        house.fates, house.store.doomed, house.store.full = [], None, False
+        system = self.it
+        system.heal()
+        system.off()
+        system.fates, system.store.doomed, system.store.full = [], None, False
 
         async def quiet() -> bool:
             await self.a_process_runs()
-            state = (await house.store.pools()).get(POOL)
-            if state is None or await house.store.running() or await house.open_requests():
+            state = (await system.store.pools()).get(POOL)
+            if state is None or await system.store.running() or await system.open_requests():
                 return False
             for cluster in state.fenced:
-                await house.ask(Verb.RESUME, f"{POOL}@{cluster}", reason="a test", force="true")
+                await system.ask(Verb.RESUME, f"{POOL}@{cluster}", reason="a test", force="true")
             return not state.fences and not state.overflow and not state.shed and await self.rested()
 
-        return await house.run_until(quiet, TIMEOUT) and len(house.judge.open_clusters()) == 1
+        return await system.run_until(quiet, TIMEOUT) and len(system.judge.open_clusters()) == 1
 
     async def rested(self) -> bool:
         """A process leads, sees well, wants nothing, and would have a target; the cool-down is over."""
-        house, leader = self.it, self.it.leader
+        system, leader = self.it, self.it.leader
         status = leader.status if leader is not None else None
-        if status is None or status.at < house.clock.now() - 60.0 or POOL not in status.pools:
+        if status is None or status.at < system.clock.now() - 60.0 or POOL not in status.pools:
             return False
         ready = [name for name in CLUSTERS if name not in status.pools[POOL].open]
         apart = max(status.fleet.pools[POOL].policy.cooldown, status.fleet.pace.region_gap)
-        own = [one.created_at for one in await house.switches() if one.automatic]
+        own = [one.created_at for one in await system.switches() if one.automatic]
         return (
-            house.clock.now() >= status.assessment.quiet_until
+            system.clock.now() >= status.assessment.quiet_until
             and status.assessment.observer.seen is Health.HEALTHY
             and status.assessment.github(status.fleet.pools[POOL].connection).seen is Health.HEALTHY
             and not status.decisions[POOL].wanted
             and all(status.assessment.readiness[f"{POOL}@{name}"].ready for name in ready)
-            and house.clock.now() > max(own, default=0.0) + apart
+            and system.clock.now() > max(own, default=0.0) + apart
         )
 
     async def begins_another(self, known: int) -> bool:
@@ -136,47 +136,47 @@ class Story(RuleBasedStateMachine):
     # The end.
 
     def teardown(self) -> None:
-        """All is healed and somebody leads: everything ends, nothing is written any more, and eyes are open again."""
+        """Clear all faults, and check that every switch ends, writes stop, and the daemon observes again."""
         try:
-            if self.house is not None:
+            if self.system is not None:
                 self.do(self._ends())
         finally:
             self.loop.close()
             self.folder.cleanup()
 
     async def _ends(self) -> None:
-        house = self.it
-        house.heal()
-        house.off()
-        house.fates, house.under_way, house.store.doomed, house.store.full = [], [], None, False
+        system = self.it
+        system.heal()
+        system.off()
+        system.fates, system.under_way, system.store.doomed, system.store.full = [], [], None, False
 
         async def at_rest() -> bool:
             await self.a_process_runs()
-            leader = house.leader
+            leader = system.leader
             return await self.is_over() and leader is not None and leader.status is not None and (
                 leader.status.assessment.observer.seen is Health.HEALTHY
-                and leader.status.assessment.quiet_until <= house.clock.now()
+                and leader.status.assessment.quiet_until <= system.clock.now()
             )  # fmt: skip
 
-        assert await house.run_until(at_rest, TIMEOUT), f"L2, L3, L8: {await house.store.running()} never ended"
+        assert await system.run_until(at_rest, TIMEOUT), f"L2, L3, L8: {await system.store.running()} never ended"
 
         async def relieved() -> bool:
-            leader = house.leader
-            state, status = (await house.store.pools())[POOL], leader.status if leader else None
+            leader = system.leader
+            state, status = (await system.store.pools())[POOL], leader.status if leader else None
             if status is None or not (state.overflow or state.shed) or state.phase is Phase.NEEDS_HUMAN:
                 return True
             relief = status.decisions[POOL].relief
             return relief is not None and bool(relief.lasting)  # such as a pause or mode observe
 
-        assert await house.run_until(relieved, 2 * TIMEOUT), "L6: an overflow outlasts its cause"
-        await house.run(30)
-        landed = house.landed
-        await house.run(60)
-        assert house.landed == landed, "L4: it goes on writing though nothing changes"
-        state = (await house.store.pools())[POOL]
+        assert await system.run_until(relieved, 2 * TIMEOUT), "L6: an overflow outlasts its cause"
+        await system.run(30)
+        landed = system.landed
+        await system.run(60)
+        assert system.landed == landed, "L4: it goes on writing though nothing changes"
+        state = (await system.store.pools())[POOL]
         assert state.phase in {Phase.STABLE, Phase.NEEDS_HUMAN}, f"L6: it is still {state.phase}"
-        assert all(one.outcome in {*Outcome, None} for one in await house.switches())
-        TALLIES.append(dict(house.tally))
+        assert all(one.outcome in {*Outcome, None} for one in await system.switches())
+        TALLIES.append(dict(system.tally))
 
 
 TALLIES: list[Mapping[str, int]] = []

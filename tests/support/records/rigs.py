@@ -41,8 +41,8 @@ class RecordingRig(Rig):
         }
         super().__post_init__()
 
-    def seams(self, door: AsgiApp | None = None) -> Seams:
-        seams = super().seams(door)
+    def seams(self, proxy: AsgiApp | None = None) -> Seams:
+        seams = super().seams(proxy)
 
         def http(url: str, timeout: float, tls: Any) -> Any:
             return Receiver(self.sent[url]) if url in self.sent else seams.http(url, timeout, tls)

@@ -20,7 +20,7 @@ from monitor.model.errors import Unreachable
 from monitor.model.ports import Store
 from monitor.model.status import Status
 from monitor.observe.kubernetes.transport import DEFAULT_LIMIT, STREAM_LIMIT, KubeAnswer, KubeStream, KubeTransport
-from monitor.sim.management import ManagementApi, ManagementDoor
+from monitor.sim.management import ManagementApi, ManagementProxy
 from monitor.sim.timeline import SimClock
 from monitor.system.http import AsgiApp
 
@@ -65,16 +65,16 @@ class SlowRig(SoakRig):
         if STORE not in self.slow:
             return super().make_store()
         api = ManagementApi(MANAGEMENT.namespace)
-        door = ManagementDoor(api)
+        proxy = ManagementProxy(api)
 
         async def wait(_method: str, _path: str) -> None:
             await asyncio.sleep(SECONDS[STORE])
 
-        door.waits = wait
-        return management_store(api, self.clock, door, reuse=1.0)
+        proxy.waits = wait
+        return management_store(api, self.clock, proxy, reuse=1.0)
 
-    def seams(self, door: AsgiApp | None = None) -> Seams:
-        github = door or self.door
+    def seams(self, proxy: AsgiApp | None = None) -> Seams:
+        github = proxy or self.proxy
 
         async def behind_proxy(scope: Any, receive: Any, send: Any) -> None:
             await asyncio.sleep(SECONDS[PROXY])

@@ -244,8 +244,8 @@ class Truth:
 
     def allowed(self, cluster: str) -> bool:
         """Whether the cluster's API, where it answers, lets the daemon read all that it asks for."""
-        doors = self.world.arcs[cluster].cluster.doors
-        return not (doors.slow or doors.lost or doors.forbidden or doors.unauthorised)
+        api_faults = self.world.arcs[cluster].cluster.api_faults
+        return not (api_faults.slow or api_faults.lost or api_faults.forbidden or api_faults.unauthorised)
 
     def hangs(self, pool: str, cluster: str) -> bool:
         """Whether a listener of the member hangs."""
@@ -260,7 +260,7 @@ class Truth:
 
     def silent(self, cluster: str) -> bool:
         """Whether the cluster's API is unreachable for all clients."""
-        return bool(self.world.arcs[cluster].cluster.doors.shut_by)
+        return bool(self.world.arcs[cluster].cluster.api_faults.shut_by)
 
     def alive(self, pool: str, cluster: str) -> bool:
         """Whether GitHub has a runner of the member that came up and lives."""
@@ -272,8 +272,10 @@ class Truth:
 
     def readable(self, cluster: str) -> bool:
         """Whether the daemon can read the cluster's API as it should."""
-        doors = self.world.arcs[cluster].cluster.doors
-        return not (doors.shut_by or doors.slow or doors.lost or doors.forbidden or doors.unauthorised)
+        api_faults = self.world.arcs[cluster].cluster.api_faults
+        return not (
+            api_faults.shut_by or api_faults.slow or api_faults.lost or api_faults.forbidden or api_faults.unauthorised
+        )
 
     def _installed(self, pool: str, cluster: str) -> RunnerScaleSet | None:
         return self.world.arcs[cluster].scale_sets.get((NAMESPACE, self.fleet.scale_set(pool, cluster)))

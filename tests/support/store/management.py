@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from monitor.model.ports import Clock
 from monitor.model.settings import ManagementAccess
 from monitor.observe.kubernetes.management import connect_management
-from monitor.sim.management import ManagementApi, ManagementDoor
+from monitor.sim.management import ManagementApi, ManagementProxy
 from monitor.store.kubernetes.configmaps import Objects
 from monitor.store.kubernetes.lease import KubernetesLease
 from monitor.store.kubernetes.store import KubernetesStore
@@ -16,17 +16,17 @@ TIMEOUT = 20.0
 
 
 def management_store(
-    api: ManagementApi, clock: Clock, door: ManagementDoor | None = None, *, reuse: float = 0.0
+    api: ManagementApi, clock: Clock, proxy: ManagementProxy | None = None, *, reuse: float = 0.0
 ) -> KubernetesStore:
-    """One process's store, through ``door`` if given."""
-    return KubernetesStore(Objects(door or ManagementDoor(api), MANAGEMENT), clock, reuse=reuse)
+    """One process's store, through ``proxy`` if given."""
+    return KubernetesStore(Objects(proxy or ManagementProxy(api), MANAGEMENT), clock, reuse=reuse)
 
 
 def management_lease(
-    api: ManagementApi, now: Callable[[], float], name: str, door: ManagementDoor | None = None, seconds: float = 60.0
+    api: ManagementApi, now: Callable[[], float], name: str, proxy: ManagementProxy | None = None, seconds: float = 60.0
 ) -> KubernetesLease:
-    """One process's lease, through ``door`` if given."""
-    reached = door or ManagementDoor(api)
+    """One process's lease, through ``proxy`` if given."""
+    reached = proxy or ManagementProxy(api)
     return KubernetesLease(lambda: reached, MANAGEMENT, seconds, now=now, identity=name)
 
 

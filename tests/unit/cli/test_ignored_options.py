@@ -5,7 +5,8 @@ from functools import partial
 
 import pytest
 from starlette.responses import PlainTextResponse
-from support.web.client import Clock
+from support import samples
+from support.clock import FakeClock
 
 from monitor.cli.options import Exit
 from monitor.system import http
@@ -89,13 +90,16 @@ def from_another_pod(served):
     ("served", "reason"),
     [
         (
-            lambda: from_another_pod(app(Publisher(), Clock(), access=AccessRules(local_only=True))),
+            lambda: from_another_pod(app(Publisher(), FakeClock(samples.NOW), access=AccessRules(local_only=True))),
             (
                 "403: only local clients are allowed, because no token is configured; use kubectl port-forward, set"
                 " web.token_file"
             ),
         ),
-        (lambda: app(Publisher(), Clock(), access=AccessRules(own_names=frozenset)), "421: unrecognized host name"),
+        (
+            lambda: app(Publisher(), FakeClock(samples.NOW), access=AccessRules(own_names=frozenset)),
+            "421: unrecognized host name",
+        ),
         (lambda: PlainTextResponse("denied\n$ rm\x1b[2J", 403), "403: denied"),
         (lambda: PlainTextResponse("", 403), "403: no reason given"),
     ],

@@ -6,6 +6,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from starlette.requests import Request
 from starlette.responses import Response
+from support.clock import FakeClock
 
 from monitor.model.github import ServiceStatus
 from monitor.model.ports import StatusProbe
@@ -18,19 +19,6 @@ pytestmark = pytest.mark.anyio
 
 NOW = 1_790_000_000.0
 WORDS = ["components", "incidents", "id", "name", "status", "br0l2tvcx85d", "Actions"]
-
-
-class StillClock:
-    """Time that does not move."""
-
-    def now(self) -> float:
-        return NOW
-
-    def jump(self) -> float:
-        return 0.0
-
-    async def sleep(self, seconds: float) -> None:
-        raise AssertionError(f"nobody waits for {seconds}s")
 
 
 class Page:
@@ -69,7 +57,7 @@ def summary(states: Mapping[str, str] | None = None, incidents: object = ()) -> 
 
 def probe(page: Page, *components: str) -> StatusPageProbe:
     access = StatusPageAccess(components=components or StatusPageAccess().components)
-    return StatusPageProbe(access, HttpClient(access.url, timeout=5, app=page), StillClock())
+    return StatusPageProbe(access, HttpClient(access.url, timeout=5, app=page), FakeClock(NOW))
 
 
 async def test_healthy_github_is_ok() -> None:

@@ -88,7 +88,7 @@ def test_healthy_setup_passes_without_writes(site: Site, served: Served, check: 
         rows["github acme", "Actions service"]["text"] == "every scale set is in the expected runner group (4 checked)"
     )
     assert not site.store.exists()
-    assert served.door.writes == []
+    assert served.proxy.writes == []
     assert served.do(lambda world: [one.writes for one in world.clusters.values()]) == [[], []]
     moves = served.do(lambda world: [one.method for one in world.github.landed[landed:]])
     assert not {"PATCH", "PUT", "DELETE"}.intersection(moves)

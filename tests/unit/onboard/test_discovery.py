@@ -26,10 +26,10 @@ class Clusters:
         self.progress = []
 
     async def look(self, *contexts, token="", github="", reach=None, every=False):
-        kube, door = kube_apps(self.world), github_app(self.world)
+        kube, proxy = kube_apps(self.world), github_app(self.world)
         seams = Seams(
             kube=lambda access, _: InProcessKube(kube[(reach or {}).get(access.name, access.name)]),
-            http=lambda url, timeout, _: HttpClient(url, timeout=timeout, app=door),
+            http=lambda url, timeout, _: HttpClient(url, timeout=timeout, app=proxy),
         )
         wanted = Wanted(contexts or (EU, US), every, "", token, github)
         found = await discover(wanted, self.clock, seams, self.progress.append)
@@ -157,7 +157,7 @@ async def test_a_refused_token_and_an_unknown_organisation_end_it(tmp_path):
 async def test_every_context_is_accounted_for():
     here = Clusters()
     here.world.add_plain_cluster("tools")
-    here.world.arcs[US].cluster.doors.unauthorised = True
+    here.world.arcs[US].cluster.api_faults.unauthorised = True
     await here.clock.sleep(60.0)
     found = await here.look(EU, US, "tools", every=True)
     assert {name: one.why for name, one in found.left_out.items()} == {
@@ -193,14 +193,14 @@ async def test_a_clock_that_is_off_is_named_once():
     here = Clusters()
     await here.clock.sleep(60.0)
     for arc in here.world.arcs.values():
-        arc.cluster.doors.skew = -600.0
+        arc.cluster.api_faults.skew = -600.0
     await here.look()
     (problem,) = here.wrong
     assert problem.title == "This machine's clock is off"
     assert "10m ahead of cluster eu and 10m ahead of cluster us" in problem.sentence
     await here.look(EU)
     assert [problem.title for problem in here.wrong] == ["Clock skew between this machine and cluster eu"]
-    here.world.arcs[EU].cluster.doors.skew = 0.0
+    here.world.arcs[EU].cluster.api_faults.skew = 0.0
     await here.look()
     assert [problem.title for problem in here.wrong] == ["Clock skew in cluster us"]
 

@@ -244,7 +244,7 @@ def test_every_fault_comes_by_name_and_goes_without_a_trace(name: FaultName) -> 
     before = world.jobs.counts().conclusions["success"]
     run(world, clock, 120)
     assert world.jobs.counts().conclusions["success"] > before
-    assert all(not cluster.doors.refusing for cluster in world.clusters.values())
+    assert all(not cluster.api_faults.refusing for cluster in world.clusters.values())
 
 
 def test_faults_are_cleared_by_matching_arguments() -> None:
@@ -252,11 +252,11 @@ def test_faults_are_cleared_by_matching_arguments() -> None:
     for cluster in ("eu", "us"):
         world.faults.start("api_slow", cluster=cluster, seconds=20.0)
     world.faults.clear("api_slow", cluster="eu")
-    assert (world.clusters["eu"].doors.slow, world.clusters["us"].doors.slow) == (0.0, 20.0)
+    assert (world.clusters["eu"].api_faults.slow, world.clusters["us"].api_faults.slow) == (0.0, 20.0)
     world.faults.clear("api_slow", cluster="none")
     assert len(world.faults.active) == 1
     world.faults.clear_all()
-    assert world.clusters["us"].doors.slow == 0.0
+    assert world.clusters["us"].api_faults.slow == 0.0
     for bad, error in (("no_such_fault", ValueError), ("region_dark", TypeError)):
         with pytest.raises(error):
             world.faults.start(bad)
@@ -269,11 +269,11 @@ def test_region_can_be_taken_down_by_name() -> None:
     world, clock = started(regions={"eu": ("eu-1", "eu-2"), "us": ("us-1",)})
     world.faults.start("api_unreachable", cluster="eu-1")
     world.faults.start("region_dark", cluster="eu")
-    assert {name for name, one in world.clusters.items() if one.doors.refusing} == {"eu-1", "eu-2"}
+    assert {name for name, one in world.clusters.items() if one.api_faults.refusing} == {"eu-1", "eu-2"}
     world.faults.clear("api_unreachable", cluster="eu-1")
-    assert world.clusters["eu-1"].doors.refusing
+    assert world.clusters["eu-1"].api_faults.refusing
     world.faults.clear("region_dark", cluster="eu")
-    assert not any(one.doors.refusing for one in world.clusters.values())
+    assert not any(one.api_faults.refusing for one in world.clusters.values())
     run(world, clock, 300)
     assert well(world)
 
@@ -284,7 +284,7 @@ def test_faults_can_be_planned() -> None:
     seen = []
     for _ in range(7):
         run(world, clock, 10)
-        seen.append(world.clusters["eu"].doors.refusing)
+        seen.append(world.clusters["eu"].api_faults.refusing)
     assert seen == [False, False, True, True, True, False, False]
 
 

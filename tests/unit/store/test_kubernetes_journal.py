@@ -16,7 +16,7 @@ from support.store.values import ended, entry, intent, state
 from monitor.model.errors import Conflict, Transient
 from monitor.model.ports import Store
 from monitor.model.switch import Phase, PoolState
-from monitor.sim.management import ManagementApi, ManagementDoor
+from monitor.sim.management import ManagementApi, ManagementProxy
 
 pytestmark = pytest.mark.anyio
 
@@ -30,9 +30,9 @@ class Killed(BaseException):
     """The process is gone; nothing in it may catch this."""
 
 
-def _mortal(api: ManagementApi, last: int, *, lands: bool) -> tuple[Store, ManagementDoor]:
+def _mortal(api: ManagementApi, last: int, *, lands: bool) -> tuple[Store, ManagementProxy]:
     """A store whose process dies with its ``last`` request, which still arrives if it ``lands``."""
-    door = ManagementDoor(api)
+    proxy = ManagementProxy(api)
     left = last
 
     async def count(_method: str, _path: str) -> None:
@@ -41,8 +41,8 @@ def _mortal(api: ManagementApi, last: int, *, lands: bool) -> tuple[Store, Manag
         if left < 0 or (left == 0 and not lands):
             raise Killed
 
-    door.waits = count
-    return management_store(api, FakeClock(), door), door
+    proxy.waits = count
+    return management_store(api, FakeClock(), proxy), proxy
 
 
 async def _begin(store: Store) -> None:
@@ -101,34 +101,34 @@ async def test_killed_with_any_request_it_has_happened_or_not(
 
 async def test_a_commit_whose_answer_was_lost_happens_once() -> None:
     api = ManagementApi(MANAGEMENT.namespace)
-    door = ManagementDoor(api)
+    proxy = ManagementProxy(api)
     lost = 0
 
     async def lose_commits(method: str, path: str) -> None:
         nonlocal lost
-        door.mute = method != "GET" and path.endswith(("journal", "configmaps")) and lost < 1
-        lost += door.mute
+        proxy.mute = method != "GET" and path.endswith(("journal", "configmaps")) and lost < 1
+        lost += proxy.mute
 
-    door.waits = lose_commits
-    store = management_store(api, FakeClock(), door)
+    proxy.waits = lose_commits
+    store = management_store(api, FakeClock(), proxy)
     await store.record(entry(1.0))
     lost = 0
     await store.record(entry(2.0))
     assert lost == 1
-    door.waits = None
+    proxy.waits = None
     assert [one.at for one in await store.history()] == [2.0, 1.0]
 
 
 async def test_unreachable_store_is_reported() -> None:
     api = ManagementApi(MANAGEMENT.namespace)
-    door = ManagementDoor(api)
-    store = management_store(api, FakeClock(), door)
+    proxy = ManagementProxy(api)
+    store = management_store(api, FakeClock(), proxy)
     await store.save_pool(state(), expected_epoch=None)
-    door.away = True
+    proxy.away = True
     for call in (store.pools(), store.begin(intent(epoch=2), [state(epoch=2)]), store.record(entry()), store.pauses()):
         with pytest.raises(Transient, match=r"store kubernetes arc-monitor/arc-monitor: connection refused"):
             await call
-    door.away = False
+    proxy.away = False
     assert await store.pools() == {"linux": state()}
     assert await store.history() == ()
 
@@ -202,18 +202,18 @@ class Turns:
     """Writers that take turns with every request, in an order that is drawn."""
 
     api: ManagementApi
-    waiting: dict[str, tuple[asyncio.Future[None], ManagementDoor]] = field(default_factory=dict)
+    waiting: dict[str, tuple[asyncio.Future[None], ManagementProxy]] = field(default_factory=dict)
 
-    def door(self, name: str) -> ManagementDoor:
-        door = ManagementDoor(self.api)
+    def proxy(self, name: str) -> ManagementProxy:
+        proxy = ManagementProxy(self.api)
 
         async def wait(_method: str, _path: str) -> None:
             turn = asyncio.get_running_loop().create_future()
-            self.waiting[name] = turn, door
+            self.waiting[name] = turn, proxy
             await turn
 
-        door.waits = wait
-        return door
+        proxy.waits = wait
+        return proxy
 
 
 @dataclass
@@ -265,7 +265,7 @@ async def test_two_writers_in_any_order_lose_nothing(
     api, chance = ManagementApi(MANAGEMENT.namespace), random.Random(seed)  # noqa: S311 - hypothesis draws the seed
     turns, done, reader = Turns(api), Done(), management_store(api, FakeClock())
     tasks = {
-        name: asyncio.create_task(_write(name, management_store(api, FakeClock(), turns.door(name)), plan, done))
+        name: asyncio.create_task(_write(name, management_store(api, FakeClock(), turns.proxy(name)), plan, done))
         for name, plan in (("a", first), ("b", second))
     }
     epochs: dict[str, int] = {}
@@ -276,8 +276,8 @@ async def test_two_writers_in_any_order_lose_nothing(
         if not turns.waiting:
             break
         name = chance.choice(sorted(turns.waiting))
-        turn, door = turns.waiting.pop(name)
-        door.away, door.mute = chance.choice([(False, False)] * 8 + [(True, False), (False, True)])
+        turn, proxy = turns.waiting.pop(name)
+        proxy.away, proxy.mute = chance.choice([(False, False)] * 8 + [(True, False), (False, True)])
         turn.set_result(None)
         await asyncio.sleep(0)
         now = {pool: each.epoch for pool, each in (await reader.pools()).items()}

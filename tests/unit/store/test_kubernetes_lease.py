@@ -11,7 +11,7 @@ from support.store.management import MANAGEMENT, management_lease
 from monitor.model.errors import Permanent, Transient, Unauthorised
 from monitor.model.settings import ManagementAccess
 from monitor.observe.kubernetes.transport import KubeAnswer
-from monitor.sim.management import ManagementApi, ManagementDoor
+from monitor.sim.management import ManagementApi, ManagementProxy
 from monitor.store.kubernetes.lease import KubernetesLease
 
 pytestmark = pytest.mark.anyio
@@ -25,11 +25,11 @@ class Scene:
     def __init__(self) -> None:
         self.clock = FakeClock()
         self.api = ManagementApi(MANAGEMENT.namespace)
-        self.doors = {name: ManagementDoor(self.api) for name in "ab"}
+        self.proxies = {name: ManagementProxy(self.api) for name in "ab"}
         self.a, self.b = (self.process(name) for name in "ab")
 
     def process(self, name: str, seconds: float = LASTS) -> KubernetesLease:
-        return management_lease(self.api, self.clock.now, name, self.doors[name], seconds)
+        return management_lease(self.api, self.clock.now, name, self.proxies[name], seconds)
 
     def spec(self) -> dict[str, object]:
         return dict(self.api.objects[PLACE]["spec"])
@@ -68,7 +68,7 @@ async def test_the_time_left_counts_from_before_the_renewal_was_sent(scene: Scen
 
     await scene.a.acquire()
     scene.clock.advance(10.0)
-    scene.doors["a"].waits = slow
+    scene.proxies["a"].waits = slow
     assert await scene.a.acquire()
     assert scene.a.remaining() == LASTS - 7.0
 
@@ -108,7 +108,7 @@ async def test_a_holder_configured_with_a_longer_time_gets_it(scene: Scene) -> N
 
 async def test_a_renewal_that_fails_costs_nothing_while_time_is_left(scene: Scene) -> None:
     await scene.a.acquire()
-    scene.doors["a"].away = True
+    scene.proxies["a"].away = True
     for _ in range(59):
         scene.clock.advance(1.0)
         assert await scene.a.acquire()
@@ -116,19 +116,19 @@ async def test_a_renewal_that_fails_costs_nothing_while_time_is_left(scene: Scen
     assert scene.a.remaining() < 0
     with pytest.raises(Transient):
         await scene.a.acquire()
-    scene.doors["a"].away = False
+    scene.proxies["a"].away = False
     scene.clock.advance(2.0)
     assert await scene.a.acquire()
 
 
 async def test_the_holder_of_the_lease_is_unknown_until_the_next_request(scene: Scene) -> None:
     """Else a cycle that asks between two tries would take it that another leads, and tell people nothing."""
-    scene.doors["a"].away = True
+    scene.proxies["a"].away = True
     for _ in range(8):
         with pytest.raises(Transient):
             await scene.a.acquire()
         scene.clock.advance(0.5)
-    scene.doors["a"].away = False
+    scene.proxies["a"].away = False
     scene.clock.advance(2.0)
     assert await scene.a.acquire()
 
@@ -136,32 +136,32 @@ async def test_the_holder_of_the_lease_is_unknown_until_the_next_request(scene: 
 async def test_a_renewal_whose_answer_was_lost_is_found_again(scene: Scene) -> None:
     await scene.a.acquire()
     scene.clock.advance(10.0)
-    scene.doors["a"].mute = True
+    scene.proxies["a"].mute = True
     assert await scene.a.acquire()
     assert scene.a.remaining() == LASTS - 10.0
     scene.clock.advance(2.0)
     assert await scene.a.acquire()
-    scene.doors["a"].mute = False
+    scene.proxies["a"].mute = False
     scene.clock.advance(2.0)
     assert await scene.a.acquire()
     assert scene.a.remaining() == LASTS
 
 
 async def test_a_first_taking_whose_answer_was_lost_is_found_again(scene: Scene) -> None:
-    scene.doors["a"].mute = True
+    scene.proxies["a"].mute = True
     with pytest.raises(Transient):
         await scene.a.acquire()
     assert scene.a.remaining() < 0
-    scene.doors["a"].mute = False
+    scene.proxies["a"].mute = False
     scene.clock.advance(2.0)
     assert await scene.a.acquire()
 
 
 async def test_a_process_started_again_waits_as_any_other(scene: Scene) -> None:
     await scene.a.acquire()
-    again = KubernetesLease(lambda: ManagementDoor(scene.api), MANAGEMENT, LASTS, now=scene.clock.now)
+    again = KubernetesLease(lambda: ManagementProxy(scene.api), MANAGEMENT, LASTS, now=scene.clock.now)
     assert not await again.acquire()
-    twins = {KubernetesLease(lambda: ManagementDoor(scene.api), MANAGEMENT, LASTS).identity for _ in range(9)}
+    twins = {KubernetesLease(lambda: ManagementProxy(scene.api), MANAGEMENT, LASTS).identity for _ in range(9)}
     assert len(twins) == 9
 
 
@@ -209,12 +209,12 @@ async def test_missing_namespace_is_reported() -> None:
 
 
 async def test_missing_permission_raises_instead_of_returning_false() -> None:
-    class Forbidden(ManagementDoor):
+    class Forbidden(ManagementProxy):
         async def send(self, *_args: object, **_named: object) -> KubeAnswer:
             return KubeAnswer(403, b"{}")
 
-    door = Forbidden(ManagementApi())
-    lease = KubernetesLease(lambda: door, ManagementAccess("ours"), LASTS, now=FakeClock().now)
+    proxy = Forbidden(ManagementApi())
+    lease = KubernetesLease(lambda: proxy, ManagementAccess("ours"), LASTS, now=FakeClock().now)
     with pytest.raises(Unauthorised, match="no RBAC permission to get lease arc-monitor in namespace ours"):
         await lease.acquire()
 
@@ -243,15 +243,15 @@ async def test_never_do_two_believe_that_they_hold_it(steps: list[tuple[str, obj
             scene.clock.advance(about)
         else:
             name = str(about)
-            door = scene.doors[name]
+            proxy = scene.proxies[name]
             match what:
                 case "away":
-                    door.away = not door.away
+                    proxy.away = not proxy.away
                 case "mute":
-                    door.mute = not door.mute
+                    proxy.mute = not proxy.mute
                 case "restart":
                     starts += 1
-                    leases[name] = management_lease(scene.api, scene.clock.now, f"{name}{starts}", door, LASTS)
+                    leases[name] = management_lease(scene.api, scene.clock.now, f"{name}{starts}", proxy, LASTS)
                 case "release":
                     await leases[name].release()
                 case "acquire":

@@ -17,7 +17,7 @@ from monitor.model.request import RequestState
 from monitor.model.switch import Access, Fence, HistoryEntry, Pause
 from monitor.observe.kubernetes.management import connect_management
 from monitor.observe.kubernetes.transport import KubeAnswer
-from monitor.sim.management import ManagementApi, ManagementDoor
+from monitor.sim.management import ManagementApi, ManagementProxy
 from monitor.store.kubernetes.configmaps import LIMIT, Objects, object_name
 from monitor.store.kubernetes.store import (
     ANSWERED_KEPT,
@@ -87,7 +87,7 @@ async def test_any_two_pools_have_two_config_maps(store: KubernetesStore, pools:
 
 async def test_two_stores_in_one_namespace_know_nothing_of_each_other(api: ManagementApi, clock: FakeClock) -> None:
     one = management_store(api, clock)
-    other = KubernetesStore(Objects(ManagementDoor(api), dataclasses.replace(MANAGEMENT, name="other")), clock)
+    other = KubernetesStore(Objects(ManagementProxy(api), dataclasses.replace(MANAGEMENT, name="other")), clock)
     await one.save_pool(state(), expected_epoch=None)
     assert await other.pools() == {}
 
@@ -228,7 +228,7 @@ async def test_a_reading_is_used_again_only_for_a_moment_and_never_for_a_write(
 
 
 async def test_an_api_server_that_hangs_is_waited_for_once_a_cycle(api: ManagementApi, clock: FakeClock) -> None:
-    door, waits = ManagementDoor(api), 0
+    proxy, waits = ManagementProxy(api), 0
 
     async def hang(_method: str, _path: str) -> None:
         nonlocal waits
@@ -236,13 +236,13 @@ async def test_an_api_server_that_hangs_is_waited_for_once_a_cycle(api: Manageme
         clock.advance(10.0)
         raise Unreachable("no answer within 10s")
 
-    door.waits = hang
-    store = management_store(api, clock, door, reuse=1.0)
+    proxy.waits = hang
+    store = management_store(api, clock, proxy, reuse=1.0)
     for reading in (store.pools, store.running, store.pauses, store.open_requests, store.history, store.notices):
         with pytest.raises(Transient, match="no answer"):
             await reading()
     assert waits == 1
-    door.waits = None
+    proxy.waits = None
     clock.advance(1.0)
     assert await store.pools() == {}
 
@@ -264,7 +264,7 @@ async def test_a_clock_that_was_set_back_makes_no_reading_last(api: ManagementAp
     ],
 )
 async def test_api_server_errors_are_reported(status: int, kind: type[Exception], words: str) -> None:
-    class Refusing(ManagementDoor):
+    class Refusing(ManagementProxy):
         async def send(self, *_args: object, **_named: object) -> KubeAnswer:
             return KubeAnswer(status, b"{}")
 

@@ -10,7 +10,7 @@ from support.machine import used
 
 
 def held(path: Path) -> bool:
-    """Whether somebody stands in the door."""
+    """Return whether the lock is held."""
     with path.open("w") as file:
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -35,13 +35,13 @@ def test_many_share_it_and_a_quiet_one_has_one_other_beside_it(tmp_path: Path) -
 
     with used(tmp_path, quiet=False), used(tmp_path, quiet=False):
         threads = [begin("quiet", quiet=True)]
-        until(lambda: held(tmp_path / "door"))
+        until(lambda: held(tmp_path / "entry"))
         assert came == []
     until(lambda: came == ["quiet"])
     threads.append(begin("beside it"))
     until(lambda: came == ["quiet", "beside it"])
     threads.append(begin("after that"))
-    until(lambda: held(tmp_path / "door"))
+    until(lambda: held(tmp_path / "entry"))
     assert came == ["quiet", "beside it"]
     ends["beside it"].set()
     until(lambda: came[2:] == ["after that"])

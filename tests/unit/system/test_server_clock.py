@@ -4,13 +4,14 @@ from datetime import UTC, datetime
 from email.utils import formatdate
 
 import pytest
-from support.github.scripted import START, TestClock
+from support.clock import FakeClock
+from support.github.scripted import START
 
 from monitor.system.clock import ServerTime, by_our_clock, clock_error
 from monitor.system.http import HttpResponse
 
 
-def learn(time: ServerTime, clock: TestClock, skew: float, took: float = 0.1) -> None:
+def learn(time: ServerTime, clock: FakeClock, skew: float, took: float = 0.1) -> None:
     """Take in an answer that GitHub made half-way between request and arrival."""
     sent_at = clock.at
     date = formatdate(int(sent_at + took / 2 - skew), usegmt=True)
@@ -20,7 +21,7 @@ def learn(time: ServerTime, clock: TestClock, skew: float, took: float = 0.1) ->
 
 @pytest.mark.parametrize("skew", [0.0, 0.9, -2.3, 3600.0])
 def test_few_responses_give_the_skew_to_a_fraction_of_a_second(skew: float) -> None:
-    clock = TestClock()
+    clock = FakeClock(START)
     time = ServerTime(clock)
     assert time.skew is None
     for _ in range(20):
@@ -32,7 +33,7 @@ def test_few_responses_give_the_skew_to_a_fraction_of_a_second(skew: float) -> N
 
 
 def test_a_clock_that_was_set_is_believed_at_once() -> None:
-    clock = TestClock()
+    clock = FakeClock(START)
     time = ServerTime(clock)
     learn(time, clock, 0.0)
     learn(time, clock, 60.0)
@@ -46,7 +47,7 @@ def test_a_timestamp_keeps_its_whole_seconds_by_our_clock(skew: float | None, by
 
 
 def test_setting_our_clock_changes_the_skew_at_once() -> None:
-    clock = TestClock()
+    clock = FakeClock(START)
     time = ServerTime(clock)
     learn(time, clock, 0.0)
     steady = clock.at

@@ -9,7 +9,8 @@ import pytest
 from starlette.types import Message
 from structlog.testing import capture_logs
 from support import samples
-from support.web.client import PATHS, Clock, publish
+from support.clock import FakeClock
+from support.web.client import PATHS, publish
 from support.web.tokens import OTHER, TOKEN, basic
 
 from monitor.model.errors import Unauthorised
@@ -25,7 +26,11 @@ async def guarded(
 ) -> AsyncIterator[HttpClient]:
     publisher, access = Publisher(), AccessRules(tokens(str(file)), open_paths)
     publish(publisher, samples.all_healthy())
-    served = metrics_app(publisher, Clock(), access) if apart else app(publisher, Clock(), access=access)
+    served = (
+        metrics_app(publisher, FakeClock(samples.NOW), access)
+        if apart
+        else app(publisher, FakeClock(samples.NOW), access=access)
+    )
     http = HttpClient(base, timeout=5.0, app=served)
     try:
         yield http
@@ -145,8 +150,14 @@ async def test_metrics_move_to_their_own_address() -> None:
     publisher = Publisher()
     publish(publisher, samples.all_healthy())
     for served, expected in (
-        (metrics_app(publisher, Clock(), AccessRules()), {"/metrics": 200, "/healthz": 200, "/readyz": 200, "/": 404}),
-        (app(publisher, Clock(), with_metrics=False), {"/metrics": 404, "/healthz": 200, "/readyz": 200, "/": 200}),
+        (
+            metrics_app(publisher, FakeClock(samples.NOW), AccessRules()),
+            {"/metrics": 200, "/healthz": 200, "/readyz": 200, "/": 404},
+        ),
+        (
+            app(publisher, FakeClock(samples.NOW), with_metrics=False),
+            {"/metrics": 404, "/healthz": 200, "/readyz": 200, "/": 200},
+        ),
     ):
         http = HttpClient("http://monitor.example.com", timeout=5.0, app=served)
         assert {path: (await http.request("GET", path)).status for path in expected} == expected
@@ -210,7 +221,7 @@ CLIENTS = {"127.0.0.1": True, "::1": True, "::ffff:127.0.0.1": True, "127.0.0.6"
 async def test_remote_access_without_a_token_follows_the_rules(client: str, local: bool, local_only: bool) -> None:
     publisher = Publisher()
     publish(publisher, samples.all_healthy())
-    served = app(publisher, Clock(), access=AccessRules(local_only=local_only))
+    served = app(publisher, FakeClock(samples.NOW), access=AccessRules(local_only=local_only))
 
     async def status(path: str, host: str) -> int:
         sent: list[Message] = []

@@ -5,7 +5,7 @@ import asyncio
 import httpx
 import pytest
 from support import samples
-from support.web.client import Clock
+from support.clock import FakeClock
 
 from monitor.metrics import render
 from monitor.status.build import packed
@@ -23,7 +23,12 @@ class Site:
     def __init__(self, folder, monkeypatch):
         status, publisher = samples.all_healthy(), Publisher()
         publisher.publish(status, packed(status), render(status), status.at)
-        self.pool, self.clock, self.finish, self.made = next(iter(status.fleet.pools)), Clock(), asyncio.Event(), 0
+        self.pool, self.clock, self.finish, self.made = (
+            next(iter(status.fleet.pools)),
+            FakeClock(samples.NOW),
+            asyncio.Event(),
+            0,
+        )
         self.store = SqliteStore.open(str(folder / "state.db"), self.clock)
         transport = httpx.ASGITransport(app(publisher, self.clock, store=self.store))
         self.http = httpx.AsyncClient(transport=transport, base_url="http://localhost/api/v1")

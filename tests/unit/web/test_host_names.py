@@ -5,7 +5,8 @@ from pathlib import Path
 
 import pytest
 from support import samples
-from support.web.client import Clock, publish
+from support.clock import FakeClock
+from support.web.client import publish
 
 from monitor.system.http import HttpClient
 from monitor.web.app import app, metrics_app
@@ -52,8 +53,8 @@ async def test_api_needs_an_own_name_and_probes_do_not(tmp_path: Path, name: str
     publisher, probes = Publisher(), dict.fromkeys(PROBED, 200)
     publish(publisher, samples.all_healthy())
     for served, expected in (
-        (app(publisher, Clock(), access=access), probes | {"/": status, "/api/v1/status": status}),
-        (metrics_app(publisher, Clock(), access), probes),
+        (app(publisher, FakeClock(samples.NOW), access=access), probes | {"/": status, "/api/v1/status": status}),
+        (metrics_app(publisher, FakeClock(samples.NOW), access), probes),
     ):
         http = HttpClient(f"http://{name}:9630", timeout=5.0, app=served)
         try:

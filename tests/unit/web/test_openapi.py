@@ -6,8 +6,9 @@ from dataclasses import replace
 import jsonschema_rs
 import pytest
 from support import samples
+from support.clock import FakeClock
 from support.web import fleets
-from support.web.client import Clock, get, publish
+from support.web.client import get, publish
 from support.web.openapi import DESCRIPTION, validator
 
 from monitor.model.records import Sample
@@ -66,9 +67,11 @@ async def test_every_answer_is_as_described(scene: Status, path: str) -> None:
 async def test_records_are_as_described(path: str) -> None:
     status, publisher = fleets.small(samples.NOW), Publisher()
     publish(publisher, status)
-    store = SqliteStore.in_memory(Clock())
+    store = SqliteStore.in_memory(FakeClock(samples.NOW))
     await Archive(store).add(samples.NOW - 600, samples.NOW - 590, {"linux-x64": Sample(10, (1, 2), queued=3)})
-    http = HttpClient("http://monitor.example.com", timeout=5.0, app=app(publisher, Clock(), store=store))
+    http = HttpClient(
+        "http://monitor.example.com", timeout=5.0, app=app(publisher, FakeClock(samples.NOW), store=store)
+    )
     answer = await http.request("GET", f"{path.format(incident=status.records.incidents[0].id)}?pool=linux-x64")
     await http.close()
     await store.close()

@@ -5,7 +5,7 @@ import re
 import httpx
 import pytest
 from support import samples
-from support.web.client import Clock
+from support.clock import FakeClock
 
 from monitor.notify.collect import alerts_of
 from monitor.records.alert_names import LOCAL_PAGE, runbook_of, shipped
@@ -17,7 +17,9 @@ pytestmark = pytest.mark.anyio
 
 @pytest.fixture
 def http():
-    return httpx.AsyncClient(transport=httpx.ASGITransport(app(Publisher(), Clock())), base_url=LOCAL_PAGE)
+    return httpx.AsyncClient(
+        transport=httpx.ASGITransport(app(Publisher(), FakeClock(samples.NOW))), base_url=LOCAL_PAGE
+    )
 
 
 async def test_every_link_of_the_rules_and_of_the_index_leads_to_a_page(http):

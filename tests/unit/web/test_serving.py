@@ -13,8 +13,9 @@ from pathlib import Path
 import pytest
 from structlog.testing import capture_logs
 from support import samples
+from support.clock import FakeClock
 from support.web import pair
-from support.web.client import Clock, publish
+from support.web.client import publish
 
 from monitor.model.errors import Permanent
 from monitor.web.app import PIECE, app
@@ -74,7 +75,7 @@ async def serving(
     place = listen("127.0.0.1", 0, "web.listen")
     if buffer:
         place.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, buffer)
-    served = app(publisher, Clock(), heartbeat=heartbeat)
+    served = app(publisher, FakeClock(samples.NOW), heartbeat=heartbeat)
     running = server(served, limits, certificate.context if certificate else None)
     task = asyncio.create_task(running.serve(sockets=[place]))
     try:

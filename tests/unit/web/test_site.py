@@ -8,8 +8,9 @@ from pathlib import Path
 import httpx
 import pytest
 from support import samples
+from support.clock import FakeClock
 from support.config.samples import MINIMAL
-from support.web.client import Clock, publish
+from support.web.client import publish
 from support.web.tokens import TOKEN
 
 from monitor.config import parse
@@ -42,7 +43,9 @@ async def served(source: str) -> AsyncIterator[Site]:
     publisher = Publisher()
     publish(publisher, samples.all_healthy())
     site = Site(parse(MINIMAL + WEB, source))
-    task = asyncio.create_task(site.serve(publisher, {}, Clock(), SqliteStore.in_memory(Clock())))
+    task = asyncio.create_task(
+        site.serve(publisher, {}, FakeClock(samples.NOW), SqliteStore.in_memory(FakeClock(samples.NOW)))
+    )
     try:
         yield site
     finally:

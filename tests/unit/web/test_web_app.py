@@ -11,7 +11,8 @@ from typing import Any, Self
 import pytest
 from starlette.applications import Starlette
 from support import samples
-from support.web.client import PATHS, Clock, client, get, publish
+from support.clock import FakeClock
+from support.web.client import PATHS, client, get, publish
 
 from monitor.metrics import render
 from monitor.model.errors import Transient
@@ -53,7 +54,7 @@ async def test_the_status_is_the_document() -> None:
 async def test_page_shows_the_status_without_scripts(
     status: Status | None, late: float, title: str, words: str
 ) -> None:
-    page = (await get(status, "/", Clock(samples.NOW + late))).body.decode()
+    page = (await get(status, "/", FakeClock(samples.NOW + late))).body.decode()
     heading = page.partition("<h1>")[2].partition("</h1>")[0]
     assert title in heading
     assert words in page
@@ -109,7 +110,7 @@ async def test_metrics_come_in_the_format_that_is_asked_for(accept: str, kind: s
     ],
 )
 async def test_stale_data_is_not_served_as_current(path: str, late: float, status: int) -> None:
-    answer = await get(samples.all_healthy(), path, Clock(samples.NOW + late))
+    answer = await get(samples.all_healthy(), path, FakeClock(samples.NOW + late))
     assert answer.status == status
     if status == 503:
         assert b"60s ago" in answer.body
@@ -119,7 +120,7 @@ async def test_stale_data_is_not_served_as_current(path: str, late: float, statu
 @pytest.mark.anyio
 async def test_freshness_counts_from_the_end_of_a_cycle() -> None:
     """It may have waited for a store that hangs; a restart would not help."""
-    publisher, clock, status = Publisher(), Clock(samples.NOW + 60.0), samples.all_healthy()
+    publisher, clock, status = Publisher(), FakeClock(samples.NOW + 60.0), samples.all_healthy()
     publisher.publish(status, packed(status), render(status), clock.now())
     http = HttpClient("http://monitor.example.com", timeout=5.0, app=app(publisher, clock))
     assert (await http.request("GET", "/healthz")).status == 200
@@ -128,7 +129,7 @@ async def test_freshness_counts_from_the_end_of_a_cycle() -> None:
 
 @pytest.mark.anyio
 async def test_the_age_of_the_document_is_shown() -> None:
-    answer = await get(samples.all_healthy(), "/api/v1/status", Clock(samples.NOW + 60.0))
+    answer = await get(samples.all_healthy(), "/api/v1/status", FakeClock(samples.NOW + 60.0))
     assert answer.headers["age"] == "60"
 
 
@@ -232,7 +233,7 @@ class Stream:
 async def test_stream_sends_updates_and_heartbeats() -> None:
     publisher = Publisher()
     publish(publisher, samples.all_healthy())
-    async with Stream(app(publisher, Clock(), heartbeat=0.01)) as stream:
+    async with Stream(app(publisher, FakeClock(samples.NOW), heartbeat=0.01)) as stream:
         assert stream.start["status"] == 200
         assert await stream.next() == "retry: 5000\n\n"
         assert '{"version":1}' in await stream.next()
@@ -247,7 +248,7 @@ async def test_stream_sends_updates_and_heartbeats() -> None:
 async def test_stream_clients_are_limited_and_slots_are_reused() -> None:
     publisher = Publisher(max_subscribers=1)
     publish(publisher, samples.all_healthy())
-    served = app(publisher, Clock())
+    served = app(publisher, FakeClock(samples.NOW))
     async with Stream(served) as first:
         await first.next()
         async with Stream(served) as second:
@@ -260,7 +261,7 @@ async def test_stream_clients_are_limited_and_slots_are_reused() -> None:
 async def test_streams_end_when_the_publisher_closes() -> None:
     publisher = Publisher()
     publish(publisher, samples.all_healthy())
-    async with Stream(app(publisher, Clock())) as stream:
+    async with Stream(app(publisher, FakeClock(samples.NOW))) as stream:
         await stream.next()
         await stream.next()
         publisher.close()
@@ -290,14 +291,16 @@ INCIDENT = "i-1790000000-0a1b"
     ],
 )
 async def test_an_incident_has_a_page_in_which_foreign_text_stays_text(path: str, status: int) -> None:
-    store = SqliteStore.in_memory(Clock())
+    store = SqliteStore.in_memory(FakeClock(samples.NOW))
     text = "Runners hang: <script>alert(1)</script>. Try `a <b>` or [x](javascript:alert(1))"
     await store.record(
         HistoryEntry(samples.NOW, "linux|x", IncidentEvent.BEGAN, text, incident=INCIDENT),
         HistoryEntry(samples.NOW + 60.0, "linux|x", IncidentEvent.EASED, "new jobs run again", incident=INCIDENT),
         HistoryEntry(samples.NOW + 60.0, "linux|x", IncidentEvent.OVER, "no fault is left", incident=INCIDENT),
     )
-    http = HttpClient("http://monitor.example.com", timeout=5.0, app=app(Publisher(), Clock(), store=store))
+    http = HttpClient(
+        "http://monitor.example.com", timeout=5.0, app=app(Publisher(), FakeClock(samples.NOW), store=store)
+    )
     answer = await http.request("GET", path)
     await http.close()
     assert answer.status == status
@@ -313,9 +316,11 @@ async def test_store_failure_returns_503(monkeypatch: pytest.MonkeyPatch) -> Non
     async def locked(*_: object, **__: object) -> None:
         raise Transient("store /secret/path: it is locked")
 
-    store = SqliteStore.in_memory(Clock())
+    store = SqliteStore.in_memory(FakeClock(samples.NOW))
     monkeypatch.setattr(store, "history", locked)
-    http = HttpClient("http://monitor.example.com", timeout=5.0, app=app(Publisher(), Clock(), store=store))
+    http = HttpClient(
+        "http://monitor.example.com", timeout=5.0, app=app(Publisher(), FakeClock(samples.NOW), store=store)
+    )
     answer = await http.request("GET", f"/incidents/{INCIDENT}")
     await http.close()
     assert (answer.status, b"secret" in answer.body) == (503, False)

@@ -16,8 +16,9 @@ from typing import Any
 import pytest
 import structlog
 from starlette.applications import Starlette
+from support.clock import FakeClock
 from support.github.deliveries import delivery, job
-from support.github.scripted import START, TestClock
+from support.github.scripted import START
 
 from monitor.model.errors import Permanent
 from monitor.model.settings import GitHubAccess
@@ -42,7 +43,7 @@ class Scene:
     """A receiver in process, and what its sink took in."""
 
     secret_file: Path
-    clock: TestClock = field(default_factory=TestClock)
+    clock: FakeClock = field(default_factory=lambda: FakeClock(START))
     jobs: WorkflowJobs = field(init=False)
     app: Starlette = field(init=False)
 

@@ -36,7 +36,7 @@ async def test_an_open_gate_reads_open_and_a_shut_one_shut(bench: Bench) -> None
 
 async def test_reading_writes_nothing(bench: Bench) -> None:
     await bench.read()
-    assert bench.door.writes == []
+    assert bench.proxy.writes == []
 
 
 async def test_opening_lets_jobs_in_and_reads_back_open(bench: Bench) -> None:
@@ -64,13 +64,13 @@ async def test_a_switch_costs_two_writes_at_most(bench: Bench) -> None:
     await bench.open(US)
     await bench.shut(EU)
     one = bench.refs[EU].rivals(bench.refs[US])
-    assert len(bench.door.writes) == (1 if one else 2), bench.door.writes
+    assert len(bench.proxy.writes) == (1 if one else 2), bench.proxy.writes
 
 
 async def test_planned_calls_match_the_requests_sent(bench: Bench) -> None:
     (call,) = bench.gate.open_calls(await bench.read(US), bench.access)
     await bench.gate.send(bench.refs[US], call)
-    (written,) = bench.door.writes
+    (written,) = bench.proxy.writes
     method, path = written.split()
     assert (method, path.endswith(call.path)) == (call.method, True)
     assert call.why

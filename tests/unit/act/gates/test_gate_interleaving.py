@@ -135,7 +135,7 @@ async def switch(folder: Path, edits: Sequence[Edit], cause: Cause) -> Run:
     )
     wanted = plan_move(bench.fleet, dict(await store.pools()), bench.fleet.pools["linux"], EU, US)
     intent = await starter.begin(wanted, cause)
-    begun = bench.door.requests
+    begun = bench.proxy.requests
     waiting = sorted(edits, key=lambda edit: edit.at)
 
     def before(number: int, method: str) -> None:
@@ -145,14 +145,14 @@ async def switch(folder: Path, edits: Sequence[Edit], cause: Cause) -> Run:
             if edit.cluster not in admin.gone:
                 edit.what(admin, edit.cluster)
 
-    bench.door.before = before
+    bench.proxy.before = before
     for _ in range(12):
         intent = await executor.advance(intent, _assessment(bench))
         if not intent.running:
             break
         bench.clock.advance(100.0)
     await store.close()
-    bench.door.before = lambda *_: None
+    bench.proxy.before = lambda *_: None
     seen = GateState.UNKNOWN if EU in admin.gone else await bench.state(EU)
     return Run(bench, admin, intent, methods, seen)
 

@@ -23,10 +23,10 @@ async def test_a_list_of_many_pages_moves_with_two_writes(tmp_path: Path) -> Non
     assert group is not None
     github.groups.put(replace(group, repositories=frozenset(one.id for one in made)))
     bench.access = Access(Visibility.SELECTED, tuple(Repository(one.id, one.full_name) for one in made))
-    began = bench.door.requests
+    began = bench.proxy.requests
     assert len((await bench.read(EU)).repositories) == MANY
-    assert bench.door.requests - began == 1 + MANY // 100
+    assert bench.proxy.requests - began == 1 + MANY // 100
     await bench.open(US)
     await bench.shut(EU)
-    assert len(bench.door.writes) == 2
+    assert len(bench.proxy.writes) == 2
     assert (await bench.state(EU), await bench.state(US)) == (GateState.SHUT, GateState.OPEN)

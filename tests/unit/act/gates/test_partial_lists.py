@@ -40,7 +40,7 @@ class Organisation:
             github.tokens[credential] = github.tokens[github.token]
             (folder / "token").write_text(credential)
             access = GitHubAccess("acme", url, token_file=str(folder / "token"))
-        client = GitHubClient(access, HttpClient(url.api, timeout=10.0, app=self.bench.door), self.bench.clock)
+        client = GitHubClient(access, HttpClient(url.api, timeout=10.0, app=self.bench.proxy), self.bench.clock)
         gate = RunnerGroupAccess({"acme": client}, self.bench.clock, self.bench.fleet.canaries)
         self.gates = {self.bench.refs[EU].strategy: gate}
 
@@ -56,7 +56,7 @@ class Organisation:
 
     @property
     def replaced_lists(self):
-        return [write for write in self.bench.door.writes if write.endswith("/repositories")]
+        return [write for write in self.bench.proxy.writes if write.endswith("/repositories")]
 
     async def switch(self, *, undo=False):
         bench, store = self.bench, SqliteStore.in_memory(self.bench.clock)
@@ -68,9 +68,9 @@ class Organisation:
         for _ in range(12):
             if undo and intent.running and len(intent.records) == 2:
                 intent = await executor.take_back(intent, "ann")
-            writes = len(bench.door.writes)
+            writes = len(bench.proxy.writes)
             intent = await executor.advance(intent, job) if intent.running else intent
-            assert len(bench.door.writes) - writes <= 2 * ENTRIES_PER_CYCLE
+            assert len(bench.proxy.writes) - writes <= 2 * ENTRIES_PER_CYCLE
         await store.close()
         return intent
 
@@ -106,7 +106,7 @@ async def test_many_single_entries_are_changed_over_several_cycles(tmp_path):
 async def test_credentials_that_see_everything_replace_each_list_at_once(tmp_path, credential, more):
     acme = Organisation(tmp_path, credential, more)
     assert (await acme.switch()).outcome is Outcome.DONE
-    assert len(acme.bench.door.writes) == len(acme.replaced_lists) == 2
+    assert len(acme.bench.proxy.writes) == len(acme.replaced_lists) == 2
 
 
 async def test_list_that_shows_more_than_the_installation_has_is_whole(tmp_path, monkeypatch):
@@ -114,12 +114,12 @@ async def test_list_that_shows_more_than_the_installation_has_is_whole(tmp_path,
     acme.github.select_repositories("canary", "web")
     filtered = acme.github.visible
 
-    async def unfiltered_lists(scope, receive, send, app=acme.bench.door._app):
+    async def unfiltered_lists(scope, receive, send, app=acme.bench.proxy._app):
         installation = scope["path"].endswith("/installation/repositories")
         monkeypatch.setattr(acme.github, "visible", filtered if installation else lambda _: True)
         await app(scope, receive, send)
 
-    acme.bench.door._app = unfiltered_lists
+    acme.bench.proxy._app = unfiltered_lists
     assert (await acme.switch()).outcome is Outcome.DONE
     assert (acme.listed("arc-us"), len(acme.replaced_lists)) == (acme.everybody, 2)
 
@@ -147,4 +147,4 @@ async def test_switch_reads_a_long_list_whole_three_times(tmp_path):
     acme = Organisation(tmp_path, "ghp_classic", more=1000)
     assert (await acme.switch()).outcome is Outcome.DONE
     assert acme.listed("arc-us") == acme.everybody
-    assert acme.bench.door.requests < 3 * 11 + 30
+    assert acme.bench.proxy.requests < 3 * 11 + 30

@@ -7,8 +7,9 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from support.clock import FakeClock
 from support.github.deliveries import Json, delivery, job, started
-from support.github.scripted import GROUPS, START, Bench, TestClock, bench, group, groups, pool, reply, tagged
+from support.github.scripted import GROUPS, START, Bench, bench, group, groups, pool, reply, tagged
 
 from monitor.model.fleet import Timing
 from monitor.model.flow import JobCounts, waited
@@ -31,7 +32,7 @@ class Feed:
     """A feed, and deliveries with names of their own."""
 
     def __init__(self, url: str = "https://github.com/acme") -> None:
-        self.clock = TestClock()
+        self.clock = FakeClock(START)
         self.jobs = WorkflowJobs(GitHubAccess("main", GitHubUrl.parse(url), token_env="T"), LABELS, self.clock)
         self.numbers: Iterator[int] = itertools.count(1)
 
@@ -43,7 +44,7 @@ class Feed:
         return sorted(one.id for one in self.jobs.waiting())
 
 
-def heard(clock: TestClock, *bodies: bytes, sentinels: tuple[str, ...] = ()) -> tuple[Bench, WorkflowJobs, RestProbe]:
+def heard(clock: FakeClock, *bodies: bytes, sentinels: tuple[str, ...] = ()) -> tuple[Bench, WorkflowJobs, RestProbe]:
     """A probe whose feed has heard of jobs, over a scripted GitHub with one group."""
     scene = bench(sentinels=sentinels)
     scene.clock.at = clock.at
@@ -129,7 +130,7 @@ def test_a_cancelled_job_started_nowhere() -> None:
 )
 async def test_a_job_waits_for_a_runner_from_its_approval_on(held: str, first: list[str], *, polled: bool) -> None:
     """GitHub calls it queued, then waiting, then queued again, and promises neither order nor delivery."""
-    scene, jobs, probe = heard(TestClock())
+    scene, jobs, probe = heard(FakeClock(START))
     scene.github.on(f"{JOB}/1", tagged(job(1, held, START)))
     for action in (held if one == "held" else one for one in first):
         jobs.take(action, delivery(action, job(1, action, START)))
@@ -149,7 +150,7 @@ async def test_a_job_waits_for_a_runner_from_its_approval_on(held: str, first: l
 
 
 async def test_a_late_report_of_an_approval_that_is_over_hides_no_waiting_job() -> None:
-    scene, jobs, probe = heard(TestClock(), delivery("queued", job(1, "queued", START)))
+    scene, jobs, probe = heard(FakeClock(START), delivery("queued", job(1, "queued", START)))
     jobs.take("late", delivery("waiting", job(1, "waiting", START)))
     scene.github.on(f"{JOB}/1", tagged(job(1, "queued", START)))
     assert jobs.waiting() == ()
@@ -158,7 +159,7 @@ async def test_a_late_report_of_an_approval_that_is_over_hides_no_waiting_job() 
 
 
 async def test_a_job_of_a_repository_that_no_group_lets_in_waits_for_no_runner() -> None:
-    scene, jobs, probe = heard(TestClock())
+    scene, jobs, probe = heard(FakeClock(START))
     access = f"GET {GROUPS}/2/repositories"
     scene.github.on(f"GET {GROUPS}", tagged(groups(group(2, "eu", "selected"))))
     scene.github.on(access, tagged({"total_count": 1, "repositories": [{"id": 1, "full_name": "Acme/web"}]}))
@@ -324,7 +325,7 @@ def test_what_was_sent_again_long_after_is_not_believed_before_it_was_asked_for(
 
 
 async def test_without_any_delivery_the_queue_is_a_gap() -> None:
-    _, _, probe = heard(TestClock())
+    _, _, probe = heard(FakeClock(START))
     (gap,) = (await probe.poll()).gaps
     assert (gap.part, "no deliveries yet" in gap.reason) == ("queue", True)
 
@@ -362,7 +363,7 @@ def test_the_queue_is_not_complete_if_a_job_starts_without_a_delivery() -> None:
 
 
 async def test_a_job_that_waits_for_long_is_asked_for_and_counts_on() -> None:
-    scene, jobs, probe = heard(TestClock(), delivery("queued", job(1, "queued", START)))
+    scene, jobs, probe = heard(FakeClock(START), delivery("queued", job(1, "queued", START)))
     scene.github.on(f"{JOB}/1", tagged(job(1, "queued", START)))
     scene.github.on("GET /repos/acme/web/actions/runs/7", tagged({"id": 7, "created_at": "2026-09-21T14:00:00Z"}))
     for _ in range(int(2 * TRUSTED_FOR / 15)):
@@ -375,7 +376,7 @@ async def test_a_job_that_waits_for_long_is_asked_for_and_counts_on() -> None:
 
 
 async def test_a_job_without_a_webhook_for_its_end_is_looked_up() -> None:
-    scene, jobs, probe = heard(TestClock(), delivery("queued", job(1, "queued", START)))
+    scene, jobs, probe = heard(FakeClock(START), delivery("queued", job(1, "queued", START)))
     scene.clock.at += CONFIRM_AFTER
     ended = started(1, START, START + 30) | {"status": "completed", "conclusion": "failure"}
     scene.github.on(f"{JOB}/1", tagged(ended))
@@ -387,7 +388,7 @@ async def test_a_job_without_a_webhook_for_its_end_is_looked_up() -> None:
 
 async def test_a_few_are_asked_for_at_a_time_the_oldest_first() -> None:
     bodies = [delivery("queued", job(number, "queued", START - number)) for number in range(10)]
-    scene, _, probe = heard(TestClock(), *bodies)
+    scene, _, probe = heard(FakeClock(START), *bodies)
     for number in range(10):
         scene.github.on(f"{JOB}/{number}", tagged(job(number, "queued", START - number)))
     scene.clock.at += CONFIRM_AFTER
@@ -397,7 +398,7 @@ async def test_a_few_are_asked_for_at_a_time_the_oldest_first() -> None:
 
 
 async def test_a_job_that_cannot_be_asked_for_counts_for_a_while_and_leaves_a_gap() -> None:
-    scene, jobs, probe = heard(TestClock(), delivery("queued", job(1, "queued", START)))
+    scene, jobs, probe = heard(FakeClock(START), delivery("queued", job(1, "queued", START)))
     scene.clock.at += CONFIRM_AFTER
     seen = await probe.poll()
     (gap,) = [gap for gap in seen.gaps if gap.part == "feed"]
@@ -413,7 +414,7 @@ async def test_a_job_that_cannot_be_asked_for_counts_for_a_while_and_leaves_a_ga
 
 async def test_a_github_in_trouble_is_not_asked_for_job_after_job() -> None:
     bodies = [delivery("queued", job(number, "queued", START)) for number in range(3)]
-    scene, jobs, probe = heard(TestClock(), *bodies)
+    scene, jobs, probe = heard(FakeClock(START), *bodies)
     scene.clock.at += CONFIRM_AFTER
     scene.github.on(f"{JOB}/0", reply({"message": "oops"}, 502))
     seen = await probe.poll()
@@ -426,7 +427,7 @@ async def test_a_github_in_trouble_is_not_asked_for_job_after_job() -> None:
 
 
 async def test_without_sentinels_the_queue_comes_from_webhooks() -> None:
-    scene, jobs, probe = heard(TestClock(), delivery("queued", job(1, "queued", START)))
+    scene, jobs, probe = heard(FakeClock(START), delivery("queued", job(1, "queued", START)))
     seen = await probe.poll()
     assert {name: one.count for name, one in (seen.queue or {}).items()} == {"arc-linux": 1}
     (gap,) = seen.gaps
@@ -447,7 +448,7 @@ async def test_without_sentinels_the_queue_comes_from_webhooks() -> None:
 async def test_a_job_is_counted_once_however_it_was_learnt() -> None:
     both, gone = job(1, "queued", START), job(2, "queued", START)
     scene, _, probe = heard(
-        TestClock(),
+        FakeClock(START),
         delivery("queued", both),
         delivery("queued", job(3, "queued", START), "acme/api"),
         delivery("in_progress", started(2, START, START)),
@@ -462,7 +463,7 @@ async def test_a_job_is_counted_once_however_it_was_learnt() -> None:
 
 
 async def test_a_failed_poll_still_contains_jobs_from_webhooks() -> None:
-    scene, jobs, probe = heard(TestClock(), delivery("in_progress", started(1, START, START)))
+    scene, jobs, probe = heard(FakeClock(START), delivery("in_progress", started(1, START, START)))
     await probe.poll()
     scene.clock.at += webhook_jobs.WARM_AFTER
     jobs.take("later", delivery("queued", job(2, "queued", scene.clock.at)))

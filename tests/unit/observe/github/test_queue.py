@@ -7,7 +7,8 @@ from datetime import UTC, datetime
 import pytest
 from starlette.requests import Request
 from starlette.responses import Response
-from support.github.scripted import GROUPS, START, Answer, Bench, TestClock, bench, group, groups, pool, reply, tagged
+from support.clock import FakeClock
+from support.github.scripted import GROUPS, START, Answer, Bench, bench, group, groups, pool, reply, tagged
 
 from monitor.model.fleet import Timing
 from monitor.model.signal import Answer as Answered
@@ -42,7 +43,7 @@ class Repository:
             on(f"GET {RUNS}/{number}/jobs", self.counted(self.jobs(number)))
 
     @property
-    def clock(self) -> TestClock:
+    def clock(self) -> FakeClock:
         return self.scene.clock
 
     def listed(self, request: Request) -> dict[str, object]:

@@ -10,7 +10,8 @@ import jwt
 import pytest
 from starlette.requests import Request
 from starlette.responses import Response
-from support.github.scripted import TOKEN_VARIABLE, Answer, ScriptedGitHub, TestClock, reply
+from support.clock import FakeClock
+from support.github.scripted import START, TOKEN_VARIABLE, Answer, ScriptedGitHub, reply
 
 from monitor.model.errors import Permanent
 from monitor.model.github import ServiceGroup
@@ -74,7 +75,7 @@ async def over_http(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Side]:
 
 @asynccontextmanager
 async def recorded(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Side]:
-    clock = TestClock()
+    clock = FakeClock(START)
     github = _Recorded(clock)
     monkeypatch.setenv(TOKEN_VARIABLE, "ghp_planted0secret")
     url = GitHubUrl.parse("https://github.com/acme")
@@ -87,7 +88,7 @@ async def recorded(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Side]:
 class _Recorded(ScriptedGitHub):
     """Answers as ``actions/scaleset`` v0.4.0 expects them (types.go, client_test.go, errors.go)."""
 
-    def __init__(self, clock: TestClock) -> None:
+    def __init__(self, clock: FakeClock) -> None:
         super().__init__(clock)
         token = jwt.encode({"exp": int(clock.at) + 600}, "", algorithm="none")
         base = "/tenant/123/_apis/runtime"

@@ -4,7 +4,8 @@ from dataclasses import replace
 from email.utils import formatdate
 
 import pytest
-from support.kubernetes.scripted import Clock, healthy
+from support.clock import FakeClock
+from support.kubernetes.scripted import POLLED_AT, healthy
 
 from monitor.model.fleet import Timing
 from monitor.model.settings import ClusterAccess
@@ -16,7 +17,7 @@ pytestmark = pytest.mark.anyio
 
 async def poll(ahead: float):
     """Poll a cluster whose clock is ahead of ours by so many seconds."""
-    clock, cluster = Clock(), healthy()
+    clock, cluster = FakeClock(POLLED_AT), healthy()
     clock.at -= ahead
     date = {"date": formatdate(clock.at + ahead, usegmt=True)}
     for path, body in cluster.replies.items():

@@ -7,9 +7,10 @@ from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
+from support.clock import FakeClock
 from support.kubernetes import objects, scripted
 from support.kubernetes.objects import listing
-from support.kubernetes.scripted import LISTENER, LOG, PODS, Clock, Cluster, Feed, healthy, refusal
+from support.kubernetes.scripted import LISTENER, LOG, PODS, POLLED_AT, Cluster, Feed, healthy, refusal
 
 from monitor.model.errors import Transient, Unreachable
 from monitor.model.fleet import Timing
@@ -48,7 +49,7 @@ class World:
     """A suspect in a cluster, its watch and its log, and what happens at each nap of the poll."""
 
     def __init__(self) -> None:
-        self.clock = Clock()
+        self.clock = FakeClock(POLLED_AT)
         self.cluster: Cluster = healthy(events=listing("EventList"), log=b"")
         self.probe = KubernetesProbe(ClusterAccess("west"), self.cluster, self.clock, Timing())
         self.watch, self.log = Feed(), Feed()
@@ -76,7 +77,7 @@ class World:
                     assert callable(step)
                     step()
 
-        self.clock.asleep = asleep
+        self.clock.on_sleep = asleep
 
     async def poll(self, suspects: frozenset[str] = SUSPECT, *, later: float = 0.0) -> ClusterObservation:
         self.clock.at += later
@@ -360,8 +361,8 @@ async def test_an_odd_line_of_a_watch_is_passed_over(world: World, line: bytes) 
 async def test_a_poll_that_is_out_of_time_ends() -> None:
     world = World()
 
-    class Stuck(Clock):
-        async def sleep(self, seconds: float) -> None:  # noqa: ARG002 - as Clock has it
+    class Stuck(FakeClock):
+        async def sleep(self, seconds: float) -> None:  # noqa: ARG002 - as FakeClock has it
             await asyncio.Event().wait()
 
     world.probe = KubernetesProbe(ClusterAccess("west"), world.cluster, Stuck(), Timing(request_timeout=0.05))

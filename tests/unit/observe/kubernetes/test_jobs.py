@@ -3,9 +3,10 @@
 from typing import Any
 
 import pytest
+from support.clock import FakeClock
 from support.kubernetes import objects
 from support.kubernetes.objects import listing
-from support.kubernetes.scripted import ARC, Clock, Cluster, healthy, refusal
+from support.kubernetes.scripted import ARC, POLLED_AT, Cluster, healthy, refusal
 
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import ClusterObservation, RunnerJobs
@@ -35,7 +36,7 @@ class World:
     """A cluster whose scale set ``dev`` is a switch's target, and the probe that looks at it."""
 
     def __init__(self, *runners: objects.Json) -> None:
-        self.clock = Clock()
+        self.clock = FakeClock(POLLED_AT)
         self.cluster: Cluster = healthy()
         self.probe = KubernetesProbe(ClusterAccess("west"), self.cluster, self.clock, Timing())
         self.show(*runners)

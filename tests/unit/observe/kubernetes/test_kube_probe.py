@@ -6,9 +6,10 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
+from support.clock import FakeClock
 from support.kubernetes import objects, scripted
 from support.kubernetes.objects import CREATED_AT, listing
-from support.kubernetes.scripted import Clock, Cluster, all_lists, healthy, refusal
+from support.kubernetes.scripted import POLLED_AT, Cluster, all_lists, healthy, refusal
 
 from monitor.model.errors import Permanent, Transient, Unauthorised, Unreachable
 from monitor.model.fleet import Timing
@@ -26,14 +27,14 @@ FIELDS = ("scale_sets", "listeners", "listener_pods", "listener_starts", "runner
 
 
 async def poll(cluster: Cluster, access: ClusterAccess = ACCESS, timing: Timing | None = None) -> ClusterObservation:
-    return await KubernetesProbe(access, cluster, Clock(), timing or Timing()).poll()
+    return await KubernetesProbe(access, cluster, FakeClock(POLLED_AT), timing or Timing()).poll()
 
 
 async def test_a_healthy_cluster_is_read_whole() -> None:
     seen = await poll(healthy())
     assert (seen.cluster, seen.at, seen.signal.answer, seen.signal.path) == (
         "west",
-        Clock().now(),
+        FakeClock(POLLED_AT).now(),
         Answer.OK,
         Path.KUBERNETES,
     )
@@ -269,7 +270,7 @@ async def test_an_odd_object_is_a_gap_and_the_others_stay() -> None:
 
 async def test_events_of_a_deleted_listener_are_still_read() -> None:
     cluster = healthy()
-    probe = KubernetesProbe(ACCESS, cluster, Clock(), Timing())
+    probe = KubernetesProbe(ACCESS, cluster, FakeClock(POLLED_AT), Timing())
     await probe.poll()
     cluster.replies |= {scripted.PODS: listing("PodList"), scripted.LISTENERS: listing("AutoscalingListenerList")}
     seen = await probe.poll()
@@ -290,7 +291,7 @@ async def test_a_cancelled_poll_leaves_nothing_running() -> None:
 
 async def test_closing_closes_the_transport() -> None:
     cluster = healthy()
-    await KubernetesProbe(ACCESS, cluster, Clock(), Timing()).close()
+    await KubernetesProbe(ACCESS, cluster, FakeClock(POLLED_AT), Timing()).close()
     assert cluster.closed
 
 
@@ -298,7 +299,7 @@ async def test_closing_closes_the_transport() -> None:
 
 
 async def test_a_dead_cluster_costs_one_request_until_it_answers() -> None:
-    cluster, clock = all_lists(Unreachable("refused")), Clock()
+    cluster, clock = all_lists(Unreachable("refused")), FakeClock(POLLED_AT)
     cluster.replies["/version"] = Unreachable("refused")
     probe = KubernetesProbe(ACCESS, cluster, clock, Timing())
     first = await probe.poll()
@@ -321,7 +322,7 @@ async def test_a_dead_cluster_costs_one_request_until_it_answers() -> None:
 @pytest.mark.parametrize("answer", [refusal(401), refusal(403), refusal(500), Transient("x", cause=UnknownCause.LOCAL)])
 async def test_a_dead_cluster_that_refuses_is_asked_for_everything(answer: scripted.Reply) -> None:
     cluster = all_lists(Unreachable("refused"))
-    probe = KubernetesProbe(ACCESS, cluster, Clock(), Timing())
+    probe = KubernetesProbe(ACCESS, cluster, FakeClock(POLLED_AT), Timing())
     await probe.poll()
     cluster.replies = healthy().replies | {"/version": answer}
     assert (await probe.poll()).signal.answer is Answer.OK
@@ -340,10 +341,10 @@ def shed(seconds: str) -> KubeAnswer:
 
 async def test_a_shed_request_is_sent_again_when_the_server_will_have_it() -> None:
     replies = iter([shed("1"), shed("2"), listing("PodList", objects.pod())])
-    cluster, clock = healthy(pods=lambda _: next(replies)), Clock()
+    cluster, clock = healthy(pods=lambda _: next(replies)), FakeClock(POLLED_AT)
     seen = await KubernetesProbe(ACCESS, cluster, clock, Timing()).poll()
     assert seen.complete
-    assert clock.at == Clock().at + 3.0
+    assert clock.at == FakeClock(POLLED_AT).at + 3.0
     assert len(cluster.asked(scripted.PODS)) == 3
 
 
@@ -355,7 +356,7 @@ async def test_cluster_that_keeps_returning_429_is_unknown_not_unreachable() -> 
 
 
 async def test_a_cluster_that_asks_for_more_time_is_left_alone_until_then() -> None:
-    cluster, clock = all_lists(shed("20")), Clock()
+    cluster, clock = all_lists(shed("20")), FakeClock(POLLED_AT)
     probe = KubernetesProbe(ACCESS, cluster, clock, Timing())
     await probe.poll()
     assert len(cluster.asked(scripted.PODS)) == 1
@@ -372,7 +373,7 @@ async def test_a_cluster_that_asks_for_more_time_is_left_alone_until_then() -> N
 
 @pytest.mark.parametrize("wanted", ["86400", "Wed, 21 Oct 2026 07:28:00 GMT", "-1", "1e9", ""])
 async def test_no_cluster_is_left_alone_for_long(wanted: str) -> None:
-    cluster, clock = all_lists(shed(wanted)), Clock()
+    cluster, clock = all_lists(shed(wanted)), FakeClock(POLLED_AT)
     probe = KubernetesProbe(ACCESS, cluster, clock, Timing())
     await probe.poll()
     clock.at += 61
@@ -393,7 +394,7 @@ def by_name(*pods: objects.Json) -> Callable[[scripted.Params], Any]:
 async def test_a_listener_without_a_pod_in_the_list_is_asked_for_by_name_when_it_stays_away() -> None:
     cluster = healthy(pods=listing("PodList"))
     cluster.replies[scripted.PODS_HERE] = by_name(objects.pod())
-    probe = KubernetesProbe(ACCESS, cluster, Clock(), Timing())
+    probe = KubernetesProbe(ACCESS, cluster, FakeClock(POLLED_AT), Timing())
     assert (await probe.poll()).listener_pods == ()
     assert cluster.asked(scripted.PODS_HERE) == [], "it may just be made anew"
     for _ in range(3):
@@ -412,7 +413,7 @@ async def test_few_pods_are_asked_for_by_name_at_a_time_and_each_gets_its_turn()
         pods=listing("PodList"), listeners=listing("AutoscalingListenerList", *map(objects.listener, names))
     )
     cluster.replies[scripted.PODS_HERE] = by_name()
-    probe = KubernetesProbe(ACCESS, cluster, Clock(), Timing())
+    probe = KubernetesProbe(ACCESS, cluster, FakeClock(POLLED_AT), Timing())
     for _ in range(3):
         await probe.poll()
     asked = [one["fieldSelector"].partition("=")[2] for one in cluster.asked(scripted.PODS_HERE)]

@@ -6,8 +6,9 @@ from contextlib import aclosing, asynccontextmanager
 
 import pytest
 from aiohttp import web
+from support.clock import FakeClock
 from support.kubernetes import objects
-from support.kubernetes.scripted import LISTENER, Clock
+from support.kubernetes.scripted import LISTENER, POLLED_AT
 
 from monitor.model.flow import JobCounts
 from monitor.model.kubernetes import ListenerGauges
@@ -60,7 +61,7 @@ class Listener:
         return response
 
     async def poll(self, after=0.0, within=600.0):
-        reader = Reader(self.transport, Clock(), asyncio.get_running_loop().time() + within)
+        reader = Reader(self.transport, FakeClock(POLLED_AT), asyncio.get_running_loop().time() + within)
         return await self.metrics.poll(reader, PODS, {}, NOW + after)
 
     @property

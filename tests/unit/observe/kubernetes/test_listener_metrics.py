@@ -7,9 +7,10 @@ from dataclasses import dataclass, field
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from support.clock import FakeClock
 from support.kubernetes import objects, scripted
 from support.kubernetes.objects import listing
-from support.kubernetes.scripted import LISTENER, PODS, PODS_HERE, Clock, Cluster, healthy, refusal
+from support.kubernetes.scripted import LISTENER, PODS, PODS_HERE, POLLED_AT, Cluster, healthy, refusal
 
 from monitor.model.fleet import Timing
 from monitor.model.flow import JobCounts
@@ -44,7 +45,7 @@ def totals(text: str) -> ListenerGauges:
 
 async def poll(cluster: Cluster, *, wanted: bool = True) -> ClusterObservation:
     access = ClusterAccess("west", listener_metrics=wanted)
-    return await KubernetesProbe(access, cluster, Clock(), Timing()).poll()
+    return await KubernetesProbe(access, cluster, FakeClock(POLLED_AT), Timing()).poll()
 
 
 def serving(reply: scripted.Reply) -> Cluster:
@@ -148,7 +149,7 @@ async def test_many_take_turns() -> None:
     names = [f"l{n:02}-listener" for n in range(MOST + 5)]
     cluster = healthy(pods=listing("PodList", *(objects.pod(name, uid=name) for name in names)))
     cluster.replies |= {f"{PODS_HERE}/{name}/proxy/metrics": SHOWN.encode() for name in names}
-    probe = KubernetesProbe(ClusterAccess("west", listener_metrics=True), cluster, Clock(), Timing())
+    probe = KubernetesProbe(ClusterAccess("west", listener_metrics=True), cluster, FakeClock(POLLED_AT), Timing())
     first, second = await probe.poll(), await probe.poll()
     reported = [{each.listener for each in seen.listener_gauges or ()} for seen in (first, second)]
     assert len(reported[0]) == MOST
@@ -207,7 +208,7 @@ async def test_failed_listener_keeps_its_gap_while_others_have_their_turn() -> N
     names = [f"l{n:02}-listener" for n in range(3 * MOST)]
     cluster = healthy(pods=listing("PodList", *(objects.pod(name, uid=name) for name in names)))
     cluster.replies |= {f"{PODS_HERE}/{name}/proxy/metrics": SHOWN.encode() for name in names[1:]}
-    probe = KubernetesProbe(ClusterAccess("west", listener_metrics=True), cluster, Clock(), Timing())
+    probe = KubernetesProbe(ClusterAccess("west", listener_metrics=True), cluster, FakeClock(POLLED_AT), Timing())
     for _ in range(3):
         assert "listener_gauges" in {gap.part for gap in (await probe.poll()).gaps}
 

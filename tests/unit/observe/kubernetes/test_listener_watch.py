@@ -3,9 +3,10 @@
 from datetime import UTC, datetime
 
 import pytest
+from support.clock import FakeClock
 from support.kubernetes import objects, scripted
 from support.kubernetes.objects import listing
-from support.kubernetes.scripted import LISTENER, LOG, PODS, PODS_HERE, Clock, Cluster, healthy, refusal
+from support.kubernetes.scripted import LISTENER, LOG, PODS, PODS_HERE, POLLED_AT, Cluster, healthy, refusal
 
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import ClusterObservation, ExitCause, ListenerExit, ListenerPod
@@ -51,7 +52,7 @@ class World:
     """A probe, its cluster and its clock."""
 
     def __init__(self) -> None:
-        self.clock = Clock()
+        self.clock = FakeClock(POLLED_AT)
         self.cluster = healthy(events=listing("EventList"))
         self.probe = KubernetesProbe(ClusterAccess("west"), self.cluster, self.clock, Timing())
 
@@ -151,7 +152,7 @@ async def test_the_same_trouble_with_many_logs_is_one_gap(world: World) -> None:
 
 async def test_a_log_that_hangs_costs_only_itself() -> None:
     cluster = healthy(log=None)
-    probe = KubernetesProbe(ClusterAccess("west"), cluster, Clock(), Timing(request_timeout=0.5))
+    probe = KubernetesProbe(ClusterAccess("west"), cluster, FakeClock(POLLED_AT), Timing(request_timeout=0.5))
     seen = await probe.poll()
     assert seen.signal.answer is Answer.OK
     assert len(seen.listener_pods or ()) == 1

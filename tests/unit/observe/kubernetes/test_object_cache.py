@@ -1,9 +1,10 @@
 """Objects that have not changed since the previous poll are not decoded again."""
 
 import pytest
+from support.clock import FakeClock
 from support.kubernetes import objects
 from support.kubernetes.objects import listing
-from support.kubernetes.scripted import Clock, healthy
+from support.kubernetes.scripted import POLLED_AT, healthy
 
 from monitor.model.fleet import Timing
 from monitor.model.settings import ClusterAccess
@@ -51,6 +52,6 @@ def test_equal_json_in_another_list_gets_that_lists_type():
 @pytest.mark.anyio
 @pytest.mark.parametrize("part", ["scale_sets", "listeners", "controllers"])
 async def test_probe_reuses_objects_of_its_previous_poll(part):
-    probe = KubernetesProbe(ClusterAccess("west"), healthy(), Clock(), Timing())
+    probe = KubernetesProbe(ClusterAccess("west"), healthy(), FakeClock(POLLED_AT), Timing())
     first, second = await probe.poll(), await probe.poll()
     assert getattr(second, part)[0] is getattr(first, part)[0]

@@ -5,9 +5,10 @@ from datetime import UTC, datetime
 from typing import Any
 
 import pytest
+from support.clock import FakeClock
 from support.kubernetes import objects, scripted
 from support.kubernetes.objects import listing
-from support.kubernetes.scripted import ARC, Clock, Cluster, healthy, refusal
+from support.kubernetes.scripted import ARC, POLLED_AT, Cluster, healthy, refusal
 
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import NO_POD, NO_ROOM, POD_FAILED, SCALING_UP, ClusterObservation, RunnerTrouble
@@ -54,7 +55,7 @@ class World:
     """A cluster whose runners do not come, and the probe that looks at it."""
 
     def __init__(self, *sets: objects.Json, **replies: Any) -> None:
-        self.clock = Clock()
+        self.clock = FakeClock(POLLED_AT)
         self.cluster: Cluster = healthy(runner_sets=listing("EphemeralRunnerSetList", *sets), **replies)
         self.cluster.replies |= {
             RUNNERS: listing("EphemeralRunnerList", runner("a"), runner("b"), runner("c", "Running")),

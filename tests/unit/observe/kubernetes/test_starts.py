@@ -1,9 +1,10 @@
 """When the kubelet's Events are read: whenever a listener may have been started, and else seldom."""
 
 import pytest
+from support.clock import FakeClock
 from support.kubernetes import objects
 from support.kubernetes.objects import listing
-from support.kubernetes.scripted import EVENTS, LISTENER, PODS, PODS_HERE, Clock, Cluster, healthy, refusal
+from support.kubernetes.scripted import EVENTS, LISTENER, PODS, PODS_HERE, POLLED_AT, Cluster, healthy, refusal
 
 from monitor.model.fleet import Timing
 from monitor.model.kubernetes import ClusterObservation
@@ -17,7 +18,7 @@ class World:
     """A cluster with one listener that runs, and the probe that looks at it."""
 
     def __init__(self) -> None:
-        self.clock = Clock()
+        self.clock = FakeClock(POLLED_AT)
         self.cluster: Cluster = healthy()
         self.probe = KubernetesProbe(ClusterAccess("west"), self.cluster, self.clock, Timing())
 

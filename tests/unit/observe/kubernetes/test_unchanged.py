@@ -5,7 +5,8 @@ from dataclasses import fields, replace
 from typing import Any
 
 import pytest
-from support.kubernetes.scripted import Clock, healthy
+from support.clock import FakeClock
+from support.kubernetes.scripted import POLLED_AT, healthy
 
 from monitor.model.board import ObserverObservation
 from monitor.model.fleet import Timing
@@ -27,7 +28,7 @@ LISTS = [
 
 async def look() -> ClusterObservation:
     """A poll of a cluster that always says the same."""
-    seen = await KubernetesProbe(ClusterAccess("west"), healthy(), Clock(), Timing()).poll()
+    seen = await KubernetesProbe(ClusterAccess("west"), healthy(), FakeClock(POLLED_AT), Timing()).poll()
     return replace(
         seen,
         runner_troubles=(RunnerTrouble("arc", "dev", "Pending", "Unschedulable", "", 2, ("dev-1",), 5.0),),

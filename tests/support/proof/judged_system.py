@@ -1,7 +1,7 @@
-"""A world, one or two whole daemons on it, and the judge at the door: every request and every record passes by.
+"""A world with one or two whole daemons, and a judge that checks every request and every stored record.
 
 Both daemons are the real thing, over the simulated GitHub and the simulated clusters, in simulated time. They share one
-real store and one lease (``memory.py``). Between a daemon and GitHub stands a door that can lose a request, carry it
+real store and one lease (``memory.py``). Between a daemon and GitHub stands a proxy that can lose a request, carry it
 out late, or be the last thing that the process does.
 """
 
@@ -16,7 +16,7 @@ from typing import Any
 from support.e2e.gate_rigs import GateRig, MovingRig, VariableRig
 from support.e2e.rig import AWAY, HOME, Killed, Rig
 from support.proof.beginnings import Trouble
-from support.proof.gate_views import Eyes, GroupEyes, ParkingEyes, VariableEyes
+from support.proof.gate_views import GateView, GroupView, ParkingView, VariableView
 from support.proof.judge import Judge, Sender, Sent
 from support.proof.memory import Memory, OneFile
 
@@ -73,19 +73,19 @@ class UnderWay:
 class Way:
     """One process's way to GitHub."""
 
-    def __init__(self, app: AsgiApp, house: "House", name: str) -> None:
-        self._app, self._house, self._name = app, house, name
+    def __init__(self, app: AsgiApp, system: "JudgedSystem", name: str) -> None:
+        self._app, self._system, self._name = app, system, name
 
     async def __call__(self, scope: Any, receive: Any, send: Any) -> None:
-        house = self._house
-        clusters = house.judge.eyes.written(scope["method"], scope["path"])
+        system = self._system
+        clusters = system.judge.gate_view.written(scope["method"], scope["path"])
         if not clusters:
             await self._app(scope, receive, send)
             return
         body = await _body(receive)
-        sent = await house.judge.sends(self._name, clusters, json.loads(body), house.store)
-        fate, late = house.fates.pop(0) if house.fates else (Fate.DELIVERED, 0.0)
-        house.judge.tally[f"a request was {fate}"] += 1
+        sent = await system.judge.sends(self._name, clusters, json.loads(body), system.store)
+        fate, late = system.fates.pop(0) if system.fates else (Fate.DELIVERED, 0.0)
+        system.judge.tally[f"a request was {fate}"] += 1
         if fate is Fate.LAST:
             raise Killed
         if fate is Fate.REFUSED:
@@ -93,14 +93,14 @@ class Way:
             return
         if fate in {Fate.LOST, Fate.LATE, Fate.ANSWER_LOST}:
             if fate is not Fate.LOST:
-                due = house.clock.now() + (late if fate is Fate.LATE else 0.0)
-                house.under_way.append(UnderWay(due, dict(scope), body, sent))
-            house.clock.advance(house.settings.fleet.timing.request_timeout)
-            await house.land()
+                due = system.clock.now() + (late if fate is Fate.LATE else 0.0)
+                system.under_way.append(UnderWay(due, dict(scope), body, sent))
+            system.clock.advance(system.settings.fleet.timing.request_timeout)
+            await system.land()
             raise TimeoutError("no answer in time")
-        before = house.judge.open_clusters()
+        before = system.judge.open_clusters()
         await self._app(scope, _replay(body), send)
-        house.judge.lands(sent, before)
+        system.judge.lands(sent, before)
         if fate is Fate.LAST_BUT_LANDS:
             raise Killed
 
@@ -117,7 +117,7 @@ class Process:
 
 
 @dataclass
-class House:
+class JudgedSystem:
     """The world, the processes, and what is under way between them.
 
     Attributes:
@@ -150,20 +150,20 @@ class House:
         self.settings: Settings = self.rig.settings
         self.memory = self.remembers(self.clock, self.settings.fleet.timing.lease)
         self.store, self.ledger = self.memory.store, self.memory.ledger
-        self.groups = GroupEyes(self.world, {name: group_name(name, self.rig.layout) for name in CLUSTERS})
-        self.judge = Judge(self.world, self.settings.fleet, self.ledger, self._eyes(), POOL)
+        self.groups = GroupView(self.world, {name: group_name(name, self.rig.layout) for name in CLUSTERS})
+        self.judge = Judge(self.world, self.settings.fleet, self.ledger, self._gate_view(), POOL)
         self.store.judge = self.judge
         self._app = github_app(self.world)
         self._next_poll = self._next_cycle = self.clock.now()
         self.home = {name: self.groups.group(name).repositories for name in CLUSTERS}
         self.off()
 
-    def _eyes(self) -> Eyes:
+    def _gate_view(self) -> GateView:
         if issubclass(self.kind, MovingRig):
-            return ParkingEyes(self.world, CLUSTERS, POOL)
+            return ParkingView(self.world, CLUSTERS, POOL)
         if issubclass(self.kind, VariableRig):
             names = {one.cluster: one.scale_set for one in self.settings.fleet.pools[POOL].members}
-            return VariableEyes(self.world, names, "LINUX_RUNNER")
+            return VariableView(self.world, names, "LINUX_RUNNER")
         return self.groups
 
     def _changes(self) -> dict[str, object]:

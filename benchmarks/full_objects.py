@@ -1,4 +1,4 @@
-"""Makes the simulated world's objects as long as an API server's own.
+"""Make the simulated world's objects as large as those of a real API server.
 
 The simulated world writes the fields that an observer may look at. A real pod has several times as many bytes, and
 a client pays for every one of them: environment, volumes, tolerations, conditions and above all ``managedFields``.
@@ -13,13 +13,13 @@ Json = dict[str, Any]
 _AT = "2026-01-01T00:00:00Z"
 
 
-def dress(cluster: KubeCluster) -> None:
-    """Give every object of the cluster the fields that a real one has besides."""
+def add_real_fields(cluster: KubeCluster) -> None:
+    """Give every object of the cluster the fields that a real one has in addition."""
     for plural in ("pods", "deployments", "autoscalinglisteners", "autoscalingrunnersets", "ephemeralrunnersets"):
         for obj in tuple(cluster.list(plural)):
             about = {**obj["metadata"], "managedFields": _MANAGED_POD if plural == "pods" else _MANAGED}
-            dressed = {**obj, "metadata": about}
-            cluster.put(plural, _pod(dressed) if plural == "pods" else dressed)
+            full = {**obj, "metadata": about}
+            cluster.put(plural, _pod(full) if plural == "pods" else full)
     for event in tuple(cluster.list("events")):
         cluster.put("events", {**event, "metadata": {**event["metadata"], "managedFields": [_MANAGED[0]]}})
 
