@@ -186,10 +186,6 @@ class Cycle:
         self._waited_since(reporting_since)
         return status
 
-    def skip(self) -> None:
-        """Leave out the cycle that is due, so that the next one does not count as late."""
-        self._due_at = self._clock.now() + self._fleet.timing.cycle
-
     async def flush(self) -> None:
         """Write what the records have not stored yet, before the process stops."""
         if self._leads:

@@ -2,7 +2,6 @@
 
 import asyncio
 import itertools
-import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
@@ -13,7 +12,6 @@ from monitor.config.load import applicable, awaited, differences
 from monitor.daemon.components import REAL, STATUS_PAGE, Components, Runtime, Seams
 from monitor.daemon.cycle import Cycle
 from monitor.daemon.job_lookup import JobLookup
-from monitor.daemon.pace import Pace
 from monitor.daemon.schedule import JITTER
 from monitor.metrics import render
 from monitor.model.board import ConfigReading
@@ -68,7 +66,6 @@ class Daemon:
         recorder: Recorder | None = None,
     ) -> None:
         self.publisher = Publisher()
-        self._pace = Pace()
         self._clock = clock
         self._store = store = by_server_time(store, lambda: self._components.probes.clock_error or 0.0)
         self._lease = lease
@@ -192,22 +189,9 @@ class Daemon:
         return self._doubts | dict.fromkeys(self.board.unanswered, Need.URGENT)
 
     async def take_turn(self) -> None:
-        """Run the cycle that is due, unless the process is stopping or a large, quiet fleet can skip it."""
-        if self._pace.may_skip(self.board.polls.values()) and not await self._operator_waits():
-            self._pace.skipped()
-            self._cycle.skip()
-        elif not self._stopping:
+        """Run the cycle that is due, unless the process is stopping."""
+        if not self._stopping:
             await self.cycle()
-
-    async def _operator_waits(self) -> bool:
-        """Return whether a request or a new configuration is waiting for the next cycle."""
-        if self._wanted is not None:
-            return True
-        try:
-            requests = await self._store.open_requests()
-        except MonitorError:
-            return True
-        return any((request.due_at or 0.0) <= self._clock.now() for request in requests)
 
     async def cycle(self) -> Status:
         """Run a cycle, and repeat it at once as long as a switch makes progress.
@@ -223,14 +207,12 @@ class Daemon:
             return status
 
     async def _run_cycle(self) -> Status:
-        self._cycle_started_at, began = self._clock.now(), time.thread_time()
+        self._cycle_started_at = self._clock.now()
         try:
             with scope("cycle", "cycle", f"{self._run}.{next(self._cycles)}"):
-                status = await self._cycle.run()
+                return await self._cycle.run()
         finally:
             self._cycle_started_at = None
-        self._pace.cycle_ended(status, time.thread_time() - began)
-        return status
 
     async def follow_up(self) -> None:
         """Look for jobs that finished switches left behind, without delaying a cycle."""
@@ -284,8 +266,7 @@ class Daemon:
         status = replace(status, config_parts=self.settings.parts)
         self.jobs.update(status, self._components)
         await self._compare(status)
-        if self._pace.should_render(status):
-            await self._publish(status)
+        await self._publish(status)
         await self._components.notifier.notify(status)
 
     async def _compare(self, status: Status) -> None:
@@ -315,10 +296,7 @@ class Daemon:
         self._cycle.config = replace(self._cycle.config, differs=lasting)
 
     async def _publish(self, status: Status) -> None:
-        newest = self.publisher.newest
-        kept = newest.metrics if newest and self._pace.keeps_metrics else None
-        rendered, data, status_summary, took = await asyncio.to_thread(_render, status, kept)
-        self._pace.rendered(status.at, took)
+        rendered, data, status_summary = await asyncio.to_thread(_render, status)
         self.publisher.publish(status, data, rendered, self._clock.now(), status_summary)
         await self._store_document(status, data)
 
@@ -335,11 +313,9 @@ class Daemon:
             self._cycle.store_took(None, self._clock.now() - began)
 
 
-def _render(status: Status, metrics: Exposition | None) -> tuple[Exposition, bytes, Summary, float]:
-    """Return the given or new metrics, the packed status document, the summary, and the CPU time in seconds."""
-    began = time.thread_time()
-    rendered, data, status_summary = metrics or render(status), packed(status), summary(status)
-    return rendered, data, status_summary, time.thread_time() - began
+def _render(status: Status) -> tuple[Exposition, bytes, Summary]:
+    """Return the metrics, the packed status document and the summary."""
+    return render(status), packed(status), summary(status)
 
 
 def log_warnings(settings: Settings) -> None:

@@ -4,9 +4,10 @@ from pathlib import Path
 
 import pytest
 from support.e2e.replicas import Replicas
-from support.e2e.rig import AWAY, HOME
+from support.e2e.rig import AWAY, HOME, Rig
 
 from monitor.assess.rules.observer import SLOW_WRITE
+from monitor.daemon.cycle import ADOPTS_FOR
 
 pytestmark = pytest.mark.anyio
 
@@ -48,3 +49,17 @@ async def test_failover_from_a_down_region_is_delayed_by_at_most_a_minute(
 ) -> None:
     usual, slow = [await left_after(tmp_path_factory.mktemp("site"), latency) for latency in (0.0, 2.0)]
     assert usual <= slow <= usual + 60.0
+
+
+async def test_slow_store_spreads_adoption_over_cycles(tmp_path):
+    rig = Rig(tmp_path, pools=("a", "b", "c", "d", "e"))
+    save = rig.store.save_pool
+
+    async def slowly(state, **options):
+        rig.clock.advance(ADOPTS_FOR / 2)
+        await save(state, **options)
+
+    rig.store.save_pool = slowly
+    adopted = set()
+    await rig.run(60, watch=lambda status: adopted.add(sum(entry.what == "adopted" for entry in status.history)))
+    assert adopted - {0} == {2, 4, 5}
