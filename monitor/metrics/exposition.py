@@ -3,22 +3,16 @@
 The library's own encoder takes 155 to 178 ms per 10,000 series and format, and a fleet of a thousand clusters has ten
 times as many. Both formats have the same sample lines, so they are written once here, in about a fiftieth of that
 time. Tests compare these bytes with the library's output for the same samples.
-
-Samples are produced member by member but written metric by metric. So a metric's lines are compressed as they are
-added, once for both formats, and a large fleet's 27 MB of them are never in memory. Deflate allows this: separately
-compressed blocks that end at a byte (a full flush) can be joined.
 """
 
 import gzip
-import struct
-import zlib
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import lru_cache
 from itertools import chain
-from typing import Final, Self, TypeAlias
+from typing import Final, TypeAlias
 
 from prometheus_client import CollectorRegistry, ProcessCollector
 from prometheus_client.exposition import generate_latest
@@ -80,88 +74,7 @@ def histogram(name: str, text: str, *labels: str, buckets: tuple[float, ...]) ->
 _LEVEL: Final = 1
 """Level 9 takes 40 times as long, for a result that is a tenth smaller."""
 
-_ENOUGH: Final = 64 * 1024
-"""Bytes that are compressed at a time: twice deflate's window, so that little is lost between blocks."""
-
-_HEADER: Final = b"\x1f\x8b\x08\x00\x00\x00\x00\x00\x04\xff"
-_LAST_BLOCK: Final = b"\x03\x00"
-
-
-class Piece:
-    """Growing text; all but its end is kept compressed.
-
-    Attributes:
-        blocks: beginning of the text, as deflate blocks that end at a byte and are not final.
-        rest: the remaining text, uncompressed.
-    """
-
-    __slots__ = ("blocks", "rest")
-
-    def __init__(self, text: bytes = b"") -> None:
-        self.blocks: list[bytes] = []
-        self.rest = bytearray(text)
-
-    def __iadd__(self, text: bytes) -> Self:
-        self.rest += text
-        if len(self.rest) >= _ENOUGH:
-            self.blocks.append(_packed(self.rest))
-            self.rest = bytearray()
-        return self
-
-
-class _Member:
-    """Growing gzip member; short texts are compressed together."""
-
-    def __init__(self) -> None:
-        self._parts = [_HEADER]
-        self._checksum = self._length = 0
-        self._loose = bytearray()
-
-    def add(self, piece: Piece) -> None:
-        """Append a piece, which is not changed."""
-        if piece.blocks:
-            self._pack()
-        for block in piece.blocks:
-            # Gzip needs the checksum of the whole text; computing it again is the cheapest way.
-            self._count(zlib.decompressobj(-zlib.MAX_WBITS).decompress(block))
-            self._parts.append(block)
-        self._loose += piece.rest
-        if len(self._loose) >= _ENOUGH:
-            self._pack()
-
-    def end(self) -> bytes:
-        """Return the complete member."""
-        self._pack()
-        return b"".join((*self._parts, _LAST_BLOCK, struct.pack("<II", self._checksum, self._length & 0xFFFFFFFF)))
-
-    def _pack(self) -> None:
-        if self._loose:
-            self._count(self._loose)
-            self._parts.append(_packed(self._loose))
-            self._loose = bytearray()
-
-    def _count(self, text: bytes | bytearray) -> None:
-        self._checksum = zlib.crc32(text, self._checksum)
-        self._length += len(text)
-
-
-def gzipped(pieces: Iterable[Piece]) -> bytes:
-    """Return the pieces in order as one gzip member; a piece can be used in several."""
-    member = _Member()
-    for piece in pieces:
-        member.add(piece)
-    return member.end()
-
-
-def _packed(text: bytearray) -> bytes:
-    packer = zlib.compressobj(_LEVEL, wbits=-zlib.MAX_WBITS)
-    return packer.compress(text) + packer.flush(zlib.Z_FULL_FLUSH)
-
-
 _EOF = b"# EOF\n"
-
-_AT_ONCE = 256
-"""Lines that are encoded together."""
 
 # The library has no types for these. Most values are 0 or 1.
 _number: Callable[[float], str] = lru_cache(maxsize=1024)(floatToGoString)
@@ -204,36 +117,31 @@ def rendered(metrics: Sequence[Metric], samples: Iterable[Sample]) -> Rendered:
 
 
 def _rendered(metrics: Sequence[Metric], samples: Iterable[Sample], more: bytes, more_openmetrics: bytes) -> Rendered:
-    text: list[Piece] = []
-    openmetrics: list[Piece] = []
-    for heading, heading_openmetrics, lines in _families(metrics, samples):
-        text += (Piece(heading), lines)
-        openmetrics += (Piece(heading_openmetrics), lines)
-    return Rendered(gzipped((*text, Piece(more))), gzipped((*openmetrics, Piece(more_openmetrics + _EOF))))
-
-
-def _families(metrics: Sequence[Metric], samples: Iterable[Sample]) -> Iterator[tuple[bytes, bytes, Piece]]:
-    """Return the heading in both formats and the common lines of each metric that has samples."""
-    pieces: defaultdict[str, Piece] = defaultdict(Piece)
-    waiting: defaultdict[str, list[Sample]] = defaultdict(list)
+    by_name: defaultdict[str, list[Sample]] = defaultdict(list)
     for sample in samples:
-        metric = sample[0]
-        batch = waiting[metric.name]
-        batch.append(sample)
-        if len(batch) == _AT_ONCE and metric.kind is not Kind.HISTOGRAM:
-            pieces[metric.name] += _lines(metric, batch).encode()
-            batch.clear()
+        by_name[sample[0].name].append(sample)
+    text: list[bytes] = []
+    openmetrics: list[bytes] = []
     for metric in metrics:
-        if metric.name not in waiting:
-            continue
-        piece = pieces[metric.name]
-        piece += (_histogram if metric.kind is Kind.HISTOGRAM else _lines)(metric, waiting[metric.name]).encode()
-        family = metric.name.removesuffix("_total") if metric.kind is Kind.COUNTER else metric.name
-        meaning = metric.text.replace("\\", r"\\").replace("\n", r"\n")
-        heading = f"# HELP {metric.name} {meaning}\n# TYPE {metric.name} {metric.kind}\n"
-        meaning = meaning.replace('"', r"\"")
-        heading_openmetrics = f"# HELP {family} {meaning}\n# TYPE {family} {metric.kind}\n"
-        yield heading.encode(), heading_openmetrics.encode(), piece
+        if metric.name in by_name:
+            lines = (_histogram if metric.kind is Kind.HISTOGRAM else _lines)(metric, by_name[metric.name]).encode()
+            heading, heading_openmetrics = _headings(metric)
+            text += (heading, lines)
+            openmetrics += (heading_openmetrics, lines)
+    return Rendered(
+        gzip.compress(b"".join((*text, more)), _LEVEL, mtime=0),
+        gzip.compress(b"".join((*openmetrics, more_openmetrics, _EOF)), _LEVEL, mtime=0),
+    )
+
+
+def _headings(metric: Metric) -> tuple[bytes, bytes]:
+    """Return the HELP and TYPE lines of a metric, in the text format and in OpenMetrics."""
+    family = metric.name.removesuffix("_total") if metric.kind is Kind.COUNTER else metric.name
+    meaning = metric.text.replace("\\", r"\\").replace("\n", r"\n")
+    return (
+        f"# HELP {metric.name} {meaning}\n# TYPE {metric.name} {metric.kind}\n".encode(),
+        f"# HELP {family} {_escape(metric.text)}\n# TYPE {family} {metric.kind}\n".encode(),
+    )
 
 
 def _lines(metric: Metric, samples: Sequence[Sample]) -> str:
