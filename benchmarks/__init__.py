@@ -1,4 +1,4 @@
-"""Benchmarks: figures of a whole poll cycle, of a failover and of a scrape; nothing here is installed or asserted."""
+"""Benchmarks. They print figures and assert nothing, and are not installed with the package."""
 
 import sys
 from pathlib import Path

@@ -8,38 +8,18 @@ from pathlib import Path
 
 import structlog
 
-from benchmarks import (
-    big_cluster,
-    cycle_cost,
-    fault_to_gate,
-    github_at_rest,
-    judging,
-    large_fleet,
-    large_organisation,
-    outages,
-    page,
-    poll_cycle,
-    scrape,
-    switch_speed,
-)
+from benchmarks import large_fleet, large_organisation, outages, page, poll_cycle, scrape
 from benchmarks.tables import machine
 
 BENCHMARKS = {
     "poll_cycle": poll_cycle.run,
-    "big_cluster": big_cluster.run,
-    "fault_to_gate": fault_to_gate.run,
-    "switch_speed": switch_speed.run,
     "scrape": scrape.run,
     "page": page.run,
-    "github_at_rest": github_at_rest.run,
-    "cycle_cost": cycle_cost.run,
-    "judging": judging.run,
     "large_fleet": large_fleet.run,
     "large_organisation": large_organisation.run,
 }
 QUICK = {
     "poll_cycle": partial(poll_cycle.run, quick=True),
-    "fault_to_gate": partial(fault_to_gate.run, quick=True),
     "page": partial(page.run, quick=True),
     "large_organisation": partial(large_organisation.run, quick=True),
 }

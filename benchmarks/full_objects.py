@@ -11,17 +11,21 @@ from monitor.sim.cluster import KubeCluster
 Json = dict[str, Any]
 
 _AT = "2026-01-01T00:00:00Z"
+_PLURALS = ("pods", "deployments", "events", "autoscalinglisteners", "autoscalingrunnersets", "ephemeralrunnersets")
 
 
 def add_real_fields(cluster: KubeCluster) -> None:
     """Give every object of the cluster the fields that a real one has in addition."""
-    for plural in ("pods", "deployments", "autoscalinglisteners", "autoscalingrunnersets", "ephemeralrunnersets"):
+    for plural in _PLURALS:
         for obj in tuple(cluster.list(plural)):
-            about = {**obj["metadata"], "managedFields": _MANAGED_POD if plural == "pods" else _MANAGED}
-            full = {**obj, "metadata": about}
-            cluster.put(plural, _pod(full) if plural == "pods" else full)
-    for event in tuple(cluster.list("events")):
-        cluster.put("events", {**event, "metadata": {**event["metadata"], "managedFields": [_MANAGED[0]]}})
+            cluster.put(plural, with_real_fields(plural, obj))
+
+
+def with_real_fields(plural: str, obj: Json) -> Json:
+    """Return an object with the fields that a real one has in addition."""
+    managed = {"pods": _MANAGED_POD, "events": _MANAGED[:1]}.get(plural, _MANAGED)
+    full = {**obj, "metadata": {**obj["metadata"], "managedFields": managed}}
+    return _pod(full) if plural == "pods" and obj["status"].get("containerStatuses") else full
 
 
 def _pod(pod: Json) -> Json:

@@ -1,7 +1,6 @@
-"""The daemon over a large fleet, all of its real parts over HTTPS: CPU, memory, and how late polls are.
+"""CPU, memory and poll times of the daemon on a large, working fleet that it reaches over HTTPS.
 
-Then three clusters of ten take requests and answer none of them, and answer again: the polls of the others are to be as
-they are when all answer.
+For part of the time, three clusters in ten accept requests and never respond. That should not delay the other polls.
 """
 
 import asyncio
@@ -16,14 +15,14 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from benchmarks.answers import POOLS
 from benchmarks.processes import end, worker
 from benchmarks.resources import cpu_seconds, machine_cpu_seconds, resident_mebibytes
 from benchmarks.tables import middle, show
+from benchmarks.working_fleet import POOLS
 from monitor.status.schema import PollDoc, StatusDocument, decode
 from monitor.system.open_files import allow_many
 
-CLUSTERS, QUICK_CLUSTERS = 1000, 200
+CLUSTERS, QUICK_CLUSTERS = 200, 20
 WARM_UP, MEASURED = 150.0, 45.0
 QUICK_WARM_UP, QUICK_MEASURED = 45.0, 30.0
 HANGING = 0.3
@@ -112,7 +111,7 @@ async def _measure(checkout: Path, clusters: int, warm_up: float, measured: floa
     """Run the daemon of a checkout over a fleet of its own; return the phases by the share of clusters that hang."""
     phases: dict[float, list[Phase]] = {0.0: [], HANGING: []}
     with tempfile.TemporaryDirectory(prefix="arc-monitor-bench-") as name:
-        async with worker("benchmarks.answers", name, str(clusters)) as served:
+        async with worker("benchmarks.working_fleet", name, str(clusters)) as served:
             page = (await served.answer())["page"]
             async with _daemon(checkout, Path(name)) as daemon:
                 await _shown(page, daemon)

@@ -4,9 +4,9 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from support.github.at_rest import Organisation, measure
 from support.github.scripted import pool
 
-from benchmarks.github_at_rest import Organisation, measure
 from monitor.model.fleet import Timing
 from monitor.model.settings import GitHubAccess, StatusPageAccess
 from monitor.model.urls import GitHubUrl

@@ -1,11 +1,6 @@
-"""What watching a large organisation at rest costs of GitHub's hourly limit, hour by hour, in simulated time.
-
-The daemon's own probe looks at the simulated GitHub, which answers with ETags as GitHub does. What goes over the line
-is counted there, by what it was for, and not by the probe. A test holds small organisations to the same figures.
-"""
+"""Count the requests that monitoring an idle organization sends to the simulated GitHub, hour by hour."""
 
 import re
-import tempfile
 from collections import Counter
 from collections.abc import Awaitable, Callable, MutableMapping
 from dataclasses import dataclass
@@ -15,7 +10,6 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from benchmarks.tables import show
 from monitor.model.fleet import GateRef, GateStrategy, Member, Pool, Timing
 from monitor.model.settings import AppKey, GitHubAccess, StatusPageAccess
 from monitor.model.urls import GitHubUrl
@@ -27,9 +21,6 @@ from monitor.sim.server import github_app, status_app
 from monitor.sim.timeline import SimClock
 from monitor.sim.world import World
 from monitor.system.http import AsgiApp, HttpClient
-
-HOURS = 3
-GOAL = 100
 
 _KINDS = (
     (re.compile(r"/access_tokens$"), Kind.TOKENS),
@@ -142,28 +133,3 @@ async def measure(plan: Organisation, folder: Path, hours: int) -> tuple[list[Fi
     sizes = Sizes(plan.groups + 1, plan.runners, plan.repositories)
     costs = [*hourly(access, pools, timing, sizes), hourly_of_page(page_access)]
     return measured, {cost.kind: (cost.sent, cost.counted) for cost in costs if cost is not None}
-
-
-async def run() -> None:
-    """Watch for a few hours of simulated time and print what it took."""
-    plan = Organisation()
-    with tempfile.TemporaryDirectory() as folder:
-        hours, reckoned = await measure(plan, Path(folder), HOURS)
-    rows = [
-        (kind.value, *(f"{hour.get(kind, (0, 0))[1]} of {hour.get(kind, (0, 0))[0]:,}" for hour in (reckoned, *hours)))
-        for kind in Kind
-        if kind in reckoned or any(kind in hour for hour in hours)
-    ]
-    totals = [
-        f"{sum(counted for _, counted in hour.values())} of {sum(sent for sent, _ in hour.values()):,}"
-        for hour in (reckoned, *hours)
-    ]
-    show(
-        f"github_at_rest: {plan.groups} groups, {plan.runners:,} runners, {plan.sentinels} sentinel repositories",
-        ("counted of sent", "reckoned", *(f"hour {number}" for number in range(1, HOURS + 1))),
-        [*rows, ("all", *totals)],
-        (
-            "counted: against the hourly limit; the rest was answered 304, or by the status page, which is no API",
-            f"the goal is under {GOAL} counted requests an hour; a GitHub App's token changes every hour",
-        ),
-    )
