@@ -14,6 +14,7 @@ from monitor.act.drills import workflow_for
 from monitor.act.gate_writer import Guard
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
+from monitor.model.member_name import cluster_of, pool_of
 from monitor.model.ports import Clock, Jobs, Store
 from monitor.model.switch import Intent, StepAction, SwitchKind
 
@@ -53,8 +54,8 @@ class CanaryRunner:
         name = next((name for name in due if workflow_for(self._fleet, name)), "")
         if not name:
             return
-        pool = self._fleet.pools[name.rpartition("@")[0]]
-        member, workflow = pool.member(name.rpartition("@")[2]), workflow_for(self._fleet, name)
+        pool = self._fleet.pools[pool_of(name)]
+        member, workflow = pool.member(cluster_of(name)), workflow_for(self._fleet, name)
         if workflow is None:
             return
         await self._guard.intent(intent)

@@ -25,6 +25,7 @@ from monitor.decide.situation import DAY, Situation
 from monitor.decide.wording import reason_of, switch_state
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, Member, Pool
+from monitor.model.member_name import pool_of
 from monitor.model.ports import Clock, Store
 from monitor.model.request import PREMISE, REHEARSED, Request, RequestState, Verb, with_times_moved
 from monitor.model.switch import DAEMON, FORCED, Course, Intent, Outcome, Phase, PoolState, Routine, SwitchKind
@@ -332,7 +333,7 @@ class CommandPlanner:
 
     def _without_gate(self, wanted: Move, assessment: Assessment, situation: Situation) -> tuple[str, ...]:
         """Return one sentence for each pool that a drain leaves without an open gate; see ``losses`` for the others."""
-        others = {name.rpartition("@")[0] for name in losses(self._fleet, wanted, assessment)}
+        others = {pool_of(name) for name in losses(self._fleet, wanted, assessment)}
         found = last_gates(self._fleet, wanted, situation, assessment)
         return tuple(sentence for name, sentence in found.items() if name not in others)
 

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from monitor.model.fleet import CanaryWorkflow, Fleet
+from monitor.model.member_name import MemberName, pool_of
 from monitor.model.switch import Intent, Step, StepAction, SwitchKind
 from monitor.model.text import duration, listed
 
@@ -14,7 +15,7 @@ def _proofs(intent: Intent) -> Iterator[tuple[str, Step]]:
 
 def workflow_for(fleet: Fleet, member: str) -> CanaryWorkflow | None:
     """Return the canary workflow that can test a member: its pool's, or that of another pool behind its gate."""
-    name, _, cluster = member.rpartition("@")
+    name, cluster = MemberName.parse(member)
     pool = fleet.pools[name]
     pools = (pool, *(fleet.pools[other.pool] for other in fleet.sharing(pool.member(cluster).gate)))
     return next((each.canary_workflow for each in pools if each.canary_workflow), None)
@@ -23,7 +24,7 @@ def workflow_for(fleet: Fleet, member: str) -> CanaryWorkflow | None:
 def passed(intent: Intent, pool: str) -> bool:
     """Return whether a job of the pool started in the standby."""
     proven = {record.step for record in intent.records if record.proven}
-    steps = [step for name, step in _proofs(intent) if name.rpartition("@")[0] == pool]
+    steps = [step for name, step in _proofs(intent) if pool_of(name) == pool]
     return bool(steps) and all(step.name in proven for step in steps)
 
 

@@ -27,6 +27,7 @@ from monitor.act.gates.base import single_entry
 from monitor.decide.wording import kill_switch_on, step_label
 from monitor.model.errors import Conflict, MonitorError, Refused, Transient
 from monitor.model.fleet import Fleet, GateRef, GateStrategy
+from monitor.model.member_name import pool_of
 from monitor.model.ports import Call, Clock, Gate, Lease, Store
 from monitor.model.switch import Access, Course, GateImage, Intent, Step, StepAction
 from monitor.model.verdict import BlockCode, GateState
@@ -173,7 +174,7 @@ class GateReader:
             return {}
         opens = () if intent.course is Course.VISIT else intent.steps
         shut = {one.gate for one in intent.steps if one.action is StepAction.SHUT}
-        moved = {name.rpartition("@")[0] for one in opens if one.action is StepAction.OPEN for name in one.members}
+        moved = {pool_of(name) for one in opens if one.action is StepAction.OPEN for name in one.members}
         return {
             state.pool: tuple(
                 member.gate

@@ -11,6 +11,7 @@ from monitor.decide.wording import UNDONE
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, GateRef, Order
 from monitor.model.github import Repository, Visibility
+from monitor.model.member_name import MemberName, cluster_of, pool_of
 from monitor.model.signal import not_before
 from monitor.model.switch import (
     Access,
@@ -196,7 +197,7 @@ def proving(intents: Iterable[Intent], fleet: Fleet, cluster: str) -> frozenset[
     }
     return frozenset(
         fleet.pools[pool].member(cluster).scale_set
-        for pool, _, where in (name.rpartition("@") for name in waited)
+        for pool, where in map(MemberName.parse, waited)
         if where == cluster and pool in fleet.pools and any(one.cluster == cluster for one in fleet.pools[pool].members)
     )
 
@@ -360,13 +361,13 @@ def _course(wanted: Move, cause: Cause, order: Order) -> Course:
 def members_of(intent: Intent, action: StepAction, clusters: Collection[str]) -> tuple[str, ...]:
     """Return the members in these clusters whose gates the switch opens or shuts."""
     names = (name for step in intent.steps if step.action is action for name in step.members)
-    return tuple(name for name in names if name.rpartition("@")[2] in clusters)
+    return tuple(name for name in names if cluster_of(name) in clusters)
 
 
 def _clusters(intent: Intent, pool: str) -> tuple[set[str], set[str]]:
     """Return the clusters in which the pool's gates shut, and those in which they open."""
     shut, opened = (
-        {name.rpartition("@")[2] for name in members_of(intent, action, clusters) if name.rpartition("@")[0] == pool}
+        {cluster_of(name) for name in members_of(intent, action, clusters) if pool_of(name) == pool}
         for action, clusters in ((StepAction.SHUT, intent.source), (StepAction.OPEN, intent.target))
     )
     return shut, opened
@@ -387,7 +388,7 @@ def _steps(fleet: Fleet, wanted: Move, course: Course, *, proven: bool) -> tuple
         Step(f"{StepAction.VERIFY} {name}", StepAction.VERIFY, step.gate, (name,))
         for step in opens
         for name in step.members
-        if proven and name.rpartition("@")[2] in wanted.target and _serves(wanted, name)
+        if proven and cluster_of(name) in wanted.target and _serves(wanted, name)
     )
     match course:
         case Course.FENCE_FIRST:
@@ -403,7 +404,7 @@ def _serves(wanted: Move, member: str) -> bool:
 
     Nor does a standby that is only restored get jobs.
     """
-    pool, _, cluster = member.rpartition("@")
+    pool, cluster = MemberName.parse(member)
     return cluster != HOSTED and all(cluster in state.open for state in wanted.back_to if state.pool == pool)
 
 

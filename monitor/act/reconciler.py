@@ -24,6 +24,7 @@ from monitor.decide.upkeep import upkeep
 from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError, Refused
 from monitor.model.fleet import Fleet
+from monitor.model.member_name import member_name
 from monitor.model.ports import Clock, Store
 from monitor.model.switch import DAEMON, PoolState, Proposal, SwitchKind
 from monitor.model.text import listed
@@ -216,7 +217,7 @@ def _changed(pool: str, states: Mapping[str, PoolState], situation: Situation) -
 def _source_still_failed(proposal: Proposal, assessment: Assessment, situation: Situation) -> bool:
     """Return whether the source still serves and is still considered failed: one good poll does not end a proposal."""
     state = situation.pools.get(proposal.pool)
-    members = (Subject(SubjectKind.MEMBER, f"{proposal.pool}@{cluster}") for cluster in proposal.source)
+    members = (Subject(SubjectKind.MEMBER, member_name(proposal.pool, cluster)) for cluster in proposal.source)
     return (
         state is not None
         and {*proposal.source} <= {*state.active}

@@ -31,6 +31,7 @@ from monitor.model.board import Snapshot
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import HOSTED, Fleet, Member
 from monitor.model.github import Run
+from monitor.model.member_name import cluster_of
 from monitor.model.ports import Clock, Store
 from monitor.model.request import Request, RequestState, Verb
 from monitor.model.rescue import AUTOMATIC, RescueStage, runs_of
@@ -259,6 +260,6 @@ def _request_id(intent: Intent, number: int) -> str:
 
 def _unchecked(member: str) -> str:
     """Return why the jobs of a member that the configuration does not list are not searched."""
-    if member.rpartition("@")[2] == HOSTED:
+    if cluster_of(member) == HOSTED:
         return "Jobs sent to GitHub-hosted runners were not checked."
     return f"Can't check the jobs of {member}, which is no longer configured."

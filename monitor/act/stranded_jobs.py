@@ -19,6 +19,7 @@ from monitor.decide.rescue_rules import IN_PROGRESS
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet
+from monitor.model.member_name import MemberName
 from monitor.model.ports import Clock
 from monitor.model.request import Request, RequestState
 from monitor.model.rescue import AUTOMATIC, OwedRun, RescuedRun, is_rescue, owed_runs
@@ -86,7 +87,7 @@ class Stranded:
 
     def _objection(self, run: RescuedRun, situation: Situation) -> str:
         """Return why the daemon must no longer cancel or re-run a run by itself."""
-        for name, _, cluster in (member.rpartition("@") for member in run.members):
+        for name, cluster in map(MemberName.parse, run.members):
             pool, state = self._fleet.pools.get(name), situation.pools.get(name)
             if pool is None or not (reruns_lost_jobs(pool, self._settings) if run.lost else pool.policy.rescues):
                 return f"automatic re-runs are off for {name}"

@@ -11,6 +11,7 @@ from monitor.decide.phases import Event, move
 from monitor.decide.wording import UNDONE, agreeing
 from monitor.model.fleet import Mode, Serve
 from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.member_name import MemberName, member_name
 from monitor.model.service import NO_RELIEF
 from monitor.model.switch import Course, Intent, Outcome, Pause, Phase, PoolState, Step, StepAction, SwitchKind
 from monitor.model.text import duration, full_stop
@@ -115,10 +116,10 @@ def turned(intent: Intent, assessment: Assessment) -> Event | None:
     """Return the event that ends a drill early: its standby fails, or a serving member does."""
     if intent.course is not Course.VISIT or intent.phase is not Phase.VERIFYING:
         return None
-    trying = [f"{pool}@{cluster}" for pool in intent.pools for cluster in intent.target]
+    trying = [member_name(pool, cluster) for pool in intent.pools for cluster in intent.target]
     if any(assessment.member(name).seen is Health.FAILED for name in trying):
         return Event.TARGET_LOST
-    serving = [f"{state.pool}@{cluster}" for state in intent.states for cluster in state.open]
+    serving = [member_name(state.pool, cluster) for state in intent.states for cluster in state.open]
     verdicts = [assessment.verdicts.get(Subject(SubjectKind.MEMBER, name)) for name in serving]
     lost = any(verdict is not None and verdict.seen is Health.FAILED for verdict in verdicts)
     return Event.SOURCE_LOST if lost else None
@@ -145,7 +146,7 @@ def _routine_lost(intent: Intent, assessment: Assessment) -> Event | None:
     if intent.course is Course.OPEN_ONLY:
         return Event.TARGET_LOST if failing(intent, assessment) else None
     for state in intent.states:
-        staying = (f"{state.pool}@{cluster}" for cluster in state.open if cluster not in intent.source)
+        staying = (member_name(state.pool, cluster) for cluster in state.open if cluster not in intent.source)
         if not any(assessment.flows.get(name, UNKNOWN_FLOW).service in RUNNING_JOBS for name in staying):
             return Event.TAKEN_BACK
     return None
@@ -227,7 +228,7 @@ def failing(intent: Intent, assessment: Assessment) -> tuple[Check, ...]:
     """
     states, found = {state.pool: state for state in intent.states}, list[Check]()
     for name in plan.members_of(intent, StepAction.OPEN, intent.target):
-        pool, _, cluster = name.rpartition("@")
+        pool, cluster = MemberName.parse(name)
         state = states.get(pool) or PoolState(pool, 0, ())
         if name in assessment.readiness and (pool == intent.pools[0] or not lost_either_way(state, assessment)):
             reopens = intent.kind.routine and cluster in (*state.shed, *state.fenced)

@@ -17,6 +17,7 @@ from typing import Annotated, Any
 import typer
 
 from monitor.cli.options import Group
+from monitor.model.member_name import member_name
 from monitor.model.text import plain
 from monitor.system.paths import find_config
 
@@ -226,7 +227,9 @@ def _configured(config: Path) -> dict[str, list[tuple[str, str]]]:
         "clusters": [(name, "cluster") for name in clusters],
         "regions": [(name, "region") for name in sorted(regions - clusters.keys())],
         "members": [
-            (f"{name}@{member['cluster']}", "member") for name, pool in pools.items() for member in pool["members"]
+            (member_name(name, member["cluster"]), "member")
+            for name, pool in pools.items()
+            for member in pool["members"]
         ],
         "last resort": [("github-hosted", "last resort") for pool in pools.values() if "last_resort" in pool][:1],
         "others": [*((name, "GitHub connection") for name in document.get("github") or ()), ("arc-monitor", "daemon")],

@@ -18,6 +18,7 @@ from monitor.model.board import ConfigReading
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import Fleet
 from monitor.model.github import Need, Needs
+from monitor.model.member_name import member_name
 from monitor.model.ports import Clock, Lease, Store
 from monitor.model.settings import Settings
 from monitor.model.status import Status
@@ -45,7 +46,7 @@ HANGS_AFTER = 5
 def _runner_list_needs(status: Status) -> dict[str, Need]:
     """Return the members whose runners GitHub should list; most urgently those whose failover may depend on it."""
     needs = {member: Need.DOUBT for intent in status.running for step in intent.steps for member in step.members}
-    needs |= {f"{state.pool}@{name}": Need.DOUBT for state in status.pools.values() for name in state.overflow}
+    needs |= {member_name(state.pool, name): Need.DOUBT for state in status.pools.values() for name in state.overflow}
     for subject, verdict in status.assessment.verdicts.items():
         if subject.kind is SubjectKind.MEMBER and max(verdict.seen, verdict.health) is not Health.HEALTHY:
             failing = verdict.seen is Health.FAILED and status.assessment.gates.get(subject.name) is GateState.OPEN

@@ -16,6 +16,7 @@ from monitor.decide.moves import Move, candidates, plan_move
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Order, Policy, Pool, Serve, Window, within
+from monitor.model.member_name import member_name
 from monitor.model.switch import Fence, GateImage, Intent, PoolState, StepAction, SwitchKind
 from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, GateState, Health, Reaction, Subject, SubjectKind, Verdict
@@ -223,12 +224,15 @@ def _refuse_changed(changed: Changed, origin: Intent) -> None:
 
 def _refuse_unfit(pools: tuple[str, ...], cluster: str, assessment: Assessment) -> None:
     """Refuse to open members that are known to be unfit, unless forced; unknown checks do not count."""
-    for name, check in unready((f"{pool}@{cluster}" for pool in pools), assessment):
+    for name, check in unready((member_name(pool, cluster) for pool in pools), assessment):
         if check.passed is False and check.name != "eligible":
             raise Refused(BlockCode.NO_READY_TARGET, wording.not_ready(name, check.text))
     for pool in pools:
-        if f"{pool}@{cluster}" in assessment.readiness and assessment.member(f"{pool}@{cluster}").seen is Health.FAILED:
-            raise Refused(BlockCode.NO_READY_TARGET, wording.health_of(f"{pool}@{cluster}", Health.FAILED))
+        if (
+            member_name(pool, cluster) in assessment.readiness
+            and assessment.member(member_name(pool, cluster)).seen is Health.FAILED
+        ):
+            raise Refused(BlockCode.NO_READY_TARGET, wording.health_of(member_name(pool, cluster), Health.FAILED))
 
 
 def _refuse_none_open(states: tuple[PoolState, ...], opens: tuple[GateRef, ...], shuts: tuple[GateRef, ...]) -> None:

@@ -11,6 +11,7 @@ from monitor.decide.decide import decide
 from monitor.decide.situation import Situation, observed
 from monitor.decide.wording import agreeing
 from monitor.model.fleet import Fleet, Mode, Pace, Pool, Serve
+from monitor.model.member_name import pool_of
 from monitor.model.service import Relief
 from monitor.model.signal import Path
 from monitor.model.switch import PoolState
@@ -235,7 +236,7 @@ def change(fleet: Fleet, decision: Decision) -> str:
     """Return what lets the pool leave the cluster without taking jobs from others."""
     if decision.blocks[0].code is not BlockCode.SHARED_GATE or not decision.cut_off:
         return ""
-    names = [name.partition("@")[0] for name in decision.cut_off if "@" in name]
+    names = [pool_of(name) for name in decision.cut_off if pool_of(name)]
     where = fleet.pools[decision.pool].member(decision.target[0]).gate if decision.target else None
     if names and where is not None:
         return (

@@ -15,6 +15,7 @@ from monitor.decide.restore import closed_by_others, restoring
 from monitor.decide.situation import Situation
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Pool
+from monitor.model.member_name import member_name
 from monitor.model.switch import PoolState, SwitchKind
 from monitor.model.text import full_stop, inline, is_command, listed, quoted
 from monitor.model.verdict import Assessment, BlockCode, Check, Decision, GateState, Health, Reaction
@@ -221,9 +222,9 @@ def overruled(fleet: Fleet, wanted: Move, assessment: Assessment, situation: Sit
     found: list[str] = []
     pool = fleet.pools[wanted.pools[0]]
     for cluster in wanted.source[:1]:
-        verdict = assessment.member(f"{pool.name}@{cluster}")
+        verdict = assessment.member(member_name(pool.name, cluster))
         if verdict.health is not Health.FAILED:
-            found.append(wording.health_of(f"{pool.name}@{cluster}", verdict.health))
+            found.append(wording.health_of(member_name(pool.name, cluster), verdict.health))
     github = assessment.github(pool.connection)
     if github.seen is not Health.HEALTHY:
         found.append(wording.health_of("GitHub", github.seen))
@@ -245,7 +246,7 @@ def overruled(fleet: Fleet, wanted: Move, assessment: Assessment, situation: Sit
         name
         for name in wanted.scope
         for cluster in wanted.leaves(fleet.pools[name]) & {*state_of(situation, name).open}
-        if assessment.member(f"{name}@{cluster}").seen is Health.HEALTHY
+        if assessment.member(member_name(name, cluster)).seen is Health.HEALTHY
     ]
     if healthy:
         found.append(f"{wording.agreeing(healthy, 'is', 'are')} healthy but will move too (shared gate).")

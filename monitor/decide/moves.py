@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from monitor.assess.checks import hindrance
 from monitor.model.fleet import Fleet, GateRef, GateStrategy, Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.member_name import cluster_of, member_name, pool_of
 from monitor.model.service import Service
 from monitor.model.switch import Access, GateImage, PoolState
 from monitor.model.text import full_stop
@@ -98,7 +99,7 @@ def choose_target(pool: Pool, state: PoolState, source: str, assessment: Assessm
 
 def lost_either_way(state: PoolState | None, assessment: Assessment) -> bool:
     """Return whether no active member of a pool starts jobs, so that no other member can do worse (scenario W5)."""
-    names = [f"{state.pool}@{cluster}" for cluster in state.active] if state else []
+    names = [member_name(state.pool, cluster) for cluster in state.active] if state else []
     return bool(names) and all(assessment.flows.get(name, UNKNOWN_FLOW).service in FAILING for name in names)
 
 
@@ -108,7 +109,7 @@ def objections(member: str, assessment: Assessment, state: PoolState, *, reopens
     With ``reopens``, only those that show it to be broken count. A cluster that can't be read may still run jobs, and
     if it is down, it has no listener to accept any.
     """
-    shed = member.rpartition("@")[2] in state.shed
+    shed = cluster_of(member) in state.shed
     ignored = {RUNNERS} if shed or (reopens and lost_either_way(state, assessment)) else set()
     failing = (check for check in assessment.readiness[member].failing if check.name not in ignored)
     return tuple(check for check in failing if not reopens or (check.passed is False and check.name != "api"))
@@ -284,7 +285,7 @@ class Effect:
         own = frozenset(pools)
 
         def others(names: tuple[str, ...]) -> tuple[str, ...]:
-            return tuple(name for name in names if name.rpartition("@")[0] not in own)
+            return tuple(name for name in names if pool_of(name) not in own)
 
         return Effect(others(self.loses), others(self.gets), others(self.cut_off), others(self.healthy), self.unmanaged)
 

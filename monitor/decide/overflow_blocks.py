@@ -24,6 +24,7 @@ from monitor.decide.overflow_moves import routine_move, sharing_obstacle, unread
 from monitor.decide.situation import DAY, Situation, proposal_id
 from monitor.decide.wording import ActionWords, decision_sentence
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Overflow
+from monitor.model.member_name import pool_of
 from monitor.model.switch import Intent, Phase, Routine, SwitchKind
 from monitor.model.text import count
 from monitor.model.verdict import Assessment, Block, BlockCode, Decision, DecisionKind, GateState
@@ -53,7 +54,7 @@ def relief_decisions(
 
     ``decisions`` are those about failovers, which come first.
     """
-    strained = {name.rpartition("@")[0] for name in assessment.relief}
+    strained = {pool_of(name) for name in assessment.relief}
     moving = {name for one in decisions.values() if _supersedes(fleet, one) for name in (one.pool, *one.scope)}
     loads = [
         PoolLoad(fleet, fleet.pools[name], state, assessment, situation, now, _limited(decisions.get(name)))

@@ -9,6 +9,7 @@ from monitor.decide.wording import disabled, health_of, not_ready
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet, GateRef, Member, Pool, Serve
 from monitor.model.flow import UNKNOWN_FLOW
+from monitor.model.member_name import member_name
 from monitor.model.switch import Access, Outcome, StepAction, SwitchKind
 from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, GateState, Health
@@ -127,7 +128,7 @@ def requested_end(fleet: Fleet, pool: Pool, assessment: Assessment, situation: S
         granted=parts[0].granted,
     )
     _refuse_busy(fleet, move, assessment, situation)
-    active = [f"{name}@{cluster}" for name in move.pools for cluster in state_of(situation, name).active]
+    active = [member_name(name, cluster) for name in move.pools for cluster in state_of(situation, name).active]
     failed = [name for name in active if assessment.member(name).seen is Health.FAILED]
     if failed and not force:
         raise Refused(

@@ -12,6 +12,7 @@ from monitor.decide.situation import Situation
 from monitor.decide.wording import switch_state
 from monitor.model.errors import Refused
 from monitor.model.fleet import Fleet
+from monitor.model.member_name import member_name
 from monitor.model.request import OUTDATED, Verb, digest
 from monitor.model.switch import HistoryEntry, Intent, Outcome, Pause, SwitchKind
 from monitor.model.text import date, listed
@@ -65,7 +66,7 @@ def check_outage(
     pools = sorted(_pools(fleet, premise.rpartition(" ")[0]) & situation.pools.keys())
     if verb not in _FOR_OUTAGES or any(decisions[pool].source for pool in pools if pool in decisions):
         return
-    active = [f"{pool}@{cluster}" for pool in pools for cluster in situation.pools[pool].open]
+    active = [member_name(pool, cluster) for pool in pools for cluster in situation.pools[pool].open]
     if active and all(assessment.member(name).health is Health.HEALTHY for name in active):
         raise Refused(OUTDATED, "This link was for an outage that has since been resolved.")
 

@@ -9,6 +9,7 @@ from monitor.decide.overflow import PoolLoad
 from monitor.decide.overflow_moves import sharing_obstacle
 from monitor.decide.situation import Situation
 from monitor.model.fleet import Fleet, Member, Serve
+from monitor.model.member_name import pool_of
 from monitor.model.text import quoted
 from monitor.model.verdict import Assessment, Decision, DecisionKind, GateState
 
@@ -20,7 +21,7 @@ def with_unused(
     steps = (step for decision in decisions.values() for step in (decision, decision.relief) if step)
     moving = {name for step in steps if step.kind is DecisionKind.SWITCH for name in (step.pool, *step.scope)}
     found = {}
-    for name in {member.rpartition("@")[0] for member in assessment.relief} - moving:
+    for name in {pool_of(member) for member in assessment.relief} - moving:
         if (state := situation.pools.get(name)) is None or state.intent:
             continue
         load = PoolLoad(fleet, fleet.pools[name], state, assessment, situation, assessment.at)

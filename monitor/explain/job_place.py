@@ -29,6 +29,7 @@ from monitor.model.job_place import (
     Stage,
 )
 from monitor.model.kubernetes import RunnerTrouble
+from monitor.model.member_name import pool_of
 from monitor.model.runs import CANT_BE_RERUN, DEFAULT_EVENTS, event_risk
 from monitor.model.switch import cancel_line, free_line
 from monitor.model.text import count, listed, quoted, span, span_ago
@@ -318,7 +319,7 @@ class _Queued:
 
     def _access(self, installed: InstalledScaleSet, obstacle: Obstacle) -> tuple[str, ...]:
         """Return how the job gets access to a scale set."""
-        run, pool = self.reading.run, installed.member.rpartition("@")[0]
+        run, pool = self.reading.run, pool_of(installed.member)
         owner, group = run.repository.partition("/")[0], runner_group(self.reading, installed.scale_set)
         if any(one.refusal and one.refusal.obstacle is Obstacle.PINNED for one in self.found):
             return ("Remove 'group' from 'runs-on' so that any cluster can run the job.",)

@@ -1,6 +1,7 @@
 """Metrics of verdicts, findings and drift."""
 
 from monitor.metrics.exposition import Samples, gauge
+from monitor.model.member_name import MemberName
 from monitor.model.status import Status
 from monitor.model.verdict import Assessment, Finding, Health, Severity, SubjectKind
 from monitor.records.alert_names import headline, severity_of, slug_of, title_of
@@ -58,7 +59,7 @@ def finding_labels(finding: Finding, severity: Severity) -> tuple[str, ...]:
     kind, name = finding.subject.kind, finding.subject.name
     pool = cluster = ""
     if kind is SubjectKind.MEMBER:
-        pool, _, cluster = name.rpartition("@")
+        pool, cluster = MemberName.parse(name)
     elif kind is SubjectKind.CLUSTER:
         cluster = name
     elif kind is SubjectKind.POOL:
@@ -98,7 +99,7 @@ def _findings(status: Status) -> Samples:
     for labels, rank in ranks.items():
         yield FINDING(*labels, rank, value=1)
     for (code, kind, name), sentence in texts.items():
-        pool, _, cluster = name.rpartition("@")
+        pool, cluster = MemberName.parse(name)
         summary = headline(title_of(code, SubjectKind(kind)), [{"pool": pool, "cluster": cluster, "subject": name}])
         yield TEXT(code, kind, name, summary, sentence, slug_of(code), value=1)
 

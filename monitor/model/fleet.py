@@ -10,6 +10,8 @@ from decimal import Decimal
 from enum import StrEnum
 from sys import intern
 
+from monitor.model.member_name import member_name
+
 DAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 PATTERN = r"^(?:(?P<days>[A-Za-z]{3}(?:[-,][A-Za-z]{3})*)\s+)?(?P<begin>\d{1,2}:\d{2})-(?P<end>\d{1,2}:\d{2})$"
 
@@ -249,7 +251,7 @@ class Member:
 
     def __post_init__(self) -> None:
         # Dozens of mappings use these strings as keys, so each is stored once.
-        object.__setattr__(self, "name", intern(f"{self.pool}@{self.cluster}"))
+        object.__setattr__(self, "name", intern(member_name(self.pool, self.cluster)))
         folded = intern(self.gate.group.casefold()), intern(self.scale_set.casefold())
         object.__setattr__(self, "at_github", (self.gate.connection, *folded))
 
@@ -378,7 +380,7 @@ class Pool:
         for member in self.places:
             if member.cluster == cluster:
                 return member
-        raise KeyError(f"{self.name}@{cluster}")
+        raise KeyError(member_name(self.name, cluster))
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,7 @@ from msgspec import Struct
 from monitor.model.flow import WAITS
 from monitor.model.job_place import JobState
 from monitor.model.losses import LossCounts
+from monitor.model.member_name import cluster_of
 from monitor.model.service import Service
 from monitor.model.switch import StrandedJob
 from monitor.model.verdict import Severity
@@ -304,7 +305,7 @@ class UnfinishedJob(NamedTuple):
     @property
     def cluster(self) -> str:
         """The cluster of its member."""
-        return self.member.rpartition("@")[2]
+        return cluster_of(self.member)
 
     @property
     def needs_operator(self) -> bool:

@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import Any
 
 from monitor.model.github import Run
+from monitor.model.member_name import pool_of
 from monitor.model.request import Request, RequestState
 from monitor.model.switch import cancel_line, free_line, view_line
 
@@ -88,7 +89,7 @@ class RescuedRun:
     @property
     def pools(self) -> list[str]:
         """Names of the pools of its stranded jobs."""
-        return sorted({member.rpartition("@")[0] for member in self.members})
+        return sorted({pool_of(member) for member in self.members})
 
     @property
     def queued(self) -> bool:

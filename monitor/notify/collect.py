@@ -7,6 +7,7 @@ from dataclasses import replace
 from monitor.decide.manual import joint_remedy
 from monitor.metrics.health import FINDING, finding_labels
 from monitor.model.fleet import HOSTED, Fleet
+from monitor.model.member_name import MemberName, cluster_of, member_name
 from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status, SwitchEnd
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
@@ -112,7 +113,7 @@ def alerts_of(
         repeats = DAILY if name == STANDBY_NOT_READY else 0.0
         found[alert.key] = replace(alert, annotations=annotations, settles=settles, lingers=lingers, repeats=repeats)
 
-    targets = {f"{pool}@{name}" for one in status.running for pool in one.pools for name in one.target}
+    targets = {member_name(pool, name) for one in status.running for pool in one.pools for name in one.target}
     for verdict in status.assessment.verdicts.values():
         finding = verdict.finding
         if finding is None:
@@ -144,7 +145,7 @@ def alerts_of(
 
 def _concerned(finding: Finding, status: Status) -> list[Decision]:
     """Return the decisions to leave the member or cluster with this finding, or that on its pool."""
-    pool, _, cluster = finding.subject.name.rpartition("@")
+    pool, cluster = MemberName.parse(finding.subject.name)
     if finding.subject.kind is SubjectKind.POOL:
         return [status.decisions[finding.subject.name]] if finding.subject.name in status.decisions else []
     decisions = filter(None, [status.decisions.get(pool)]) if pool else status.decisions.values()
@@ -249,7 +250,7 @@ def runs_again(alert: Alert, status: Status) -> bool:
     pool = alert.labels.get("pool", "")
     if alert.labels["alertname"] != SWITCH_INCOMPLETE or pool not in status.pools:
         return False
-    starts = (status.assessment.last_job_at.get(f"{pool}@{cluster}") for cluster in status.pools[pool].open)
+    starts = (status.assessment.last_job_at.get(member_name(pool, cluster)) for cluster in status.pools[pool].open)
     return any(at is not None and at > alert.since for at in starts)
 
 
@@ -309,13 +310,13 @@ def _done(end: SwitchEnd, intent: Intent, status: Status, labels: Mapping[str, s
     pool, hosted = status.fleet.pools.get(end.pools[0]), HOSTED in intent.target
     pools, source = listed(end.pools), listed(intent.source)
     target = listed([pool.called(cluster) if pool else cluster for cluster in intent.target])
-    left = {f"{pool}@{cluster}" for pool in end.pools for cluster in intent.source}
+    left = {member_name(pool, cluster) for pool in end.pools for cluster in intent.source}
     faults = [one for one in status.assessment.findings if one.subject.name in left and one.code == intent.code]
     begun = [one.since for one in faults if one.since is not None]
     waited = f"No jobs started for {duration(end.at - min(begun))}. " if begun else ""
     verdicts = status.assessment.verdicts
     members = (verdicts.get(Subject(SubjectKind.MEMBER, name)) for name in left)
-    stuck = sorted({one.subject.name.rpartition("@")[2] for one in members if one and one.seen is not Health.HEALTHY})
+    stuck = sorted({cluster_of(one.subject.name) for one in members if one and one.seen is not Health.HEALTHY})
     hints = (
         *([f"Jobs already assigned to {listed(stuck)} may be stuck. To list and re-run them:"] if stuck else []),
         *(f"arc-monitor stranded {quoted(cluster)}" for cluster in stuck),

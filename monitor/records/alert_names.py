@@ -6,6 +6,7 @@ from typing import Final
 from urllib.parse import quote_plus
 
 from monitor.assess import RULES
+from monitor.model.member_name import MemberName
 from monitor.model.status import Status
 from monitor.model.switch import Intent
 from monitor.model.text import listed
@@ -194,7 +195,7 @@ def severity_of(finding: Finding, status: Status) -> Severity:
 
 def moved_to(finding: Finding, running: Iterable[Intent]) -> tuple[str, ...]:
     """Return the clusters to which a running switch moves the jobs that the fault affects; () if there is none."""
-    pool, _, cluster = finding.subject.name.rpartition("@")
+    pool, cluster = MemberName.parse(finding.subject.name)
     leaving = (one for one in running if cluster in one.source and one.target and pool in {"", *one.pools})
     return next((one.target for one in leaving), ())
 
@@ -205,7 +206,7 @@ def _unconfirmed(verdict: Verdict, finding: Finding) -> bool:
 
 def _awaits_first_job(finding: Finding, status: Status) -> bool:
     """Return whether every failover that a finding leads to only waits for the first job of an open standby."""
-    pool, _, cluster = finding.subject.name.rpartition("@")
+    pool, cluster = MemberName.parse(finding.subject.name)
     leaving = [one for one in status.decisions.values() if cluster in one.source and pool in {"", one.pool}]
     return bool(leaving) and all(
         {block.code for block in one.blocks} == {BlockCode.TARGET_UNTESTED} and len(status.pools[one.pool].open) > 1
@@ -215,7 +216,7 @@ def _awaits_first_job(finding: Finding, status: Status) -> bool:
 
 def _moves_by_itself(finding: Finding, decisions: Iterable[Decision]) -> bool:
     """Return whether every affected pool will be switched automatically, as far as is known before confirmation."""
-    pool, _, cluster = finding.subject.name.rpartition("@")
+    pool, cluster = MemberName.parse(finding.subject.name)
     leaving = [one for one in decisions if cluster in one.source and pool in {"", one.pool}]
     asks = {BlockCode.MODE_OBSERVE, BlockCode.ASK_FIRST}
     codes = [{block.code for block in one.blocks} for one in leaving]

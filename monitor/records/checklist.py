@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from monitor.model.fleet import Mode, Order
+from monitor.model.member_name import MemberName, member_name
 from monitor.model.records import Chore, JobIncident
 from monitor.model.signal import UnknownCause
 from monitor.model.status import Status, TakeoverOutcome
@@ -62,7 +63,7 @@ class Checklist:
 
 def _still_untested(status: Status, subject: Subject, item: _Item) -> bool:
     """Return whether a member is still a standby that a switch would open, and no job has started there since."""
-    name, _, cluster = subject.name.rpartition("@")
+    name, cluster = MemberName.parse(subject.name)
     pool, state = status.fleet.pools.get(name), status.pools.get(name)
     if pool is None or pool.policy.mode is Mode.OBSERVE or pool.policy.order is Order.FENCE_FIRST:
         return False
@@ -154,7 +155,7 @@ def _covered_by(incidents: Iterable[JobIncident]) -> set[str]:
     covered: set[str] = set()
     for incident in incidents:
         covered.update(incident.open_pools)
-        covered.update(f"{pool}@{cluster}" for pool in incident.open_pools for cluster in incident.clusters)
+        covered.update(member_name(pool, cluster) for pool in incident.open_pools for cluster in incident.clusters)
         if incident.cause.wide:
             covered.update(incident.clusters or [incident.cause.code])
     return covered

@@ -10,6 +10,7 @@ import msgspec
 
 from monitor.model.fleet import Fleet
 from monitor.model.flow import NO_LEDGER, FlowState, Ledger, StartTimes
+from monitor.model.member_name import member_name, pool_of
 from monitor.model.status import Service, Status, Stretch, SwitchEnd, SwitchTotals
 from monitor.model.switch import HistoryEntry, Intent, Outcome, PoolState
 from monitor.model.verdict import Assessment, Block, DecisionKind, Finding, Health, Subject, SubjectKind, Verdict
@@ -124,7 +125,7 @@ def _verdict_entry(status: Status, subject: Subject, was: Health | None, describ
         text = f"{finding_title(finding)}." if finding.sentence in described else finding.sentence
         why = f" {finding.code}: {text}{outranked}"
         described.add(finding.sentence)
-    pool = subject.name.partition("@")[0] if "@" in subject.name else ""
+    pool = pool_of(subject.name)
     before = "unknown" if was is None else health_name(was.word)
     return HistoryEntry(status.at, pool, f"{subject} {verdict.health.word}", f"Previously {before}.{why}")
 
@@ -173,9 +174,9 @@ def _recent(stretches: tuple[Stretch, ...], since: float) -> tuple[Stretch, ...]
 
 def _service(pool: str, clusters: Sequence[str], assessment: Assessment) -> Service:
     """Return the combined state of the clusters that should serve the pool."""
-    members = (Subject(SubjectKind.MEMBER, f"{pool}@{cluster}") for cluster in clusters)
+    members = (Subject(SubjectKind.MEMBER, member_name(pool, cluster)) for cluster in clusters)
     found = {_of_member(member, assessment) for member in members if member in assessment.verdicts}
-    names = (f"{pool}@{cluster}" for cluster in clusters)
+    names = (member_name(pool, cluster) for cluster in clusters)
     found |= {_BY_HEALTH[assessment.hosted[name].health] for name in names if name in assessment.hosted}
     if found == {Service.SERVES}:
         return Service.SERVES

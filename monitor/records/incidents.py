@@ -13,6 +13,7 @@ from itertools import zip_longest
 
 from monitor.model.flow import UNKNOWN_FLOW, WAITS
 from monitor.model.losses import LossCounts, count_losses
+from monitor.model.member_name import member_name
 from monitor.model.records import DELAYED_AFTER, KEPT_DAYS, Impact, IncidentState, JobIncident, PoolJobs, add_known
 from monitor.model.service import Service
 from monitor.model.status import Status
@@ -199,7 +200,7 @@ _QUIET_STEPS = {
 
 def _runners_lost(incident: JobIncident, status: Status) -> LossCounts:
     """Return the runners that an incident's pools have lost in its clusters since it began."""
-    names = (f"{pool}@{cluster}" for pool in incident.open_pools for cluster in incident.clusters)
+    names = (member_name(pool, cluster) for pool in incident.open_pools for cluster in incident.clusters)
     flows = (status.assessment.flows.get(name, UNKNOWN_FLOW) for name in names)
     return count_losses(loss for flow in flows for loss in flow.losses if loss.at >= incident.started_at)
 

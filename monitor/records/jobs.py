@@ -15,6 +15,7 @@ from monitor.decide.stranded_jobs import shut_members, strands, too_soon
 from monitor.model.fleet import Fleet, Member, Pool
 from monitor.model.flow import UNKNOWN_FLOW, Flow, FlowState
 from monitor.model.job_place import JobState
+from monitor.model.member_name import member_name
 from monitor.model.records import UNKNOWN_JOBS, PoolJobs, UnfinishedJob
 from monitor.model.rescue import OwedRun, RescuedRun
 from monitor.model.service import Service
@@ -203,7 +204,7 @@ class _Sources:
         """Yield the jobs that only the readings of the clusters and of GitHub show."""
         closed = {name for switch in self.switches for name in shut_members(switch)}
         if self.state is not None:
-            closed.update(f"{self.pool.name}@{cluster}" for cluster in (*self.state.shed, *self.state.fenced))
+            closed.update(member_name(self.pool.name, cluster) for cluster in (*self.state.shed, *self.state.fenced))
         by_queue: dict[str, list[Member]] = defaultdict(list)
         for member in self.pool.members:
             flow = self._flow(member)

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 
 from monitor.model.fleet import Pool
 from monitor.model.losses import by_cause, causes_text
+from monitor.model.member_name import pool_of
 from monitor.model.records import (
     NO_SAMPLE,
     NO_TREND,
@@ -130,7 +131,7 @@ def _runbook(code: str) -> str:
 def chore_doc(chore: Chore) -> ChoreDoc:
     """Return one line of the checklist. Its summary leaves out scale sets whose pool is named."""
     subjects = set(chore.subjects)
-    named = [name for name in chore.subjects if name.rpartition("@")[0] not in subjects]
+    named = [name for name in chore.subjects if pool_of(name) not in subjects]
     return ChoreDoc(
         code=chore.code,
         severity=chore.severity,

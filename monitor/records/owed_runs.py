@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 
+from monitor.model.member_name import member_name
 from monitor.model.rescue import OwedRun, RescuedRun
 from monitor.model.service import Service
 from monitor.model.status import Status
@@ -27,5 +28,7 @@ def is_overdue(run: RescuedRun, status: Status) -> bool:
 
 def _has_queue(run: RescuedRun, status: Status) -> bool:
     states = (status.pools[pool] for pool in run.pools if pool in status.pools)
-    flows = (status.assessment.flows.get(f"{state.pool}@{cluster}") for state in states for cluster in state.open)
+    flows = (
+        status.assessment.flows.get(member_name(state.pool, cluster)) for state in states for cluster in state.open
+    )
     return any(flow.waiting and flow.service in {Service.FULL, Service.SLOW} for flow in flows if flow is not None)

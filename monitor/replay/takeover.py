@@ -20,6 +20,7 @@ from monitor.decide.moves import ABLE, RUNNERS, doubts
 from monitor.decide.wording import UNRELIABLE_DATA, agreeing, health_of, not_ready
 from monitor.model.board import Frame, Snapshot
 from monitor.model.fleet import Fleet, Member, Mode, Pool, Serve
+from monitor.model.member_name import member_name
 from monitor.model.status import Takeover, TakeoverOutcome
 from monitor.model.switch import PoolState, Routine, SwitchKind
 from monitor.model.text import listed, quoted
@@ -311,7 +312,7 @@ def _without_simulation(present: Present, pool: Pool, state: PoolState) -> Takeo
         return _active_active_takeover(present, pool, state)
     serving = next(member.cluster for member in pool.members if member.cluster in state.active)
     failure = _failure(fleet, pool, serving)
-    if serving in state.open and assessment.gates.get(f"{pool.name}@{serving}") is GateState.SHUT:
+    if serving in state.open and assessment.gates.get(member_name(pool.name, serving)) is GateState.SHUT:
         return Takeover(failure.name, TakeoverOutcome.UNKNOWN, f"{_UNKNOWN}. The gate of {serving} is closed")
     lost = _lost(fleet, failure)
     others = [member for member in pool.members if member.cluster not in lost]

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from html import escape
 from typing import TypeVar
 
+from monitor.model.member_name import pool_of
 from monitor.model.switch import Intent
 from monitor.model.text import clock, duration
 from monitor.records.wording import gate_name, health_name, kind_name
@@ -67,7 +68,7 @@ def plots(course: RecordedTimeline, marks: Sequence[tuple[float, str]]) -> str:
         return ""
     gates = _strips("Gates", course, marks, lambda sample, name: sample.gates[name].value, gate_name)
     health = _strips("Health", course, marks, lambda sample, name: sample.health[name].word, health_name)
-    pools = list(dict.fromkeys(name.partition("@")[0] for name in course.members))
+    pools = list(dict.fromkeys(pool_of(name) for name in course.members))
     return "\n".join([gates, health, *(_line(pool, course, marks) for pool in pools)])
 
 

@@ -10,6 +10,7 @@ from operator import itemgetter
 from monitor.decide.stranded_jobs import shut_members, strands
 from monitor.decide.wording import step_label
 from monitor.model.fleet import HOSTED
+from monitor.model.member_name import MemberName, member_name
 from monitor.model.switch import (
     Course,
     HistoryEntry,
@@ -151,7 +152,7 @@ def _fenced(intent: Intent, pools: Collection[str]) -> tuple[str, ...]:
     found: dict[tuple[str, str], str] = {}
     for step in intent.steps:
         for member in step.members:
-            pool, _, cluster = member.rpartition("@")
+            pool, cluster = MemberName.parse(member)
             if step.action is StepAction.SHUT and cluster in intent.source and pool in pools:
                 found.setdefault((step.name, cluster), member)
     return tuple(found.values())
@@ -249,7 +250,7 @@ def _waits(intent: Intent, course: RecordedTimeline | None) -> Iterator[str]:
 
 def first_start(intent: Intent, course: RecordedTimeline | None = None) -> float | None:
     """Return when the first job started in the target: from the recording, else from the switch's own proof."""
-    wanted = {f"{pool}@{cluster}" for pool in intent.pools for cluster in intent.target}
+    wanted = {member_name(pool, cluster) for pool in intent.pools for cluster in intent.target}
     recorded = [at for at, member in (course.starts if course else ()) if member in wanted and at > intent.created_at]
     proofs = {step.name for step in intent.steps if step.action is StepAction.VERIFY and wanted & {*step.members}}
     noted = [record.at for record in intent.records if record.proven and record.step in proofs]

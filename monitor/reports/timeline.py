@@ -7,6 +7,7 @@ from enum import StrEnum
 
 from monitor.model.board import Frame
 from monitor.model.fleet import Fleet, Member
+from monitor.model.member_name import cluster_of, member_name
 from monitor.model.records import PoolJobs
 from monitor.model.switch import HistoryEntry, IncidentEvent, Intent, Outcome, StepAction, SwitchKind, onset_of
 from monitor.model.text import listed, name_list
@@ -171,7 +172,7 @@ def _steps(switch: Intent) -> Iterator[Milestone]:
         step = steps.get(record.step)
         if step is None:
             continue  # a step that was taken back
-        where = listed(sorted({name.rpartition("@")[2] for name in step.members}))
+        where = listed(sorted({cluster_of(name) for name in step.members}))
         texts = {StepAction.OPEN: f"Opened {where} to new jobs", StepAction.SHUT: f"Closed {where} to new jobs"}
         proof = f"A job started in {where}" if record.proven else f"Timed out waiting for a job to start in {where}"
         yield Milestone(record.at, Stage.SWITCH, texts.get(step.action, proof))
@@ -284,7 +285,7 @@ def _finding(cycle: ReplayedCycle, intent: Intent) -> Finding | None:
     """Return the finding that caused the switch, from a pool's source."""
     for pool in intent.pools:
         for cluster in intent.source:
-            name = f"{pool}@{cluster}"
+            name = member_name(pool, cluster)
             try:
                 verdict = cycle.assessment.member(name)
             except KeyError:

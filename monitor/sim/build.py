@@ -8,6 +8,7 @@ from typing import Any, Literal
 
 import msgspec
 
+from monitor.model.member_name import member_name
 from monitor.sim.accounts import Account
 from monitor.sim.arc_objects import RUNNER_IMAGE
 from monitor.sim.cluster import expired
@@ -132,7 +133,7 @@ def build_world(
                 serves = layout not in _WITH_STANDBY or cluster in serving
                 world.github.add_group(group, known if serves else (canary,))
             for pool in pools:
-                own = (limits[key] for key in (f"{pool}@{cluster}", pool, cluster) if key in limits)
+                own = (limits[key] for key in (member_name(pool, cluster), pool, cluster) if key in limits)
                 arc.install(
                     scale_set_name(pool, cluster, layout),
                     group,

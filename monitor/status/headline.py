@@ -13,6 +13,7 @@ from monitor.decide.moves import ABLE, candidates
 from monitor.model.fleet import HOSTED, Mode, Pool
 from monitor.model.flow import UNKNOWN_FLOW, FlowState
 from monitor.model.job_place import JobState
+from monitor.model.member_name import MemberName, cluster_of, member_name, pool_of
 from monitor.model.records import IncidentState, JobIncident
 from monitor.model.service import Service
 from monitor.model.status import Status
@@ -249,7 +250,7 @@ def _stuck(status: Status, serving: Sequence[_Failed], failed: Sequence[_Failed]
     nowhere = [name for name in pools if len(status.fleet.pools[name].members) == _count_of(name, failed)]
     if nowhere:
         saved = all(status.fleet.pools[name].last_resort and _leaves_by_itself(status, name) for name in pools)
-        flows = (status.assessment.flows.get(f"{one.pool.name}@{one.cluster}") for one in serving)
+        flows = (status.assessment.flows.get(member_name(one.pool.name, one.cluster)) for one in serving)
         some = any(flow is not None and flow.running for flow in flows)
         title = f"No cluster can {'keep up with' if some else 'run'} jobs for {name_list(nowhere)}"
         return HeadlineDoc("bad", US, title, why, NO_ATTENTION if saved else "")
@@ -281,7 +282,7 @@ def _left(status: Status, failed: Sequence[_Failed]) -> HeadlineDoc:
     finding = failed[0].verdict.finding
     why = finding.sentence if finding else ""
     gates = status.assessment.gates
-    if any(gates.get(f"{state.pool}@{cluster}") is GateState.SHUT for state in states for cluster in state.open):
+    if any(gates.get(member_name(state.pool, cluster)) is GateState.SHUT for state in states for cluster in state.open):
         return HeadlineDoc("warn", US, f"A gate is unexpectedly closed: {name_list(pools)}", why)
     moved = any(fence.kind is SwitchKind.FAILOVER for state in states for fence in state.fences)
     hosted = any(HOSTED in state.open for state in states)
@@ -329,7 +330,7 @@ def _count_of(pool: str, failed: Iterable[_Failed]) -> int:
 
 def _not_starting(status: Status) -> HeadlineDoc | None:
     """Return the headline for members whose queued jobs start late or not at all, before they count as failed."""
-    opened = {f"{pool}@{cluster}" for pool, state in status.pools.items() for cluster in state.open}
+    opened = {member_name(pool, cluster) for pool, state in status.pools.items() for cluster in state.open}
     flows, records = status.assessment.flows, status.records.jobs.values()
     queued = [job for record in records for job in record.waiting if job.member in opened and job.member in flows]
     stalled = [job for job in queued if flows[job.member].service is Service.STALLED]
@@ -441,9 +442,9 @@ def _weight(finding: Finding | None) -> tuple[bool, bool, int]:
 def _awaiting_recovery(status: Status, unhealthy: Sequence[Verdict]) -> HeadlineDoc:
     """Return the headline for subjects whose fault is over, but not for long enough to count as healthy."""
     subjects = [verdict.subject for verdict in unhealthy]
-    clusters = _distinct(one.name.rpartition("@")[2] for one in subjects if one.kind is not SubjectKind.POOL)
+    clusters = _distinct(cluster_of(one.name) for one in subjects if one.kind is not SubjectKind.POOL)
     places = clusters or [one.name for one in subjects]
-    jobs = jobs_of(status, _distinct(one.name.partition("@")[0] for one in subjects), "")
+    jobs = jobs_of(status, _distinct(pool_of(one.name) or one.name for one in subjects), "")
     if all(verdict.seen is Health.HEALTHY for verdict in unhealthy):
         before = _earlier_problem(status, unhealthy)
         why = f"{f'Earlier problem: {before}. ' if before else ''}{_recovery_progress(status, unhealthy)}"
@@ -472,7 +473,7 @@ def _stable_for(seconds: float, needed: float) -> str:
 def _earlier_problem(status: Status, unhealthy: Sequence[Verdict]) -> str:
     """Return the cause of the newest incident since these subjects became unhealthy; empty if no job was affected."""
     since = min(verdict.since for verdict in unhealthy) - status.fleet.thresholds.serving_window
-    places = {name for verdict in unhealthy for name in verdict.subject.name.split("@")}
+    places = {name for verdict in unhealthy for name in MemberName.parse(verdict.subject.name)}
     recent = (one for one in reversed(status.records.incidents) if one.affected_at >= since)
     return next((one.cause.title for one in recent if places.intersection((*one.pools, *one.clusters))), "")
 
@@ -489,8 +490,8 @@ def _problem_title(finding: Finding | None, subjects: Sequence[Subject]) -> str:
 
 def _places(subjects: Sequence[Subject]) -> str:
     """Return the names of subjects, shortened to pools in a cluster if all are in the same one."""
-    members = [subject.name.partition("@") for subject in subjects if subject.kind is SubjectKind.MEMBER]
-    pools, clusters = _distinct(pool for pool, _, _ in members), _distinct(cluster for _, _, cluster in members)
+    members = [MemberName.parse(subject.name) for subject in subjects if subject.kind is SubjectKind.MEMBER]
+    pools, clusters = _distinct(pool for pool, _ in members), _distinct(cluster for _, cluster in members)
     if len(members) == len(subjects) and 1 in {len(pools), len(clusters)}:
         return f"{name_list(pools)} in {name_list(clusters)}"
     return name_list([subject.name for subject in _outermost(subjects)])
@@ -515,7 +516,7 @@ def _no_data(status: Status) -> HeadlineDoc | None:
         why = f"{full_stop(_capitalized(first.unknown[0]))} {why}"
     what = "No data" if any(item.health is Health.BLIND for item in blind) else "No recent data"
     if standbys := _only_standbys(status, blind):
-        pools = _distinct(subject.name.partition("@")[0] for subject in standbys)
+        pools = _distinct(pool_of(subject.name) for subject in standbys)
         serving = name_list(_distinct(cluster for pool in pools for cluster in status.pools[pool].open))
         jobs = jobs_of(status, pools, "")
         title = f"{what} from the standby: {_places(standbys)}{f'; {jobs} in {serving}' if jobs else ''}"
@@ -532,7 +533,7 @@ def _outermost(subjects: Sequence[Subject]) -> list[Subject]:
     return [
         subject
         for subject in subjects
-        if subject.kind is not SubjectKind.MEMBER or subject.name.rpartition("@")[2] not in clusters
+        if subject.kind is not SubjectKind.MEMBER or cluster_of(subject.name) not in clusters
     ]
 
 
@@ -613,7 +614,7 @@ def _remarks(status: Status) -> HeadlineDoc | None:
         return None
     first = findings[0]
     same = _distinct(finding.subject for finding in findings if finding.code == first.code)
-    jobs = jobs_of(status, [subject.name.partition("@")[0] for subject in same])
+    jobs = jobs_of(status, [pool_of(subject.name) or subject.name for subject in same])
     return HeadlineDoc("warn", US, f"{_problem_title(first, same)}; {jobs}", first.sentence)
 
 
@@ -624,11 +625,11 @@ def _rerouted(status: Status) -> HeadlineDoc | None:
     """
     states = [state for name, state in status.pools.items() if name in status.fleet.pools]
     if shedding := [state for state in states if state.shed]:
-        relieved = [f"{state.pool}@{cluster}" for state in shedding for cluster in state.shed]
+        relieved = [member_name(state.pool, cluster) for state in shedding for cluster in state.shed]
         title = f"Closed to shed load: {_places([Subject(SubjectKind.MEMBER, name) for name in relieved])}"
         outlook = "It reopens automatically, and isn't tested until it runs a job."
     elif overflowing := [state for state in states if state.overflow]:
-        relieved = [f"{state.pool}@{cluster}" for state in overflowing for cluster in state.active]
+        relieved = [member_name(state.pool, cluster) for state in overflowing for cluster in state.active]
         standbys = name_list(_distinct(cluster for state in overflowing for cluster in state.overflow))
         title = f"Overflow to {standbys}: {name_list([state.pool for state in overflowing])}"
         outlook = "The standby closes automatically."
@@ -649,7 +650,7 @@ def _untested(status: Status) -> HeadlineDoc | None:
         for name, state in status.pools.items()
         for fence in state.fences
         if fence.kind is SwitchKind.FAILOVER
-        and status.assessment.flows.get(member := f"{name}@{fence.cluster}", UNKNOWN_FLOW).untested
+        and status.assessment.flows.get(member := member_name(name, fence.cluster), UNKNOWN_FLOW).untested
     ]
     return _left(status, left) if left else None
 
@@ -667,7 +668,9 @@ def jobs_of(status: Status, pools: Iterable[str], unknown: str = _CAN_RUN) -> st
     """Return whether jobs of these pools run where they should; ``unknown`` if there are none or no source shows it."""
     held_up = working = False
     for name in pools:
-        for member in (f"{name}@{cluster}" for cluster in (status.pools[name].open if name in status.pools else ())):
+        for member in (
+            member_name(name, cluster) for cluster in (status.pools[name].open if name in status.pools else ())
+        ):
             held_up |= member in status.records.of(name).held_up
             working |= status.assessment.flows.get(member, UNKNOWN_FLOW).state in {FlowState.SERVES, FlowState.PARTLY}
     if held_up:

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from monitor.decide.drains import next_drill
 from monitor.model.fleet import HOSTED, Mode, Pool
+from monitor.model.member_name import cluster_of
 from monitor.model.status import Status
 from monitor.model.switch import Intent, Phase, PoolState, StepAction, SwitchKind
 from monitor.model.text import count, full_stop, name_list, quoted
@@ -132,7 +133,7 @@ def current_step(intent: Intent) -> str:
     step = next((item for item in intent.steps if item.name not in intent.finished), None)
     if step is None:
         return "finishing up"
-    clusters = sorted({name.rpartition("@")[2] for name in step.members})
+    clusters = sorted({cluster_of(name) for name in step.members})
     return _STEPS[step.action].format(name_list(clusters) or step.gate)
 
 

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from msgspec import structs
 
+from monitor.model.member_name import cluster_of, member_name
 from monitor.model.records import UnfinishedJob
 from monitor.model.status import Status
 from monitor.model.switch import SwitchKind
@@ -80,10 +81,10 @@ def _with_pending_search(headline: HeadlineDoc, status: Status) -> HeadlineDoc:
     """Return the headline without stranded jobs, with a note if a failover may have left some undetected."""
     unsure = {name for record in status.records.jobs.values() for name in record.searching}
     fences = ((pool, fence) for pool, state in status.pools.items() for fence in state.fences)
-    failed = unsure & {f"{pool}@{fence.cluster}" for pool, fence in fences if fence.kind is SwitchKind.FAILOVER}
+    failed = unsure & {member_name(pool, fence.cluster) for pool, fence in fences if fence.kind is SwitchKind.FAILOVER}
     if not failed:
         return headline
-    clusters = name_list(sorted({name.rpartition("@")[2] for name in failed}))
+    clusters = name_list(sorted({cluster_of(name) for name in failed}))
     note = f"Still checking for stranded jobs in {clusters}."
     if headline.level == "ok":
         return HeadlineDoc("warn", "us", "Checking for stranded jobs", f"Jobs may be stranded in {clusters}.", "none")

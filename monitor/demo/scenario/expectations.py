@@ -7,6 +7,7 @@ from monitor.config.units import format_duration, parse_duration
 from monitor.demo.scenario.pages import Page
 from monitor.demo.scenario.schema import DecidedPart, FoundPart, Scenario, SwitchPart
 from monitor.demo.scenario.users import Users, open_clusters
+from monitor.model.member_name import cluster_of
 from monitor.model.switch import SwitchKind
 from monitor.sim.world import World
 from monitor.status.schema import DecisionDoc, FindingDoc, StatusDocument, SwitchDoc
@@ -118,7 +119,7 @@ class Judge:
                 self._fail(f"unexpected page: {finding.code} on {finding.subject}: {finding.sentence}")
             if {finding.code, f"{finding.code} {finding.subject}"} & set(never.codes):
                 self._fail(f"unexpected finding {finding.code} on {finding.subject}: {finding.sentence}")
-            if is_actionable(finding) and finding.subject.rpartition("@")[2] in never.blamed:
+            if is_actionable(finding) and cluster_of(finding.subject) in never.blamed:
                 self._fail(f"{finding.subject} was wrongly blamed for {finding.code}: {finding.sentence}")
 
     def _see_fences(self, status: StatusDocument) -> None:

@@ -14,6 +14,7 @@ from monitor.assess import RULES
 from monitor.config.units import parse_duration
 from monitor.model.errors import MonitorError
 from monitor.model.fleet import HOSTED
+from monitor.model.member_name import member_name
 from monitor.model.request import Verb
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.verdict import BlockCode, DecisionKind, Reaction
@@ -429,7 +430,7 @@ def _autoscaled(fleet: FleetPart, place: object) -> bool:
 
 
 def _fleet(fleet: FleetPart) -> Iterator[str]:
-    members = {f"{pool}@{cluster}" for pool in fleet.pools for cluster in fleet.clusters}
+    members = {member_name(pool, cluster) for pool in fleet.pools for cluster in fleet.clusters}
     for key, written, known in (
         ("traffic", fleet.traffic, {*fleet.pools}),
         ("nodes", fleet.nodes, {*fleet.clusters, ALL}),
