@@ -46,6 +46,7 @@ from monitor.model.urls import GitHubUrl, JobAddress
 from monitor.observe.github.auth import GhToken
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.job_reader import JobReader
+from monitor.observe.github.runs_api import job_path, run_path
 from monitor.observe.github.user_token import LOOPBACK, user_token
 from monitor.observe.kubernetes.list_reader import NOT_INSTALLED
 from monitor.observe.kubernetes.probe import KubernetesProbe
@@ -263,9 +264,9 @@ async def _search(
     for access, repository in asked:
         client = _client(access, clock, seams)
         try:
-            for kind in ("jobs", "runs"):
+            for path in (job_path, run_path):
                 try:
-                    await client.get(f"/repos/{repository}/actions/{kind}/{address.number}")
+                    await client.get(path(repository, address.number))
                 except Unauthorised:
                     continue
                 return replace(address, repository=repository), reading_access(access, repository)

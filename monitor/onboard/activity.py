@@ -12,7 +12,10 @@ from monitor.model.github import GitHubObservation, RunnerGroup
 from monitor.model.urls import GitHubUrl, Scope
 from monitor.observe.github.budget import HOUR
 from monitor.observe.github.client import PER_PAGE, GitHubClient
-from monitor.observe.github.schemas import RunsShape
+from monitor.observe.github.runs_api import (
+    RunPage,
+    runs_path,
+)
 from monitor.onboard.cost import Activity, Runs
 from monitor.system.clock import by_our_clock
 from monitor.system.concurrency import gather_all
@@ -80,15 +83,15 @@ async def read_activity(
 
 async def _runs(client: GitHubClient, repository: str, now: float, poll: float) -> tuple[Runs, list[float]]:
     """Return a repository's recent runs, and how long the jobs of some of them took."""
-    path = f"/repos/{repository}/actions/runs"
+    path = runs_path(repository)
     params: dict[str, str | int] = {"exclude_pull_requests": "true", "per_page": PER_PAGE}
-    listed = (await client.get(path, params, shape=RunsShape)).data.workflow_runs
+    listed = (await client.get(path, params, shape=RunPage)).data.workflow_runs
     ages = [age for run in listed if (age := now - by_our_clock(run.created_at, client.skew)) < HOUR]
     if not ages:
         return Runs(), []
     window = max(*ages, poll) if len(ages) == len(listed) >= SAMPLE else HOUR
     # The newest runs that have ended are the short ones, so take older ones.
-    ended = (await client.get(path, {**params, "status": "completed"}, shape=RunsShape)).data.workflow_runs
+    ended = (await client.get(path, {**params, "status": "completed"}, shape=RunPage)).data.workflow_runs
     known = ended or listed
     chosen = known[:: -max(1, len(known) // SAMPLE)][:SAMPLE]
     runs = [jobs for jobs in await gather_all(_jobs(client, f"{path}/{run.id}") for run in chosen) if jobs] or [[]]

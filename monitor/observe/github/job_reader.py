@@ -16,8 +16,18 @@ from monitor.model.job_place import Approval, JobReading, RunAhead, WorkflowFile
 from monitor.model.ports import Clock
 from monitor.model.urls import GitHubUrl, JobAddress, Scope
 from monitor.observe.github.client import GitHubClient
-from monitor.observe.github.run_lineage import RunEntry
-from monitor.observe.github.run_search import JobEntry, jobs_of
+from monitor.observe.github.run_search import jobs_of
+from monitor.observe.github.runs_api import (
+    JobEntry,
+    JobPage,
+    RunEntry,
+    RunPage,
+    job_path,
+    jobs_path,
+    repository_path,
+    run_path,
+    runs_path,
+)
 from monitor.observe.github.runs_on import read_pinned_group
 from monitor.observe.github.schemas import GroupShape, RepositoryShape, RunnerShape
 from monitor.observe.github.workflow_files import FOLDER
@@ -68,7 +78,7 @@ class _Run(RunEntry, frozen=True, kw_only=True):
             repository_id=self.repository.id,
             private=self.repository.private,
             url=self.html_url,
-            status=self.status,
+            status=self.status or "",
             conclusion=self.conclusion or "",
             workflow=self._workflow(),
             called=tuple(one.value() for one in self.referenced_workflows or ()),
@@ -95,10 +105,6 @@ def _refs(*names: str) -> frozenset[str]:
 
 class _Runners(msgspec.Struct, frozen=True):
     runners: list[RunnerShape]
-
-
-class _RunOfJob(msgspec.Struct, frozen=True):
-    run_id: int
 
 
 class _Reviewer(msgspec.Struct, frozen=True):
@@ -157,14 +163,6 @@ class _ConcurrencyGroups(msgspec.Struct, frozen=True):
     concurrency_groups: list[_ConcurrencyGroup]
 
 
-class _Runs(msgspec.Struct, frozen=True):
-    workflow_runs: list[RunEntry]
-
-
-class _Jobs(msgspec.Struct, frozen=True):
-    jobs: list[JobEntry]
-
-
 class JobReader:
     """Reads one job and what it waits for.
 
@@ -186,28 +184,27 @@ class JobReader:
             Unauthorised: there is no such run or job, or the token may not read it.
             MonitorError: GitHub can't be read.
         """
-        base = f"/repos/{address.repository}/actions"
-        run_id, job_id = await self._ids(base, address)
-        run = (await self._client.get(f"{base}/runs/{run_id}", shape=_Run)).data
-        path = f"{base}/runs/{run_id}/jobs"
+        repository = address.repository
+        run_id, job_id = await self._ids(address)
+        run = (await self._client.get(run_path(repository, run_id), shape=_Run)).data
+        path = jobs_path(repository, run_id)
         found = await self._client.pages(path, "jobs", {"filter": "latest"}, most=MOST_JOBS, shape=JobEntry)
         if job_id and job_id not in {job.id for job in found}:
             # The job of an earlier attempt is not among the newest ones.
-            found = (*found, (await self._client.get(f"{base}/jobs/{job_id}", shape=JobEntry)).data)
+            found = (*found, (await self._client.get(job_path(repository, job_id), shape=JobEntry)).data)
         value = run.value(self._client.skew)
         jobs = jobs_of(value.repository, run, found, self._client.skew)
         job = next((one for one in jobs if one.id == job_id), None) or min(jobs, key=_progress, default=None)
         others = tuple(one for one in jobs if one is not job and one.status != "completed")
         reading = JobReading(value, job, others)
-        base = f"/repos/{value.repository}/actions"
         match job.status if job else value.status:
             case "waiting":
-                return await self._approvals(base, reading)
+                return await self._approvals(reading)
             case "pending":
-                return await self._concurrency(base, reading)
+                return await self._concurrency(reading)
             case "queued" if job:
                 pinned = await read_pinned_group(self._client, value.files_of(job), job.name)
-                return await self._similar(base, replace(reading, pinned=pinned), job)
+                return await self._similar(replace(reading, pinned=pinned), job)
             case "in_progress" if job and job.runner:
                 return replace(reading, runner_online=await self._online(job.runner))
         return reading
@@ -215,7 +212,7 @@ class JobReader:
     async def has_moved_on(self, job: Job) -> bool:
         """Return whether a job's status has changed since it was read; False if that can't be read."""
         try:
-            reply = await self._client.get(f"/repos/{job.repository}/actions/jobs/{job.id}", shape=JobEntry)
+            reply = await self._client.get(job_path(job.repository, job.id), shape=JobEntry)
         except MonitorError:
             return False
         return reply.data.status != job.status
@@ -254,31 +251,33 @@ class JobReader:
             return None
         return next((one.status == "online" for one in reply.data.runners if one.name == runner), None)
 
-    async def _ids(self, base: str, address: JobAddress) -> tuple[int, int]:
+    async def _ids(self, address: JobAddress) -> tuple[int, int]:
         """Return the ids of the run and of the job, which is 0 if the address names none."""
         if address.run:
             return address.run, address.job
         if address.number:
             try:
-                return (await self._client.get(f"{base}/runs/{address.number}", shape=RunEntry)).data.id, 0
+                return (await self._client.get(run_path(address.repository, address.number), shape=RunEntry)).data.id, 0
             except Unauthorised:
                 pass  # it may be the number of a job
         job_id = address.job or address.number
-        return (await self._client.get(f"{base}/jobs/{job_id}", shape=_RunOfJob)).data.run_id, job_id
+        return (await self._client.get(job_path(address.repository, job_id), shape=JobEntry)).data.run_id, job_id
 
-    async def _approvals(self, base: str, reading: JobReading) -> JobReading:
-        path = f"{base}/runs/{reading.run.id}/pending_deployments"
+    async def _approvals(self, reading: JobReading) -> JobReading:
+        path = f"{run_path(reading.run.repository, reading.run.id)}/pending_deployments"
         try:
             found = (await self._client.get(path, shape=list[_Deployment])).data
         except MonitorError as error:
             return _with_unknown(reading, "required reviewers", error)
         return replace(reading, approvals=tuple(one.value(self._client.skew) for one in found))
 
-    async def _concurrency(self, base: str, reading: JobReading) -> JobReading:
+    async def _concurrency(self, reading: JobReading) -> JobReading:
         """Add the concurrency group and the run that is in it. GHES up to 3.19 does not show them."""
         run_id, job_id = reading.run.id, reading.job.id if reading.job else 0
         try:
-            listed = await self._client.get(f"{base}/runs/{run_id}/concurrency_groups", shape=_ConcurrencyGroups)
+            listed = await self._client.get(
+                f"{run_path(reading.run.repository, run_id)}/concurrency_groups", shape=_ConcurrencyGroups
+            )
             waits = ((one.group_name, each) for one in listed.data.concurrency_groups for each in one.group_members)
             pending = [(name, each) for name, each in waits if each.status == "pending"]
             # A job may wait in a group of its own, or in that of its whole run.
@@ -287,7 +286,7 @@ class JobReader:
                 return reading
             name, member = pending[0]
             asked: dict[str, str | int] = {"ahead_of_job": member.job_id} if member.job_id else {"ahead_of_run": run_id}
-            path = f"{base}/concurrency_groups/{quote(name, safe='')}"
+            path = f"{repository_path(reading.run.repository)}/actions/concurrency_groups/{quote(name, safe='')}"
             ahead = (await self._client.get(path, asked, shape=_ConcurrencyGroup)).data.group_members
         except MonitorError as error:
             hidden = isinstance(error, Unauthorised) and not self._client.hosted
@@ -295,7 +294,7 @@ class JobReader:
         first = next((one for one in ahead if one.status == "in_progress"), None)
         return replace(reading, concurrency=clean(name), ahead=first.value() if first else None)
 
-    async def _similar(self, base: str, reading: JobReading, job: Job) -> JobReading:
+    async def _similar(self, reading: JobReading, job: Job) -> JobReading:
         """Add jobs with the same labels that got a runner: the newest ones, and those queued just before this one."""
         searches = [{"status": "success"}]
         if self._clock.now() - job.created_at >= SEARCH_AFTER:
@@ -303,9 +302,13 @@ class JobReader:
             searches += [{"status": "in_progress"}, {"status": "success", "created": before}]
         common: dict[str, str | int] = {"exclude_pull_requests": "true", "per_page": ALIKE}
         try:
-            lists = await gather_all(self._client.get(f"{base}/runs", common | one, shape=_Runs) for one in searches)
+            lists = await gather_all(
+                self._client.get(runs_path(reading.run.repository), common | one, shape=RunPage) for one in searches
+            )
             runs = {run.id: run for reply in lists for run in reply.data.workflow_runs}.values()
-            pages = await gather_all(self._client.get(f"{base}/runs/{run.id}/jobs", shape=_Jobs) for run in runs)
+            pages = await gather_all(
+                self._client.get(jobs_path(reading.run.repository, run.id), shape=JobPage) for run in runs
+            )
         except MonitorError as error:
             return _with_unknown(reading, "similar jobs", error)
         similar = [

@@ -22,7 +22,13 @@ from monitor.model.signal import UnknownCause
 from monitor.observe.github.budget import HOUR, MONITORING, SENTINELS_AT_LEAST
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.first_attempts import FirstAttempts
-from monitor.observe.github.schemas import JobShape, JobsShape, RunsShape, is_copy
+from monitor.observe.github.runs_api import (
+    JobEntry,
+    JobPage,
+    RunPage,
+    is_copy,
+    runs_path,
+)
 from monitor.system.clock import by_our_clock
 from monitor.system.concurrency import gather_all
 
@@ -356,7 +362,7 @@ class QueueReader:
             more = JobCounts(succeeded=1) if "success" in found else JobCounts(failed=int("failure" in found))
             self.outcomes = {**self.outcomes, key: self.outcomes.get(key, JobCounts()) + more}
 
-    def _note_overtaking(self, run: str, jobs: Iterable[JobShape]) -> None:
+    def _note_overtaking(self, run: str, jobs: Iterable[JobEntry]) -> None:
         if run.casefold().startswith(self._canary_paths):
             return
         for job in jobs:
@@ -370,9 +376,7 @@ class QueueReader:
     async def _lists(self, statuses: tuple[str, ...]) -> list[_Runs]:
         """Return the runs of each repository in each status."""
         return await gather_all(
-            self._runs(f"/repos/{repository}/actions/runs", status)
-            for repository in self._repositories
-            for status in statuses
+            self._runs(runs_path(repository), status) for repository in self._repositories for status in statuses
         )
 
     def _known(self, path: str, now: float, trusted: float) -> bool:
@@ -399,11 +403,11 @@ class QueueReader:
         The first and last page of a list sorted newest first.
         """
         params: dict[str, str | int] = {"status": status, "exclude_pull_requests": "true", "per_page": PER_PAGE}
-        page = await self._read(path, params, RunsShape)
+        page = await self._read(path, params, RunPage)
         runs = page.workflow_runs
         last = math.ceil(min(page.total_count, _LISTED_AT_MOST) / PER_PAGE)
         if last > 1:
-            runs = runs + (await self._read(path, {**params, "page": last}, RunsShape)).workflow_runs
+            runs = runs + (await self._read(path, {**params, "page": last}, RunPage)).workflow_runs
         # Filtered lists lag, and a run that has ended may keep a queued job for ever.
         unfinished = [run for run in runs if run.status != "completed"]
         total = page.total_count - (len(runs) - len(unfinished))
@@ -414,14 +418,14 @@ class QueueReader:
         }
         return _Runs(changed, total)
 
-    async def _jobs(self, run: str) -> tuple[JobShape, ...]:
+    async def _jobs(self, run: str) -> tuple[JobEntry, ...]:
         params: dict[str, str | int] = {"filter": "latest", "per_page": PER_PAGE}
-        page = await self._read(f"{run}/jobs", params, JobsShape)
+        page = await self._read(f"{run}/jobs", params, JobPage)
         if len(page.jobs) >= page.total_count:
             return tuple(page.jobs)
         self._cost += page.total_count // PER_PAGE
         async with self._client.in_bulk:
-            return await self._client.pages(f"{run}/jobs", "jobs", {"filter": "latest"}, shape=JobShape)
+            return await self._client.pages(f"{run}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry)
 
     async def _read(self, path: str, params: dict[str, str | int], shape: type[T]) -> T:
         """Return one page, and count its request."""
@@ -430,7 +434,7 @@ class QueueReader:
         self._cost += not reply.from_cache
         return reply.data
 
-    def _begun(self, run: str, job: JobShape, last: _Opened, now: float) -> bool:
+    def _begun(self, run: str, job: JobEntry, last: _Opened, now: float) -> bool:
         """Return whether a runner has taken the job, and count it if that is news."""
         if job.status == "queued" or not job.runner_group_name or job.created_at is None or job.started_at is None:
             return False
@@ -453,7 +457,7 @@ class QueueReader:
         return True
 
     def _wanted(
-        self, run: str, job: JobShape, before: Mapping[int, float], now: float, since: float, *, exact: bool
+        self, run: str, job: JobEntry, before: Mapping[int, float], now: float, since: float, *, exact: bool
     ) -> WaitingJob | None:
         """Return a job that waits for a watched scale set.
 

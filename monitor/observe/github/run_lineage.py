@@ -6,54 +6,22 @@ is, and needs only the permission *Metadata: read*.
 
 from collections.abc import Collection
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 import msgspec
 
 from monitor.model.errors import MonitorError, Transient
 from monitor.model.runs import DEFAULT_EVENTS, TAG, UNKNOWN_PUSH, NewerRun
 from monitor.observe.github.client import PER_PAGE, GitHubClient
+from monitor.observe.github.runs_api import (
+    RunEntry,
+)
 from monitor.system.log import clean
 
 MOST_TAG_PAGES = 10
 
 _CANCELLATION = timedelta(seconds=15)
 """About how long before the end of a cancelled run the daemon last checked for newer runs."""
-
-
-class _HeadRepository(msgspec.Struct, frozen=True):
-    id: int = 0
-
-
-class RunEntry(msgspec.Struct, frozen=True):
-    """A workflow run."""
-
-    id: int
-    status: str
-    created_at: datetime
-    updated_at: datetime | None = None
-    conclusion: str | None = None
-    run_attempt: int = 1
-    workflow_id: int = 0
-    path: str = ""
-    event: str = ""
-    head_branch: str | None = None
-    head_sha: str = ""
-    head_repository: _HeadRepository | None = None
-
-    @property
-    def series(self) -> tuple[object, ...]:
-        """What the runs of one workflow, event and branch have in common."""
-        return self.workflow_id, self.event, self.head_branch, self.head_repository
-
-    def follows(self, older: "RunEntry") -> bool:
-        """Return whether this run was created later and was not skipped."""
-        return (self.created_at, self.id) > (older.created_at, older.id) and self.conclusion != "skipped"
-
-    def supersedes(self, older: "RunEntry") -> bool:
-        """Return whether this is a later run of the same workflow and branch, for another commit or scheduled time."""
-        changed = self.head_sha != older.head_sha or self.event == "schedule"
-        return changed and self.series == older.series and self.follows(older)
 
 
 class _Tag(msgspec.Struct, frozen=True):

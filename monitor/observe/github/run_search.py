@@ -9,15 +9,22 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
-import msgspec
-
-from monitor.model.errors import MonitorError, Permanent, Transient
+from monitor.model.errors import MonitorError, Transient
 from monitor.model.github import Job, Run
 from monitor.model.runs import NewerRun, RunJobs, RunQuery, RunSearch
 from monitor.model.text import count
 from monitor.observe.github.client import PER_PAGE, GitHubClient
-from monitor.observe.github.run_lineage import RunEntry, Tags, event_of, newer_run, read_tags
-from monitor.observe.github.schemas import is_copy
+from monitor.observe.github.run_lineage import Tags, event_of, newer_run, read_tags
+from monitor.observe.github.runs_api import (
+    JobEntry,
+    RunEntry,
+    RunPage,
+    is_copy,
+    jobs_path,
+    repository_path,
+    run_path,
+    runs_path,
+)
 from monitor.system.clock import by_our_clock
 from monitor.system.concurrency import gather_all
 from monitor.system.log import clean
@@ -38,56 +45,14 @@ MOST_ENDED = 50
 """Most failed and cancelled runs that are read."""
 
 _UNSUCCESSFUL = frozenset({"failure", "cancelled"})
-_NEVER_RAN = _UNSUCCESSFUL | {"skipped"}
 
 T = TypeVar("T")
-
-
-class JobEntry(msgspec.Struct, frozen=True):
-    """A job of a run."""
-
-    id: int
-    status: str
-    name: str = ""
-    created_at: datetime | None = None
-    html_url: str | None = None
-    labels: list[str] = []
-    runner_group_name: str | None = None
-    conclusion: str | None = None
-    runner_id: int | None = None
-    runner_name: str | None = None
-    started_at: datetime | None = None
-    completed_at: datetime | None = None
-
-    @property
-    def begun(self) -> bool:
-        """Return whether it has had a runner."""
-        ran = bool(self.runner_id or self.runner_name) or self.conclusion not in _NEVER_RAN
-        return self.status == "in_progress" or (self.status == "completed" and ran)
-
-
-class _Page(msgspec.Struct, frozen=True):
-    workflow_runs: list[RunEntry]
-    total_count: int = 0
-
-
-def repository_path(repository: str) -> str:
-    """Return the API path of a repository; raise Permanent if the name is not a full name."""
-    owner, slash, name = repository.partition("/")
-    if not slash or not owner or not name or "/" in name:
-        raise Permanent(f"{repository!r} is not a repository name in OWNER/REPO format")
-    return f"/repos/{owner}/{name}"
-
-
-def run_path(repository: str, run_id: int) -> str:
-    """Return the API path of a run."""
-    return f"{repository_path(repository)}/actions/runs/{run_id}"
 
 
 async def read_run(client: GitHubClient, run: Run, *, fresh: bool = True) -> RunJobs:
     """Return a run and its jobs, by default uncached. The jobs are read last, as a write may depend on them."""
     entry = (await client.get(run_path(*run), fresh=fresh, shape=RunEntry)).data
-    jobs = await client.pages(f"{run_path(*run)}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry, fresh=fresh)
+    jobs = await client.pages(jobs_path(*run), "jobs", {"filter": "latest"}, shape=JobEntry, fresh=fresh)
     return _run_jobs(run[0], entry, jobs, client.skew)
 
 
@@ -97,7 +62,7 @@ async def read_newer_run(client: GitHubClient, run: Run, *, tag: bool) -> NewerR
     tags = await read_tags(client, repository_path(run[0])) if tag else Tags(complete=True)
     branch = "" if tag else entry.head_branch or ""
     query = {"exclude_pull_requests": "true", "per_page": str(PER_PAGE)} | ({"branch": branch} if branch else {})
-    page = await client.get(f"{repository_path(run[0])}/actions/runs", query, fresh=True, shape=_Page)
+    page = await client.get(runs_path(run[0]), query, fresh=True, shape=RunPage)
     return newer_run(entry, page.data.workflow_runs, tags)
 
 
@@ -180,9 +145,9 @@ async def _tried(part: Coroutine[Any, Any, T]) -> T | MonitorError:
 
 async def _listing(client: GitHubClient, repository: str) -> _Listing:
     """Return the repository's newest runs and all unfinished ones. A quiet repository takes one or two requests."""
-    path = f"{repository_path(repository)}/actions/runs"
+    path = runs_path(repository)
     async with client.in_bulk:
-        page = (await client.get(path, {"exclude_pull_requests": "true", "per_page": PER_PAGE}, shape=_Page)).data
+        page = (await client.get(path, {"exclude_pull_requests": "true", "per_page": PER_PAGE}, shape=RunPage)).data
     found = {run.id: run for run in page.workflow_runs}
     cut_short = []
     if page.total_count > len(found) and not _spans_days(page.workflow_runs):
@@ -225,7 +190,7 @@ async def _with_jobs(client: GitHubClient, run: Run, listing: _Listing | None) -
     listing = listing or _Listing({})
     async with client.in_bulk:
         entry = listing.runs.get(run[1]) or (await client.get(run_path(*run), shape=RunEntry)).data
-        jobs = await client.pages(f"{run_path(*run)}/jobs", "jobs", {"filter": "latest"}, shape=JobEntry)
+        jobs = await client.pages(jobs_path(*run), "jobs", {"filter": "latest"}, shape=JobEntry)
     others, tags = listing.runs.values(), listing.tags
     found = _run_jobs(run[0], entry, jobs, client.skew)
     return replace(found, event=event_of(entry, others, tags), newer=newer_run(entry, others, tags))

@@ -98,48 +98,6 @@ class RunnerShape(msgspec.Struct, frozen=True):
     version: str | None = None
 
 
-class RunShape(msgspec.Struct, frozen=True):
-    """A workflow run."""
-
-    id: int
-    created_at: datetime
-    updated_at: datetime | None = None
-    status: str | None = None
-
-
-class RunsShape(msgspec.Struct, frozen=True):
-    """One page of workflow runs, newest first."""
-
-    total_count: int
-    workflow_runs: list[RunShape]
-
-
-class JobShape(msgspec.Struct, frozen=True):
-    """A job of a run; ``labels`` is what its ``runs-on`` asks for."""
-
-    id: int
-    status: str
-    created_at: datetime | None = None
-    started_at: datetime | None = None
-    runner_group_name: str | None = None
-    html_url: str | None = None
-    labels: list[str] = []
-    conclusion: str | None = None
-    name: str = ""
-
-
-def is_copy(created_at: datetime | None, started_at: datetime | None) -> bool:
-    """Return whether a job is a partial re-run's copy, which is created after its start (actions/runner#432)."""
-    return created_at is not None and started_at is not None and (created_at - started_at).total_seconds() > 1
-
-
-class JobsShape(msgspec.Struct, frozen=True):
-    """One page of a run's jobs."""
-
-    total_count: int
-    jobs: list[JobShape]
-
-
 class MetaShape(msgspec.Struct, frozen=True):
     """``/meta``; only GHES reports its version."""
 

@@ -31,7 +31,13 @@ from monitor.model.urls import Scope
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.first_attempts import FirstAttempts
 from monitor.observe.github.queued_jobs import PROMPT, QUEUED_AT_MOST, JobStarts, WaitingJob
-from monitor.observe.github.schemas import DeliveryShape, RunShape, WorkflowJobShape, is_copy
+from monitor.observe.github.runs_api import (
+    RunEntry,
+    is_copy,
+    job_path,
+    run_path,
+)
+from monitor.observe.github.schemas import DeliveryShape, WorkflowJobShape
 from monitor.system.clock import by_our_clock
 
 CONFIRM_AFTER = 300.0
@@ -297,7 +303,7 @@ class WorkflowJobs:
             raise failed
 
     async def _ask(self, client: GitHubClient, one: _Waiting) -> None:
-        path = f"/repos/{one.repository}/actions/jobs/{one.job.id}"
+        path = job_path(one.repository, one.job.id)
         reply = await client.get(path, shape=WorkflowJobShape)
         job = reply.data
         rank = _RANKS.get(job.status, 1)
@@ -448,7 +454,7 @@ async def _run_ended(client: GitHubClient, repository: str, job: WorkflowJobShap
     if job.run_id is None:
         return False
     try:
-        run = await client.get(f"/repos/{repository}/actions/runs/{job.run_id}", shape=RunShape)
+        run = await client.get(run_path(repository, job.run_id), shape=RunEntry)
     except Unauthorised:
         return False
     return run.data.status == "completed"

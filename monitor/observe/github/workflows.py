@@ -7,7 +7,6 @@ that were pushed to last are read, one of each workflow first, as a workflow usu
 import re
 from collections import defaultdict, deque
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from datetime import datetime
 
 import msgspec
 import structlog
@@ -20,9 +19,18 @@ from monitor.model.urls import GitHubUrl, Scope
 from monitor.observe.github.auth import Rights
 from monitor.observe.github.client import PER_PAGE, GitHubClient
 from monitor.observe.github.responses import request_id
-from monitor.observe.github.run_search import read_newer_run, read_run, repository_path, run_path, search_runs
+from monitor.observe.github.run_search import read_newer_run, read_run, search_runs
+from monitor.observe.github.runs_api import (
+    JobPage,
+    RunEntry,
+    RunPage,
+    job_path,
+    jobs_path,
+    repository_path,
+    run_path,
+    runs_path,
+)
 from monitor.observe.github.runs_on import read_runs_on
-from monitor.observe.github.schemas import JobsShape
 from monitor.observe.github.workflow_files import FOLDER, read_file, workflow_document
 from monitor.system.concurrency import gather_all
 
@@ -108,7 +116,7 @@ class GitHubJobs:
 
     async def rerun_job(self, connection: str, repository: str, job_id: int) -> str:
         """Run one job of an ended run again, and the jobs that depend on it."""
-        path = f"{repository_path(repository)}/actions/jobs/{job_id}/rerun"
+        path = f"{job_path(repository, job_id)}/rerun"
         return await self._post(connection, path)
 
 
@@ -173,16 +181,6 @@ class _Repository(msgspec.Struct, frozen=True):
     archived: bool = False
 
 
-class _Run(msgspec.Struct, frozen=True):
-    id: int
-    created_at: datetime
-    workflow_id: int = 0
-
-
-class _Runs(msgspec.Struct, frozen=True):
-    workflow_runs: list[_Run]
-
-
 async def read_users(
     client: GitHubClient, url: GitHubUrl, groups: Collection[RunnerGroup], routing: JobRouting, now: float
 ) -> Users | None:
@@ -233,22 +231,22 @@ async def _pushed(client: GitHubClient, owner: str) -> list[str]:
 
 async def _jobs_in(client: GitHubClient, name: str, now: float) -> tuple[str, list[tuple[list[str], float]] | None]:
     """Return the labels of a repository's jobs, each with how many such jobs there are an hour; None if unreadable."""
-    path = f"/repos/{name}/actions/runs"
+    path = runs_path(name)
     try:
-        listed = (await client.get(path, {"per_page": PER_PAGE}, shape=_Runs)).data.workflow_runs
+        listed = (await client.get(path, {"per_page": PER_PAGE}, shape=RunPage)).data.workflow_runs
         if not listed:
             return name, []
         hours = max((now - min(one.created_at.timestamp() for one in listed)) / 3600, 0.1)
         chosen = _varied(listed)
-        pages = await gather_all(client.get(f"{path}/{one.id}/jobs", shape=JobsShape) for one in chosen)
+        pages = await gather_all(client.get(jobs_path(name, one.id), shape=JobPage) for one in chosen)
     except MonitorError:
         return name, None
     share = len(listed) / len(chosen) / hours
     return name, [(job.labels, share) for page in pages for job in page.data.jobs]
 
 
-def _varied(runs: Iterable[_Run]) -> list[_Run]:
+def _varied(runs: Iterable[RunEntry]) -> list[RunEntry]:
     """Return the newest run of each workflow, then further ones."""
-    newest: dict[int, _Run] = {}
+    newest: dict[int, RunEntry] = {}
     rest = [one for one in runs if newest.setdefault(one.workflow_id, one) is not one]
     return [*newest.values(), *rest][:MOST_RUNS]

@@ -22,6 +22,10 @@ from monitor.observe.github.actions_service import token_path
 from monitor.observe.github.auth import Rights, variables
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe, VersionEndReader, full_names
+from monitor.observe.github.runs_api import (
+    RunPage,
+    runs_path,
+)
 from monitor.observe.github.schemas import FullNameShape, RegistrationTokenShape
 from monitor.observe.github.workflow_files import read_requests
 from monitor.observe.github.workflows import read_inputs, workflow_state
@@ -127,10 +131,6 @@ class _Runner(msgspec.Struct, frozen=True):
     id: int
     runner_group_id: int | None = None
     version: str | None = None
-
-
-class _Runs(msgspec.Struct, frozen=True):
-    total_count: int
 
 
 async def connection_facts(
@@ -282,7 +282,7 @@ async def _variables_proof(client: GitHubClient, access: GitHubAccess) -> str:
 
 
 async def _runs(client: GitHubClient, name: str) -> str:
-    reply = await client.get(f"/repos/{name}/actions/runs", {"per_page": 1}, fresh=True, shape=_Runs)
+    reply = await client.get(runs_path(name), {"per_page": 1}, fresh=True, shape=RunPage)
     return f"workflow runs are readable ({reply.data.total_count} found)"
 
 

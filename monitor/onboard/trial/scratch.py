@@ -18,6 +18,10 @@ from monitor.model.settings import GitHubAccess
 from monitor.model.text import full_stop
 from monitor.observe.github.actions_service import Registration
 from monitor.observe.github.client import GitHubClient
+from monitor.observe.github.runs_api import (
+    RunPage,
+    runs_path,
+)
 from monitor.observe.github.schemas import GroupShape, RepositoryShape
 from monitor.observe.github.workflows import GitHubJobs
 from monitor.onboard.trial.scale_set import ScratchScaleSet
@@ -33,10 +37,6 @@ _RETRY_AFTER = 10.0
 
 class _Id(msgspec.Struct, frozen=True):
     id: int
-
-
-class _Runs(msgspec.Struct, frozen=True):
-    workflow_runs: list[_Id]
 
 
 class ListRejected(Permanent):
@@ -206,8 +206,8 @@ class Scratch:
 
     async def _find_runs(self) -> None:
         """Add the canary's new runs that ask for the scratch scale sets to ``_own``."""
-        path = f"/repos/{self._workflow.repository}/actions/runs"
-        listed = await self.client.get(path, {"per_page": 50}, fresh=True, shape=_Runs)
+        path = runs_path(self._workflow.repository)
+        listed = await self.client.get(path, {"per_page": 50}, fresh=True, shape=RunPage)
         ids = {run.id for run in listed.data.workflow_runs}
         if self._others is None:
             self._others = ids
