@@ -39,12 +39,11 @@ from monitor.model.github import Job, folded
 from monitor.model.job_place import ClusterReading, JobPlace, JobReading, MemberRecord, RunnerTrace
 from monitor.model.kubernetes import ClusterObservation
 from monitor.model.ports import Clock
-from monitor.model.settings import ClusterAccess, GitHubAccess, LogSettings, Settings, TlsFiles
+from monitor.model.settings import ClusterAccess, GitHubAccess, LogSettings, Settings
 from monitor.model.signal import Answer
 from monitor.model.text import quoted
 from monitor.model.urls import GitHubUrl, JobAddress
 from monitor.observe.github.auth import GhToken
-from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.job_reader import JobReader
 from monitor.observe.github.runs_api import job_path, run_path
 from monitor.observe.github.user_token import LOOPBACK, user_token
@@ -97,12 +96,9 @@ async def find(address: JobAddress, sources: Sources, clock: Clock, seams: Seams
     """
     timing = Timing()
     address, access, login = await _login(address, sources, clock, seams)
-    client = _client(access, clock, seams, login)
+    client = seams.github(access, timing, clock, login)
     reader = JobReader(client, access.url, clock)
-    probes = {
-        name: KubernetesProbe(one, seams.kube(one, timing), clock, timing, watch_runners=True)
-        for name, one in sources.clusters.items()
-    }
+    probes = {name: seams.cluster(one, timing, clock) for name, one in sources.clusters.items()}
     try:
         reading, place = await _locate(reader, address, probes, sources, clock)
         if place.stuck and reading.job and await reader.has_moved_on(reading.job):
@@ -262,7 +258,7 @@ async def _search(
         for name in one.sentinel_repositories
     ][:_MOST_REPOSITORIES]
     for access, repository in asked:
-        client = _client(access, clock, seams)
+        client = seams.github(access, Timing(), clock)
         try:
             for path in (job_path, run_path):
                 try:
@@ -276,11 +272,6 @@ async def _search(
         f"not found in {', '.join(name for _, name in asked)}" if asked else "can't be looked up without a repository"
     )
     raise Permanent(f"run or job {address.number} {where}. Pass its URL, or OWNER/REPOSITORY#{address.number}")
-
-
-def _client(access: GitHubAccess, clock: Clock, seams: Seams, login: GhToken | None = None) -> GitHubClient:
-    http = seams.http(access.url.api, Timing().request_timeout, TlsFiles(access.ca_file))
-    return GitHubClient(access, http, clock, login)
 
 
 # The command.

@@ -107,9 +107,7 @@ async def _run(name: str, settings: "Settings", access: "GitHubAccess", workflow
     from dataclasses import replace
 
     from monitor.daemon.components import REAL
-    from monitor.model.settings import TlsFiles
     from monitor.observe.github.actions_service import Registration
-    from monitor.observe.github.client import GitHubClient
     from monitor.onboard.trial.run import Trial
     from monitor.onboard.trial.scratch import Scratch
     from monitor.system.clock import ServerTime, SystemClock
@@ -117,9 +115,8 @@ async def _run(name: str, settings: "Settings", access: "GitHubAccess", workflow
 
     configure(replace(settings.log, level="error"))
     clock = SystemClock()
-    http = REAL.http(access.url.api, settings.fleet.timing.request_timeout, TlsFiles(access.ca_file))
-    client = GitHubClient(access, http, clock)
-    registration = Registration(access, client.mint, http, clock, ServerTime(clock))
+    client = REAL.github(access, settings.fleet.timing, clock)
+    registration = Registration(access, client.mint, client.http, clock, ServerTime(clock))
     trial = Trial(Scratch(name, access, workflow, client, registration, clock), lambda text: typer.echo(text, err=True))
     for number in (signal.SIGINT, signal.SIGTERM):
         with suppress(NotImplementedError, RuntimeError):  # on Windows, or outside the main thread

@@ -28,6 +28,7 @@ from monitor.model.urls import Scope
 from monitor.notify.notifier import Notifications
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe, full_names
+from monitor.observe.github.user_token import GhToken
 from monitor.observe.github.webhook_jobs import WorkflowJobs
 from monitor.observe.github.workflows import GitHubJobs
 from monitor.observe.kubernetes.client import connect
@@ -56,6 +57,15 @@ class Seams:
 
     kube: Callable[[ClusterAccess, Timing], KubeTransport]
     http: Callable[[str, float, TlsFiles], HttpClient]
+
+    def github(self, access: GitHubAccess, timing: Timing, clock: Clock, login: GhToken | None = None) -> GitHubClient:
+        """Return a client for a GitHub connection; ``login`` replaces the configured credentials."""
+        http = self.http(access.url.api, timing.request_timeout, TlsFiles(access.ca_file))
+        return GitHubClient(access, http, clock, login)
+
+    def cluster(self, access: ClusterAccess, timing: Timing, clock: Clock) -> KubernetesProbe:
+        """Return a probe for a cluster, which also watches its runner pods."""
+        return KubernetesProbe(access, self.kube(access, timing), clock, timing, watch_runners=True)
 
 
 def _http(url: str, timeout: float, tls: TlsFiles) -> HttpClient:
@@ -146,12 +156,12 @@ def _probes(settings: Settings, base: Runtime, before: Components | None) -> Pro
     same_timeout = old.fleet.timing.request_timeout == timing.request_timeout
     clients = {
         name: _kept(past.clients, name, alike=same_timeout and old.connections.get(name) == access)
-        or GitHubClient(access, seams.http(access.url.api, timing.request_timeout, TlsFiles(access.ca_file)), clock)
+        or seams.github(access, timing, clock)
         for name, access in settings.connections.items()
     }
     clusters = {
         name: _kept(past.clusters, name, alike=old.fleet.timing == timing and old.clusters.get(name) == access)
-        or KubernetesProbe(access, seams.kube(access, timing), clock, timing, watch_runners=True)
+        or seams.cluster(access, timing, clock)
         for name, access in settings.clusters.items()
     }
     webhooks = {

@@ -20,7 +20,7 @@ from monitor.model.fleet import GateStrategy
 from monitor.model.github import Job, JobRouting, RunnerGroup, Visibility
 from monitor.model.job_place import ClusterReading, InstalledScaleSet, JobReading, MemberRecord, RunnerTrace
 from monitor.model.ports import Clock
-from monitor.model.settings import GitHubAccess, Settings, TlsFiles
+from monitor.model.settings import GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.status import Status
 from monitor.model.urls import GitHubUrl, JobAddress, Scope
@@ -154,8 +154,8 @@ class JobLookup:
         if known is None or known[0] != access:
             if known is not None:
                 await known[1].close()
-            http = self._seams.http(access.url.api, settings.fleet.timing.request_timeout, TlsFiles(access.ca_file))
-            known = self._clients[access.name] = access, GitHubClient(_with_runs(access), http, self._clock)
+            client = self._seams.github(_with_runs(access), settings.fleet.timing, self._clock)
+            known = self._clients[access.name] = access, client
         return known[1]
 
 

@@ -19,7 +19,7 @@ from monitor.model.fleet import Pool, Thresholds, Timing
 from monitor.model.github import FurtherLabels, GitHubObservation, JobRouting, RunnerGroup
 from monitor.model.kubernetes import ClusterObservation, ExitCause
 from monitor.model.ports import Clock
-from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
+from monitor.model.settings import ClusterAccess, GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.text import count, listed, quoted
 from monitor.model.urls import Scope
@@ -257,8 +257,7 @@ def _groups_of(pools: Sequence[Pool], seen: GitHubObservation) -> tuple[RunnerGr
 async def _client(
     access: GitHubAccess, login: GhToken | None, clock: Clock, seams: Seams
 ) -> AsyncIterator[GitHubClient]:
-    http = seams.http(access.url.api, Timing().request_timeout, TlsFiles(access.ca_file))
-    client = GitHubClient(access, http, clock, login)
+    client = seams.github(access, Timing(), clock, login)
     try:
         try:
             await client.token_kind(Rights.READ)

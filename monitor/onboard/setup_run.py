@@ -13,7 +13,7 @@ from monitor.model.errors import Permanent, Unauthorised
 from monitor.model.fleet import Timing
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.ports import Clock
-from monitor.model.settings import GitHubAccess, TlsFiles
+from monitor.model.settings import GitHubAccess
 from monitor.model.signal import Answer
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.text import listed, plain, quoted
@@ -63,8 +63,7 @@ async def write_plan(
     survey = replace(survey, clusters=tuple(_with_steady_metrics(each, folder) for each in survey.clusters))
     choices = replace(choices, metrics=tuple(cluster.name for cluster in survey.clusters if cluster.metrics))
 
-    http = seams.http(access.url.api, Timing().request_timeout, TlsFiles(access.ca_file))
-    client = GitHubClient(access, http, clock, None if wanted.token_file else await GhToken.of(access.url))
+    client = seams.github(access, Timing(), clock, None if wanted.token_file else await GhToken.of(access.url))
     try:
         survey = replace(survey, groups=await _groups(client, survey, _groups_in_use(survey), clock))
         target = choose_target(survey, choices)

@@ -98,7 +98,7 @@ class GitHubClient:
         """Whether it is github.com or a ghe.com tenant, not a GHES."""
         self._name = access.name
         self._api, self._host = access.url.api, urlsplit(access.url.api).hostname or ""
-        self._http = http
+        self.http = http
         self._clock = clock
         self._time = ServerTime(clock)
         self._credentials = login or credentials(access, http, clock, self._time)
@@ -121,7 +121,7 @@ class GitHubClient:
         self._service = ActionsService(access, self.mint, http, self._turns, clock, self._time)
 
     def __repr__(self) -> str:
-        return f"GitHubClient({self.name!r}, {self._http!r})"
+        return f"GitHubClient({self.name!r}, {self.http!r})"
 
     @property
     def budget(self) -> RateBudget | None:
@@ -365,7 +365,7 @@ class GitHubClient:
     async def close(self) -> None:
         """Close the HTTP connections."""
         await self._service.close()
-        await self._http.close()
+        await self.http.close()
 
     async def _get(self, path: str, params: Mapping[str, str | int] | None, lane: Lane, shape: Any) -> Reply[Any]:
         what = f"GET {path.partition('?')[0]}"
@@ -422,7 +422,7 @@ class GitHubClient:
             "arc_monitor.connection": self._name,
         }
         with span("github request", asked) as record:
-            response = await self._http.request(
+            response = await self.http.request(
                 method,
                 path,
                 params=params,

@@ -13,7 +13,7 @@ from monitor.model.errors import MonitorError, Refused, Transient, Unauthorised
 from monitor.model.fleet import CanaryWorkflow, Pool
 from monitor.model.github import GitHubObservation, RunnerGroup, Visibility
 from monitor.model.ports import Clock
-from monitor.model.settings import GitHubAccess, Settings, TlsFiles
+from monitor.model.settings import GitHubAccess, Settings
 from monitor.model.signal import Answer, UnknownCause
 from monitor.model.urls import Scope
 from monitor.model.workflow_requests import WorkflowRequests
@@ -145,7 +145,7 @@ async def connection_facts(
     ``runner_versions`` waits for the versions that the clusters' scale sets name.
     """
     access, timing = settings.connections[name], settings.fleet.timing
-    client = GitHubClient(access, seams.http(access.url.api, timing.request_timeout, TlsFiles(access.ca_file)), clock)
+    client = seams.github(access, timing, clock)
     pools = tuple(settings.fleet.pools.values())
     probe = RestProbe(access, client, pools, clock, timing)
     limit = TIMEOUTS * timing.request_timeout
