@@ -22,7 +22,7 @@ from monitor.decide.overflow_moves import requested_end, requested_overflow, rou
 from monitor.decide.restore import closed_by_others
 from monitor.decide.returns import refuse_instant_failback
 from monitor.decide.situation import DAY, Situation
-from monitor.decide.wording import reason_of, switch_state
+from monitor.decide.wording import switch_state
 from monitor.model.errors import Refused
 from monitor.model.fleet import HOSTED, Fleet, Member, Pool
 from monitor.model.member_name import pool_of
@@ -145,8 +145,8 @@ def decided_switch(
         kind = SwitchKind.FAILBACK if decision.back else SwitchKind.FAILOVER
         target = decision.target[0] if decision.target else ""
         wanted = plan_move(fleet, situation.pools, pool, decision.source[0], target, assessment)
-    reason, undoes = reason_of(decision, pool), decision.returns or decision.undoes
-    return wanted, Cause(kind, DAEMON, reason, decision.code, automatic=True, undoes=undoes)
+    undoes = decision.returns or decision.undoes
+    return wanted, Cause(kind, DAEMON, decision.reason, decision.code, automatic=True, undoes=undoes)
 
 
 class CommandPlanner:

@@ -20,7 +20,7 @@ from monitor.decide.unused import with_unused
 from monitor.decide.wording import ActionWords, decision_sentence
 from monitor.model.fleet import Fleet, Member, Mode, Pool, Serve
 from monitor.model.switch import Phase, PoolState, SwitchKind
-from monitor.model.text import quoted, span
+from monitor.model.text import full_stop, quoted, span
 from monitor.model.verdict import (
     FAILBACK,
     OBSERVER,
@@ -184,6 +184,7 @@ def _with_switch(case: Case) -> Decision:
         kind=kind,
         code=finding.code,
         sentence=decision_sentence(_action(case), kind, finding.sentence, found),
+        reason=full_stop(finding.sentence),
         at=case.now,
         source=(case.member.cluster,),
         target=target,
@@ -215,6 +216,7 @@ def _with_failback(case: Case, target: Member) -> Decision:
         kind=kind,
         code=FAILBACK,
         sentence=decision_sentence(action, kind, why, found),
+        reason=why,
         at=case.now,
         source=(case.member.cluster,),
         target=(target.cluster,),

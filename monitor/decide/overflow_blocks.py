@@ -26,7 +26,7 @@ from monitor.decide.wording import ActionWords, decision_sentence
 from monitor.model.fleet import Fleet, GateRef, Member, Mode, Overflow
 from monitor.model.member_name import pool_of
 from monitor.model.switch import Intent, Phase, Routine, SwitchKind
-from monitor.model.text import count
+from monitor.model.text import count, full_stop
 from monitor.model.verdict import Assessment, Block, BlockCode, Decision, DecisionKind, GateState
 
 PER_HOUR, PER_DAY = 60, 400
@@ -163,6 +163,7 @@ def _decision(load: PoolLoad, need: RoutineNeed, starting: int) -> Decision:
         kind=verdict,
         code=need.routine.value,
         sentence=decision_sentence(action, verdict, need.reason, blocks),
+        reason=full_stop(need.reason),
         at=load.now,
         source=move.source,
         target=move.target,

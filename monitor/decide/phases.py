@@ -59,16 +59,16 @@ def _beginnings() -> tuple[Move, ...]:
         _OPEN: (Phase.OPENING, "no gate needs to close"),
         _VISIT: (Phase.OPENING, "the source stays open"),
     }
-    asked = {
-        Phase.STABLE: "requested by an operator or the schedule",
-        Phase.SUSPECT: "an operator can skip the confirmation",
-        Phase.CONFIRMED: "nothing blocks it",
-        Phase.PROPOSED: "approved",
-        Phase.NEEDS_HUMAN: "an operator takes over",
-    }
+    starting = (
+        Phase.STABLE,  # requested by an operator or the schedule
+        Phase.SUSPECT,  # an operator can skip the confirmation
+        Phase.CONFIRMED,  # nothing blocks it
+        Phase.PROPOSED,  # approved
+        Phase.NEEDS_HUMAN,  # an operator takes over
+    )
     return tuple(
-        Move(phase, Event.BEGUN, course, following, f"{who}; {why}")
-        for phase, who in asked.items()
+        Move(phase, Event.BEGUN, course, following, why)
+        for phase in starting
         for course, (following, why) in first.items()
     )
 
@@ -192,8 +192,7 @@ def markdown() -> str:
     """Return the table for ``docs/development/phases.md``; rows that differ only in phase or course are merged."""
     grouped: dict[tuple[Event, Phase, str], tuple[list[str], list[str]]] = {}
     for row in TABLE:
-        why = row.why.partition("; ")[2] if row.event is Event.BEGUN else row.why
-        phases, courses = grouped.setdefault((row.event, row.next, why), ([], []))
+        phases, courses = grouped.setdefault((row.event, row.next, row.why), ([], []))
         phases.append(row.phase)
         courses.append(row.guard or "any")
     lines = ["| in phase | when | course | next | why |", "|---|---|---|---|---|"]

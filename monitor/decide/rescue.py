@@ -4,7 +4,6 @@ GitHub can only cancel a whole run, and only re-run a run that has ended. ``resc
 that. A job that has started is never run a second time: it may have done half of a deployment.
 """
 
-import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -28,7 +27,6 @@ MOST_TRIES = 3
 RETRY_AFTER = 90.0
 """Seconds before the second try; twice as long before the third."""
 
-_NEXT_STEP = re.compile(r" To finish: |; then: ")
 """Where the command begins in a run's stored result; older versions wrote the second form."""
 
 LISTED = frozenset({StrandingState.YES, StrandingState.PROBABLY, StrandingState.LOST, StrandingState.ENDED})
@@ -83,7 +81,7 @@ class PastRescues:
             return ""
         last = entries[-1][1]
         if last.over:
-            return _NEXT_STEP.split(last.result)[0] if last.stage is RescueStage.LEFT else ""
+            return last.why_left
         return last.error if last.writes > 1 and not last.accepted else ""
 
     def tries(self, run: Run, job: str) -> list[float]:

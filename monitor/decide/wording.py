@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from monitor.model.fleet import GateRef, Pool
+from monitor.model.fleet import GateRef
 from monitor.model.switch import Fence, Intent, Outcome, Pause, StepAction, SwitchKind
 from monitor.model.text import full_stop, kind_name, listed
-from monitor.model.verdict import Block, Decision, DecisionKind, Health
+from monitor.model.verdict import Block, DecisionKind, Health
 
 UNDONE = ", undone by somebody"
 """Stored suffix of a step's name in its record if the step has to be repeated; ``step_label`` rewords it."""
@@ -125,10 +125,3 @@ def decision_sentence(action: ActionWords, kind: DecisionKind, reason: str, bloc
             return f"{action.noun} is recommended, but observe mode makes no changes. {full_stop(reason)}"
         case _:
             return f"{action.noun} is on hold. {blocks[0].sentence}"
-
-
-def reason_of(decision: Decision, pool: Pool) -> str:
-    """Return what follows the action in a ``decision_sentence``."""
-    # The cost of GitHub-hosted runners is the user's text, and may contain a full stop.
-    action, _, reason = decision.sentence.replace(pool.hosted, "", 1).partition(". ")
-    return reason or action

@@ -1,6 +1,7 @@
 """The progress of re-running a workflow run, as it is stored in a request."""
 
 import json
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -139,6 +140,11 @@ class RescuedRun:
         """Return the run as left to the operator, with the command that finishes the rescue."""
         error = f" Last error: {self.error}" if self.error else ""
         return self.closed(f"{why}{error} To finish: {self.command}")
+
+    @property
+    def why_left(self) -> str:
+        """Why it was left to the operator, from the stored result of this or an older version; empty if it was not."""
+        return re.split(r" To finish: |; then: ", self.result)[0] if self.stage is RescueStage.LEFT else ""
 
 
 _STATES = {

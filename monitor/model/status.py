@@ -169,8 +169,13 @@ class Takeover:
 
     @property
     def sentence(self) -> str:
-        """Return the whole answer."""
-        return " ".join(filter(None, (f"If {self.fails} fails now, {self.what}.", self.remedy)))
+        """Return the forecast and its remedy."""
+        return " ".join(filter(None, (self.forecast, self.remedy)))
+
+    @property
+    def forecast(self) -> str:
+        """Return what happens, as a sentence."""
+        return f"If {self.fails} fails now, {self.what}."
 
 
 @dataclass(frozen=True, slots=True)

@@ -448,6 +448,7 @@ class Decision:
         relief: the routine switch that the pool needs meanwhile, with a ``Routine`` as its code; None if there is none.
         unused: a cluster that stays closed although jobs wait and it looks usable; ``opens_with`` is the command that
             opens it, without ``arc-monitor``. Both are empty if there is none.
+        reason: why a switch is wanted, as its record states it; empty if none is.
     """
 
     pool: str
@@ -472,6 +473,7 @@ class Decision:
     relief: "Decision | None" = None
     unused: str = ""
     opens_with: str = ""
+    reason: str = ""
 
     @property
     def remedy(self) -> str:

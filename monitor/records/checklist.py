@@ -132,8 +132,7 @@ def _without_findings(status: Status, covered: set[str]) -> Iterator[tuple[tuple
             yield (DRIFT, Subject(SubjectKind.CLUSTER, cluster)), item
     for name, takeover in status.takeovers.items():
         if takeover.barred and takeover.outcome is not TakeoverOutcome.NONE and name not in covered:
-            detail = takeover.sentence.removesuffix(takeover.remedy).strip()
-            item = _Item("Failover is currently unavailable", Severity.TICKET, detail, takeover.remedy, now)
+            item = _Item("Failover is currently unavailable", Severity.TICKET, takeover.forecast, takeover.remedy, now)
             yield (NO_FAILOVER, Subject(SubjectKind.POOL, name)), item
     for name, pool in status.fleet.pools.items():
         flows = [flow for member in pool.members if (flow := assessment.flows.get(member.name)) is not None]
