@@ -83,9 +83,7 @@ def assess(
         relief={name: one.relief for name, one in responses.items()},
         gone=frozenset(member.name for member in view.members if _gone(member)),
         runner_versions=wanted_versions(view),
-        thresholds={
-            member.name: member.thresholds for member in view.members if member.thresholds is not fleet.thresholds
-        },
+        thresholds={member.name: member.learned for member in view.members if member.learned is not fleet.thresholds},
     )
     return replace(
         memory,
@@ -120,7 +118,12 @@ def _gone(member: MemberView) -> bool:
     One that was never found may be in a group that is not configured, and get jobs there.
     """
     moves = member.member.gate.strategy is GateStrategy.SCALE_SET_GROUP
-    return moves and member.served.registered and member.service is not None and member.service.found is None
+    return (
+        moves
+        and member.served.registered
+        and member.actions_service is not None
+        and member.actions_service.found is None
+    )
 
 
 def _found_running(member: MemberView, snapshot: Snapshot) -> bool:

@@ -7,9 +7,10 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from monitor.assess.flow import DISORDER, KEEPS_UP, SEVERAL_JOBS
+from monitor.assess.flow import DISORDER, SEVERAL_JOBS
 from monitor.assess.view import MemberView, View
 from monitor.model.github import JobKind, QueuedJobs
+from monitor.model.service import KEEPS_UP
 from monitor.model.verdict import GateState
 
 
@@ -57,13 +58,13 @@ def _passed_over(view: View, member: MemberView, opened: Sequence[MemberView]) -
     # After a restart, the time of the closing is unknown. It was no later than the last switch.
     begin = min(view.memory.flows[member.name].moved_at or math.inf, state.switched_at or math.inf)
     if view.service[member.name] not in KEEPS_UP:
-        begin += member.thresholds.queue_age  # GitHub may assign jobs to a closed member for a while
+        begin += member.learned.queue_age  # GitHub may assign jobs to a closed member for a while
     end = min(view.memory.flows[other.name].overtaken_at for other in opened) - DISORDER
     ungrouped = (kind.jobs for kind in kinds_of(member) if not kind.members)
     for queue in (opened[0].queue, *ungrouped):
         jobs = queue.between(begin, end) if queue is not None and queue.created else None
         if jobs is not None and jobs.oldest_at is not None:
-            overdue = view.now - jobs.oldest_at >= member.thresholds.queue_age
+            overdue = view.now - jobs.oldest_at >= member.learned.queue_age
             if jobs.count >= SEVERAL_JOBS or overdue:
                 yield BlockedJobs(jobs)
 
@@ -83,7 +84,7 @@ def with_unregistered_label(view: View, member: MemberView) -> list[BlockedJobs]
             continue
         overtaken_at = math.inf if registered is not None else view.memory.flows[member.name].overtaken_at
         jobs = kind.jobs.between(-math.inf, overtaken_at - DISORDER)
-        if jobs.oldest_at is not None and view.now - jobs.oldest_at >= member.thresholds.queue_age:
+        if jobs.oldest_at is not None and view.now - jobs.oldest_at >= member.learned.queue_age:
             found.append(BlockedJobs(jobs, labels, certain=registered is not None))
     return found
 

@@ -244,7 +244,7 @@ def _registered(member: MemberView) -> Check:
 def _listener(member: MemberView) -> Check:
     found, listener = listening(member), member.listener
     silent = listener.silent_for if found.passed and listener else None
-    if listener is not None and silent is not None and silent > heard_within(member.thresholds):
+    if listener is not None and silent is not None and silent > heard_within(member.learned):
         return checked(
             "listener", False, f"listener {listener.listener.name} hasn't logged anything in {span(silent)}", member.at
         )
@@ -256,14 +256,14 @@ def _steady(member: MemberView) -> Check:
     if listener is None or listener.pods is None:
         return checked("steady", None, "there is no listener to check", member.at)
     if listener.looping:
-        starts = f"{count(listener.starts, 'time')} in the last {span(member.thresholds.churn_window)}"
+        starts = f"{count(listener.starts, 'time')} in the last {span(member.learned.churn_window)}"
         return checked("steady", False, f"the listener started {starts}", member.at)
     if listener.conflicted:
         return checked("steady", False, "the listener has a session conflict", member.at)
     if not listener.steady:
         text = "the listener is not running"
         if listener.ran_for is not None:
-            required = span(steady_after(member.thresholds))
+            required = span(steady_after(member.learned))
             text = f"the listener has only been up for {span(listener.ran_for)} of the required {required}"
         return checked("steady", None, text, member.at)
     return checked("steady", True, f"the listener has been up for {span(listener.ran_for or 0.0)}", member.at)
@@ -281,11 +281,11 @@ def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check
         lasted = member.at - max(stuck.since, member.memory.progress_at, member.last_job_at or 0.0)
         text = f"no runner has started in {span(lasted)}" if lasted >= 1 else "new runners haven't started yet"
         text += f" ({pending} pending, {failed} failed)" if pending or failed else ""
-        if lasted >= member.thresholds.pending_after and not flow.progressing:
+        if lasted >= member.learned.pending_after and not flow.progressing:
             return checked("runners", False, text, member.at)
         # Runners that were requested a moment ago do not show yet whether the cluster can start them.
-        started_at = cluster_started_at if lasted < usual_wait(member.thresholds) else member.last_job_at or 0.0
-        if member.at - started_at >= member.thresholds.serving_window:
+        started_at = cluster_started_at if lasted < usual_wait(member.learned) else member.last_job_at or 0.0
+        if member.at - started_at >= member.learned.serving_window:
             return checked("runners", None, text, member.at)
     # After an incident, GitHub's count of jobs may stay too high and start idle runners at a standby too.
     idle = idle_despite_jobs(member) if member.expected or member.fence is not None else None
@@ -316,7 +316,7 @@ def _without_nodes(view: View) -> dict[str, Check]:
     """Return a failed check for each cluster in which the runners of some pool show that no pod can be scheduled."""
     found = {}
     for member in view.members:
-        if view.flows[member.name].stalled_for < usual_wait(member.thresholds):
+        if view.flows[member.name].stalled_for < usual_wait(member.learned):
             continue
         for trouble in member.troubles:
             if trouble.reason == NO_ROOM and (reasons := no_node_for_any_pod(trouble.message)):

@@ -204,7 +204,7 @@ def exit_caused_by(member: MemberView, *causes: ExitCause) -> ListenerExit | Non
 def restarts(member: MemberView, listener: ListenerView) -> Evidence:
     """Return evidence of how often a listener started, and whether in place or as new pods."""
     pod = listener.pod
-    window = span(member.thresholds.churn_window)
+    window = span(member.learned.churn_window)
     if pod is not None and pod.restart_count > 0:
         way = f" (same pod, restart count {pod.restart_count})"
     else:

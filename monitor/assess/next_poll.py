@@ -51,7 +51,7 @@ def _scale_sets(view: View, chosen: Callable[[View, MemberView], bool]) -> dict[
 
 
 def _unclear(view: View, member: MemberView) -> bool:
-    memory, soon = member.memory, usual_wait(member.thresholds) / 4
+    memory, soon = member.memory, usual_wait(member.learned) / 4
     quiet_for = member.at - max(memory.job_at or 0.0, member.group_started_at or 0.0)
     backlog = view.flows[member.name].backlog
     missing_for = backlog.stalled_for if backlog and backlog.source is Path.KUBERNETES else 0.0
@@ -65,7 +65,7 @@ def _unclear(view: View, member: MemberView) -> bool:
 
 
 def _doubted(view: View, member: MemberView) -> bool:
-    waits = _queued_for(view, member) >= member.thresholds.pending_after
+    waits = _queued_for(view, member) >= member.learned.pending_after
     return few_online(member) or (waits and member.memory.stuck is None and not view.flows[member.name].at_limit)
 
 

@@ -9,11 +9,10 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from monitor.assess.evidence import describe
-from monitor.assess.flow import KEEPS_UP
 from monitor.assess.service import JobFlow, usual_wait
 from monitor.assess.view import MemberView, View
 from monitor.model.fleet import Overflow, Thresholds
-from monitor.model.service import Relief, Service
+from monitor.model.service import KEEPS_UP, Relief, Service
 from monitor.model.verdict import Evidence, GateState, Health, Severity, SubjectKind
 
 _HOUR = 3600.0
@@ -222,7 +221,7 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
     harms = {cause.subject.kind for cause in causes if cause.impact}
     outlook = Outlook(
         flow,
-        member.thresholds,
+        member.learned,
         outperformed=bool(better),
         covered=any(one.gate is GateState.OPEN and view.service[one.name] in KEEPS_UP for one in others),
         spare=any(not one.expected and not one.disabled and one.member.eligible for one in others),
@@ -273,7 +272,7 @@ def _passed_over(view: View, member: MemberView, other: MemberView, since: float
     chance = max(since or view.now, view.memory.flows[other.name].moved_at or 0.0)
     unused = view.flows[other.name].backlog is None and (other.last_job_at or 0.0) <= chance
     more = view.memory.flows[member.name].grew_at > chance
-    return unused and more and view.now - chance >= usual_wait(member.thresholds) / 2
+    return unused and more and view.now - chance >= usual_wait(member.learned) / 2
 
 
 def _job_start(other: MemberView, since: float) -> Evidence:

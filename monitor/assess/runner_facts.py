@@ -33,8 +33,8 @@ def busy_runners(member: MemberView) -> int | None:
 
 def assigned_without_runners(member: MemberView) -> Evidence | None:
     """Return evidence that jobs are assigned to a scale set without runners, for longer than runners take to start."""
-    period, reading = member.served.starved, member.service
-    if period is None or reading is None or reading.found is None or period.lasted < member.thresholds.pending_after:
+    period, reading = member.served.starved, member.actions_service
+    if period is None or reading is None or reading.found is None or period.lasted < member.learned.pending_after:
         return None
     jobs = count(reading.found.statistics.assigned or 0, "job")
     text = f"scale set {reading.name} has {jobs} assigned but has had no registered runner for {span(period.lasted)}"
@@ -44,9 +44,9 @@ def assigned_without_runners(member: MemberView) -> Evidence | None:
 def unknown_to_github(member: MemberView) -> Evidence | None:
     """Return evidence that the service has had no such scale set in the runner group for a minute (two polls)."""
     period = member.served.missing
-    if period is None or member.service is None or period.lasted < MISSING_FOR:
+    if period is None or member.actions_service is None or period.lasted < MISSING_FOR:
         return None
-    text = f"the Actions service has no scale set {member.service.name} in runner group {member.service.group}"
+    text = f"the Actions service has no scale set {member.actions_service.name} in runner group {member.actions_service.group}"
     return member.github_fact(text, path=Path.SERVICE)
 
 
@@ -80,7 +80,7 @@ def serves(member: MemberView, window: float | None = None) -> bool:
     started = member.group_memory.started_at
     if observation is None or started is None:
         return False
-    return observation.at - started < (member.thresholds.serving_window if window is None else window)
+    return observation.at - started < (member.learned.serving_window if window is None else window)
 
 
 def idle_for(member: MemberView) -> float:
@@ -104,7 +104,7 @@ def idle_despite_jobs(member: MemberView) -> Evidence | None:
     may report this late, the runners themselves are read before it counts.
     """
     own, lasted = member.scale_set, idle_for(member)
-    if own is None or member.runner_sets is None or lasted < member.thresholds.pending_after:
+    if own is None or member.runner_sets is None or lasted < member.learned.pending_after:
         return None
     running, bound = member.running, member.wanted - own.min_runners
     return member.cluster_fact(
@@ -134,7 +134,7 @@ def unregistered(member: MemberView) -> Evidence | None:
         text, path = "none has been registered with GitHub", Path.SERVICE
     else:
         return None
-    if lasted < member.thresholds.queue_age:
+    if lasted < member.learned.queue_age:
         return None
     text = f"the cluster reports {count(running, 'running runner')}, but {text} for {span(lasted)}"
     return member.github_fact(text, path=path)
@@ -159,7 +159,7 @@ def left_over(member: MemberView) -> Evidence | None:
     lost, limit = least - online.high, member.memory.max_runners
     if not few_online(member) and (lost <= 0 or (2 * lost < least and (limit is None or least < limit))):
         return None
-    if not online.high and watched.last - _worked_at(member) < member.thresholds.queue_age:
+    if not online.high and watched.last - _worked_at(member) < member.learned.queue_age:
         return None
     running, listed = (least, f"at most {online.high}") if lost > 0 else (_claimed(member), f"{counts.online}")
     return member.github_fact(

@@ -226,6 +226,7 @@ class MemberView:
     """One member.
 
     Attributes:
+        learned: the fleet's thresholds, with ``pending_after`` and ``queue_age`` as learned from its start times.
         state: the desired state of its pool; None if none is stored yet.
         gate: what its gate allows; ``proof`` is whether it can be opened, and why not; ``group`` is the runner group
             that its scale set is registered in.
@@ -239,7 +240,7 @@ class MemberView:
         quick: for days none of its runners took long to start, so that ``pending_after`` is shorter than configured.
         competing_pools: other pools that may take some of its waiting jobs.
         group_memory: the memory of its runner group.
-        service: the Actions service's answer about its scale set; None if there is none.
+        actions_service: the Actions service's answer about its scale set; None if there is none.
         served: the memory of these answers.
         name: ``pool@cluster``; ``subject`` is that of its findings.
         expected: it should get jobs, at least once its backlog is gone; judged by the gate's current state if no
@@ -256,7 +257,7 @@ class MemberView:
     github: GitHubView | None
     memory: MemberMemory
     group_memory: GroupMemory
-    thresholds: Thresholds
+    learned: Thresholds
     state: PoolState | None = None
     gate: GateState = GateState.UNKNOWN
     proof: tuple[bool | None, str] = (None, "")
@@ -270,7 +271,7 @@ class MemberView:
     runner_sets: tuple[RunnerSet, ...] | None = None
     queue: QueuedJobs | None = None
     counts: RunnerCounts | None = None
-    service: ScaleSetReading | None = None
+    actions_service: ScaleSetReading | None = None
     served: ScaleSetMemory = field(default_factory=ScaleSetMemory)
     quick: bool = False
     competing_pools: frozenset[str] = frozenset()
@@ -307,7 +308,7 @@ class MemberView:
     @property
     def starts_within(self) -> float:
         """Return the seconds within which a job starts while jobs wait and the member serves."""
-        return min(self.thresholds.serving_window, self.thresholds.pending_after if self.quick else math.inf)
+        return min(self.learned.serving_window, self.learned.pending_after if self.quick else math.inf)
 
     @property
     def fence(self) -> Fence | None:

@@ -198,7 +198,7 @@ def _member(
         github=github,
         memory=remembered,
         group_memory=memory.groups.get(key, NO_GROUP),
-        thresholds=thresholds,
+        learned=thresholds,
         state=state,
         gate=gate,
         proof=proof,
@@ -212,7 +212,7 @@ def _member(
         runner_sets=matched.runner_sets if readable else None,
         queue=_meant_for(member, state, own_queue or reported.waiting(member.scale_set)),
         counts=reported.counts(member.gate.group),
-        service=reported.reading(member),
+        actions_service=reported.reading(member),
         served=memory.scale_sets.get(member.at_github, NO_SCALE_SET),
         quick=thresholds.pending_after < fleet.thresholds.pending_after,
     )

@@ -46,7 +46,7 @@ ALIKE = 3
 
 
 @dataclass(frozen=True, slots=True)
-class Obstacle:
+class Shortfall:
     """Reason why a pool would not switch as its mode allows.
 
     Attributes:
@@ -105,7 +105,7 @@ def groups(fleet: Fleet, unmanaged: UnmanagedByGroup | None = None) -> tuple[Gro
 
 def obstacles(
     fleet: Fleet, states: Mapping[str, PoolState] | None = None, unmanaged: UnmanagedByGroup | None = None
-) -> Mapping[str, Obstacle]:
+) -> Mapping[str, Shortfall]:
     """Return the first obstacle of each pool in mode propose or auto that has one.
 
     Args:
@@ -114,7 +114,7 @@ def obstacles(
         unmanaged: as in ``Assessment``.
     """
     states = _preferred(fleet) if states is None else states
-    found: dict[str, Obstacle] = {}
+    found: dict[str, Shortfall] = {}
     for pools in connected(fleet):
         if not _watched(pools):
             found |= _decided(fleet, pools, _opened(pools, states), unmanaged or {})
@@ -136,7 +136,7 @@ def _opened(pools: Mapping[str, Pool], states: Mapping[str, PoolState]) -> dict[
 
 def _decided(
     fleet: Fleet, pools: Mapping[str, Pool], opened: Mapping[str, tuple[str, ...]], unmanaged: UnmanagedByGroup
-) -> dict[str, Obstacle]:
+) -> dict[str, Shortfall]:
     """Return the obstacles of pools that share runner groups, deciding for each cluster as if it were down."""
     alike: dict[object, list[str]] = {}
     for name, pool in pools.items():
@@ -145,7 +145,7 @@ def _decided(
     chosen = {name: pools[name] for names in alike.values() for name in names[:ALIKE]}
     part = replace(fleet, pools=chosen, pace=Pace(max_at_once=len(chosen) + 1))
     now = {name: PoolState(name, 0, opened[name]) for name in chosen if name in opened}
-    found: dict[str, Obstacle] = {}
+    found: dict[str, Shortfall] = {}
     for cluster in dict.fromkeys(cluster for state in now.values() for cluster in state.open):
         down = _without(part, now, unmanaged, cluster)
         for name, decision in decide(part, down, Situation(now), 0.0, assumed=chosen).items():
@@ -222,14 +222,14 @@ def _verdict(subject: Subject, health: Health) -> Verdict:
     return Verdict(subject, health, 0.0, health, 0.0, 1, (down,))
 
 
-def _obstacle(fleet: Fleet, decision: Decision) -> Obstacle:
+def _obstacle(fleet: Fleet, decision: Decision) -> Shortfall:
     pool, cluster, asks = decision.pool, decision.source[0], decision.kind is DecisionKind.PROPOSE
     if decision.blocks:
         why = " ".join(block.sentence for block in decision.blocks)
-        return Obstacle(pool, cluster, asks, why, change(fleet, decision))
+        return Shortfall(pool, cluster, asks, why, change(fleet, decision))
     others = [name for name in decision.scope if fleet.pools[name].policy.mode is Mode.PROPOSE]
     why = f"{agreeing(others, 'is', 'are')} in propose mode and would move too."
-    return Obstacle(pool, cluster, asks, why, f"Set mode: auto for {listed(others)} as well.")
+    return Shortfall(pool, cluster, asks, why, f"Set mode: auto for {listed(others)} as well.")
 
 
 def change(fleet: Fleet, decision: Decision) -> str:

@@ -35,7 +35,7 @@ class Event(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Move:
+class Transition:
     """One row: in ``phase``, on ``event``, if the switch has the course ``guard`` (None: any), go to ``next``."""
 
     phase: Phase
@@ -50,7 +50,7 @@ _SHUT, _OPEN, _VISIT = Course.SHUT_ONLY, Course.OPEN_ONLY, Course.VISIT
 _RUNNING = (Phase.OPENING, Phase.SHUTTING, Phase.VERIFYING, Phase.ROLLING_BACK, Phase.NEEDS_HUMAN)
 
 
-def _beginnings() -> tuple[Move, ...]:
+def _beginnings() -> tuple[Transition, ...]:
     """Return the rows that start a switch; the course decides the first phase."""
     first = {
         _MAKE: (Phase.OPENING, "both clusters may be open at once"),
@@ -67,65 +67,89 @@ def _beginnings() -> tuple[Move, ...]:
         Phase.NEEDS_HUMAN,  # an operator takes over
     )
     return tuple(
-        Move(phase, Event.BEGUN, course, following, why)
+        Transition(phase, Event.BEGUN, course, following, why)
         for phase in starting
         for course, (following, why) in first.items()
     )
 
 
-TABLE: tuple[Move, ...] = (
-    Move(Phase.STABLE, Event.FAULT_SEEN, None, Phase.SUSPECT, "one check is not enough; the problem must persist"),
-    Move(
+TABLE: tuple[Transition, ...] = (
+    Transition(
+        Phase.STABLE, Event.FAULT_SEEN, None, Phase.SUSPECT, "one check is not enough; the problem must persist"
+    ),
+    Transition(
         Phase.SUSPECT,
         Event.FAULT_CONFIRMED,
         None,
         Phase.CONFIRMED,
         "it persisted for confirm_after and confirm_readings",
     ),
-    Move(Phase.CONFIRMED, Event.PROPOSED, None, Phase.PROPOSED, "the policy requires approval"),
+    Transition(Phase.CONFIRMED, Event.PROPOSED, None, Phase.PROPOSED, "the policy requires approval"),
     *_beginnings(),
-    Move(Phase.OPENING, Event.OPENED, _MAKE, Phase.SHUTTING, "the target is confirmed open; the source can close"),
-    Move(Phase.OPENING, Event.OPENED, _FENCE, Phase.VERIFYING, "the source is closed and the target is confirmed open"),
-    Move(Phase.OPENING, Event.OPENED, _OPEN, Phase.VERIFYING, "the gate is confirmed open"),
-    Move(
+    Transition(
+        Phase.OPENING, Event.OPENED, _MAKE, Phase.SHUTTING, "the target is confirmed open; the source can close"
+    ),
+    Transition(
+        Phase.OPENING, Event.OPENED, _FENCE, Phase.VERIFYING, "the source is closed and the target is confirmed open"
+    ),
+    Transition(Phase.OPENING, Event.OPENED, _OPEN, Phase.VERIFYING, "the gate is confirmed open"),
+    Transition(
         Phase.OPENING,
         Event.RESTORED,
         _OPEN,
         Phase.STABLE,
         "done: the gate is confirmed open, and no job start is required",
     ),
-    Move(Phase.OPENING, Event.OPENED, _VISIT, Phase.VERIFYING, "the standby is confirmed open alongside the source"),
-    Move(Phase.OPENING, Event.TARGET_LOST, None, Phase.ROLLING_BACK, "the target can no longer run jobs"),
-    Move(Phase.OPENING, Event.SOURCE_BACK, None, Phase.ROLLING_BACK, "the source recovered before anything was opened"),
-    Move(Phase.OPENING, Event.REFUSED, None, Phase.ROLLING_BACK, "GitHub rejected the request to open the target"),
-    Move(Phase.SHUTTING, Event.SHUT, _MAKE, Phase.VERIFYING, "the source is confirmed closed"),
+    Transition(
+        Phase.OPENING, Event.OPENED, _VISIT, Phase.VERIFYING, "the standby is confirmed open alongside the source"
+    ),
+    Transition(Phase.OPENING, Event.TARGET_LOST, None, Phase.ROLLING_BACK, "the target can no longer run jobs"),
+    Transition(
+        Phase.OPENING, Event.SOURCE_BACK, None, Phase.ROLLING_BACK, "the source recovered before anything was opened"
+    ),
+    Transition(
+        Phase.OPENING, Event.REFUSED, None, Phase.ROLLING_BACK, "GitHub rejected the request to open the target"
+    ),
+    Transition(Phase.SHUTTING, Event.SHUT, _MAKE, Phase.VERIFYING, "the source is confirmed closed"),
     *(
-        Move(phase, Event.UNPROVABLE, _MAKE, Phase.STABLE, "done: job starts can't be observed on the target")
+        Transition(phase, Event.UNPROVABLE, _MAKE, Phase.STABLE, "done: job starts can't be observed on the target")
         for phase in (Phase.SHUTTING, Phase.NEEDS_HUMAN)
     ),
-    Move(Phase.SHUTTING, Event.SHUT, _FENCE, Phase.OPENING, "the source is confirmed closed; the target can open"),
-    Move(Phase.SHUTTING, Event.SHUT, _SHUT, Phase.STABLE, "done: the gate is confirmed closed"),
-    Move(Phase.SHUTTING, Event.SHUT, _VISIT, Phase.STABLE, "the standby is closed again, which ends the drill"),
+    Transition(
+        Phase.SHUTTING, Event.SHUT, _FENCE, Phase.OPENING, "the source is confirmed closed; the target can open"
+    ),
+    Transition(Phase.SHUTTING, Event.SHUT, _SHUT, Phase.STABLE, "done: the gate is confirmed closed"),
+    Transition(Phase.SHUTTING, Event.SHUT, _VISIT, Phase.STABLE, "the standby is closed again, which ends the drill"),
     *(
-        Move(phase, Event.SHUT_AGAIN, _MAKE, Phase.OPENING, "another process closed the target; the source stays open")
+        Transition(
+            phase, Event.SHUT_AGAIN, _MAKE, Phase.OPENING, "another process closed the target; the source stays open"
+        )
         for phase in (Phase.SHUTTING, Phase.NEEDS_HUMAN)
     ),
-    Move(Phase.SHUTTING, Event.REFUSED, _MAKE, Phase.NEEDS_HUMAN, "the target is open, but the source can't be closed"),
-    Move(Phase.SHUTTING, Event.REFUSED, _FENCE, Phase.ROLLING_BACK, "nothing was opened yet; the source stays active"),
-    Move(Phase.SHUTTING, Event.REFUSED, _SHUT, Phase.ROLLING_BACK, "gates that were already closed are reopened"),
-    Move(Phase.SHUTTING, Event.REFUSED, _VISIT, Phase.NEEDS_HUMAN, "the standby can't be closed"),
-    Move(Phase.NEEDS_HUMAN, Event.SHUT, _MAKE, Phase.VERIFYING, "a retry of the rejected request succeeded"),
-    Move(Phase.NEEDS_HUMAN, Event.SHUT, _VISIT, Phase.STABLE, "a retry of the rejected request succeeded"),
-    Move(Phase.VERIFYING, Event.JOB_STARTED, _MAKE, Phase.STABLE, "done: a job started on each target"),
-    Move(Phase.VERIFYING, Event.JOB_STARTED, _FENCE, Phase.STABLE, "done: a job started on each target"),
-    Move(Phase.VERIFYING, Event.JOB_STARTED, _OPEN, Phase.STABLE, "done: a job started on the target"),
-    Move(Phase.VERIFYING, Event.JOB_STARTED, _VISIT, Phase.SHUTTING, "the standby passed and can be closed again"),
-    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _MAKE, Phase.STABLE, "incomplete: no job started in time"),
-    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _FENCE, Phase.STABLE, "incomplete: no job started in time"),
-    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _OPEN, Phase.STABLE, "incomplete: no job started in time"),
-    Move(Phase.VERIFYING, Event.VERIFY_EXPIRED, _VISIT, Phase.SHUTTING, "inconclusive; the standby is closed again"),
+    Transition(
+        Phase.SHUTTING, Event.REFUSED, _MAKE, Phase.NEEDS_HUMAN, "the target is open, but the source can't be closed"
+    ),
+    Transition(
+        Phase.SHUTTING, Event.REFUSED, _FENCE, Phase.ROLLING_BACK, "nothing was opened yet; the source stays active"
+    ),
+    Transition(Phase.SHUTTING, Event.REFUSED, _SHUT, Phase.ROLLING_BACK, "gates that were already closed are reopened"),
+    Transition(Phase.SHUTTING, Event.REFUSED, _VISIT, Phase.NEEDS_HUMAN, "the standby can't be closed"),
+    Transition(Phase.NEEDS_HUMAN, Event.SHUT, _MAKE, Phase.VERIFYING, "a retry of the rejected request succeeded"),
+    Transition(Phase.NEEDS_HUMAN, Event.SHUT, _VISIT, Phase.STABLE, "a retry of the rejected request succeeded"),
+    Transition(Phase.VERIFYING, Event.JOB_STARTED, _MAKE, Phase.STABLE, "done: a job started on each target"),
+    Transition(Phase.VERIFYING, Event.JOB_STARTED, _FENCE, Phase.STABLE, "done: a job started on each target"),
+    Transition(Phase.VERIFYING, Event.JOB_STARTED, _OPEN, Phase.STABLE, "done: a job started on the target"),
+    Transition(
+        Phase.VERIFYING, Event.JOB_STARTED, _VISIT, Phase.SHUTTING, "the standby passed and can be closed again"
+    ),
+    Transition(Phase.VERIFYING, Event.VERIFY_EXPIRED, _MAKE, Phase.STABLE, "incomplete: no job started in time"),
+    Transition(Phase.VERIFYING, Event.VERIFY_EXPIRED, _FENCE, Phase.STABLE, "incomplete: no job started in time"),
+    Transition(Phase.VERIFYING, Event.VERIFY_EXPIRED, _OPEN, Phase.STABLE, "incomplete: no job started in time"),
+    Transition(
+        Phase.VERIFYING, Event.VERIFY_EXPIRED, _VISIT, Phase.SHUTTING, "inconclusive; the standby is closed again"
+    ),
     *(
-        Move(
+        Transition(
             Phase.VERIFYING,
             Event.TARGET_LOST,
             course,
@@ -134,10 +158,12 @@ TABLE: tuple[Move, ...] = (
         )
         for course in (_MAKE, _FENCE, _OPEN)
     ),
-    Move(Phase.VERIFYING, Event.TARGET_LOST, _VISIT, Phase.ROLLING_BACK, "the standby failed its drill"),
-    Move(Phase.VERIFYING, Event.SOURCE_LOST, _VISIT, Phase.ROLLING_BACK, "the source failed, which ends the drill"),
+    Transition(Phase.VERIFYING, Event.TARGET_LOST, _VISIT, Phase.ROLLING_BACK, "the standby failed its drill"),
+    Transition(
+        Phase.VERIFYING, Event.SOURCE_LOST, _VISIT, Phase.ROLLING_BACK, "the source failed, which ends the drill"
+    ),
     *(
-        Move(
+        Transition(
             Phase.VERIFYING,
             Event.SHUT_AGAIN,
             course,
@@ -147,20 +173,22 @@ TABLE: tuple[Move, ...] = (
         for course in (_MAKE, _FENCE, _OPEN)
     ),
     *(
-        Move(phase, Event.TAKEN_BACK, None, Phase.ROLLING_BACK, "an operator undid it while it was running")
+        Transition(phase, Event.TAKEN_BACK, None, Phase.ROLLING_BACK, "an operator undid it while it was running")
         for phase in _RUNNING
         if phase is not Phase.ROLLING_BACK
     ),
-    Move(
+    Transition(
         Phase.ROLLING_BACK, Event.REFUSED, None, Phase.ROLLING_BACK, "GitHub rejected the request; retried every minute"
     ),
-    Move(Phase.ROLLING_BACK, Event.RESTORED, None, Phase.STABLE, "the gates are restored"),
+    Transition(Phase.ROLLING_BACK, Event.RESTORED, None, Phase.STABLE, "the gates are restored"),
     *(
-        Move(phase, Event.SUPERSEDED, None, Phase.STABLE, "abandoned: its epoch or pool is out of date")
+        Transition(phase, Event.SUPERSEDED, None, Phase.STABLE, "abandoned: its epoch or pool is out of date")
         for phase in _RUNNING
     ),
-    Move(Phase.STABLE, Event.REVERTED, None, Phase.NEEDS_HUMAN, "another process keeps changing a gate"),
-    Move(Phase.NEEDS_HUMAN, Event.CLEARED, None, Phase.STABLE, "an operator lifted the fence or resumed the pool"),
+    Transition(Phase.STABLE, Event.REVERTED, None, Phase.NEEDS_HUMAN, "another process keeps changing a gate"),
+    Transition(
+        Phase.NEEDS_HUMAN, Event.CLEARED, None, Phase.STABLE, "an operator lifted the fence or resumed the pool"
+    ),
 )
 """All transitions.
 

@@ -16,6 +16,10 @@ class Service(StrEnum):
     DOWN = "down"
 
 
+KEEPS_UP = frozenset({Service.IDLE, Service.SERVING})
+"""The states in which no job is late."""
+
+
 @dataclass(frozen=True, slots=True)
 class Relief:
     """What the response table asks for, for a member that does not keep up.

@@ -109,7 +109,7 @@ class Notice:
     escalation: int = 0
 
 
-class Service(StrEnum):
+class Availability(StrEnum):
     """How a pool is served by the clusters that should: ``down`` by none, ``impaired`` not by all or not well."""
 
     SERVES = "serves"
@@ -123,7 +123,7 @@ class Stretch:
     """A time in which a pool was served in one way, by the same clusters; it ends where the next one begins."""
 
     since: float
-    state: Service
+    state: Availability
     clusters: tuple[str, ...] = ()
 
 

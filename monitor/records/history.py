@@ -11,7 +11,7 @@ import msgspec
 from monitor.model.fleet import Fleet
 from monitor.model.flow import NO_LEDGER, FlowState, Ledger, StartTimes
 from monitor.model.member_name import member_name, pool_of
-from monitor.model.status import Service, Status, Stretch, SwitchEnd, SwitchTotals
+from monitor.model.status import Availability, Status, Stretch, SwitchEnd, SwitchTotals
 from monitor.model.switch import HistoryEntry, Intent, Outcome, PoolState
 from monitor.model.verdict import Assessment, Block, DecisionKind, Finding, Health, Subject, SubjectKind, Verdict
 from monitor.records.alert_names import finding_title, title_of
@@ -138,15 +138,15 @@ MOST = 100
 """Stretches that are kept for one pool."""
 
 _BY_FLOW = {
-    FlowState.SERVES: Service.SERVES,
-    FlowState.PARTLY: Service.IMPAIRED,
-    FlowState.STOPPED: Service.DOWN,
+    FlowState.SERVES: Availability.SERVES,
+    FlowState.PARTLY: Availability.IMPAIRED,
+    FlowState.STOPPED: Availability.DOWN,
 }
 _BY_HEALTH = {
-    Health.HEALTHY: Service.SERVES,
-    Health.DEGRADED: Service.IMPAIRED,
-    Health.FAILED: Service.DOWN,
-    Health.BLIND: Service.UNKNOWN,
+    Health.HEALTHY: Availability.SERVES,
+    Health.DEGRADED: Availability.IMPAIRED,
+    Health.FAILED: Availability.DOWN,
+    Health.BLIND: Availability.UNKNOWN,
 }
 
 
@@ -157,7 +157,7 @@ def with_present(before: LastDay, fleet: Fleet, pools: Mapping[str, PoolState], 
         known = _recent(before.get(name, ()), assessment.at - DAY)
         state = pools.get(name)
         clusters = state.open if state else ()
-        service = _service(name, clusters, assessment) if state else Service.UNKNOWN
+        service = _service(name, clusters, assessment) if state else Availability.UNKNOWN
         if not known or known[-1].state is not service or known[-1].clusters != clusters:
             known = (*known[1 - MOST :], Stretch(assessment.at, service, clusters))
         day[name] = known
@@ -172,20 +172,20 @@ def _recent(stretches: tuple[Stretch, ...], since: float) -> tuple[Stretch, ...]
     return stretches[first:] if first else stretches
 
 
-def _service(pool: str, clusters: Sequence[str], assessment: Assessment) -> Service:
+def _service(pool: str, clusters: Sequence[str], assessment: Assessment) -> Availability:
     """Return the combined state of the clusters that should serve the pool."""
     members = (Subject(SubjectKind.MEMBER, member_name(pool, cluster)) for cluster in clusters)
     found = {_of_member(member, assessment) for member in members if member in assessment.verdicts}
     names = (member_name(pool, cluster) for cluster in clusters)
     found |= {_BY_HEALTH[assessment.hosted[name].health] for name in names if name in assessment.hosted}
-    if found == {Service.SERVES}:
-        return Service.SERVES
-    if found & {Service.SERVES, Service.IMPAIRED}:
-        return Service.IMPAIRED
-    return Service.UNKNOWN if Service.UNKNOWN in found else Service.DOWN
+    if found == {Availability.SERVES}:
+        return Availability.SERVES
+    if found & {Availability.SERVES, Availability.IMPAIRED}:
+        return Availability.IMPAIRED
+    return Availability.UNKNOWN if Availability.UNKNOWN in found else Availability.DOWN
 
 
-def _of_member(member: Subject, assessment: Assessment) -> Service:
+def _of_member(member: Subject, assessment: Assessment) -> Availability:
     """Return the state of the member's jobs; its health if there are no jobs or their state is not known."""
     flow = assessment.flows.get(member.name)
     return _BY_FLOW.get(flow.state if flow else FlowState.UNKNOWN) or _BY_HEALTH[assessment.verdicts[member].health]
@@ -263,7 +263,7 @@ def config_parts(document: bytes) -> Mapping[str, str]:
 
 def with_gap(last_day: Mapping[str, Sequence[Stretch]], stored_at: float, now: float) -> LastDay:
     """Return the pools' last day as it was stored, followed by an unknown stretch if that was long ago."""
-    gap = (Stretch(stored_at, Service.UNKNOWN),) if now - stored_at > GAP else ()
+    gap = (Stretch(stored_at, Availability.UNKNOWN),) if now - stored_at > GAP else ()
     return {pool: (*stretches, *gap) for pool, stretches in last_day.items() if stretches}
 
 

@@ -18,7 +18,7 @@ from monitor.model.job_place import JobState
 from monitor.model.member_name import member_name
 from monitor.model.records import UNKNOWN_JOBS, PoolJobs, UnfinishedJob
 from monitor.model.rescue import OwedRun, RescuedRun
-from monitor.model.service import Service
+from monitor.model.service import KEEPS_UP, Service
 from monitor.model.switch import Intent, LeftBehind, PoolState, StrandedJob
 from monitor.model.verdict import Assessment, GateState
 from monitor.records.alert_names import is_chore
@@ -39,7 +39,6 @@ RUNNER_REMOVED_WITHIN = 90.0
 BEHIND = frozenset({Service.FULL, Service.SLOW, Service.STALLED, Service.DOWN})
 """States in which jobs do not start within the usual time."""
 
-_KEEPS_UP = frozenset({Service.IDLE, Service.SERVING})
 _STOPPED = frozenset({Service.STALLED, Service.DOWN})
 _HARMED = frozenset({FlowState.PARTLY, FlowState.STOPPED})
 _WORST_FIRST = (
@@ -65,7 +64,7 @@ def shows_queue(flow: Flow) -> bool:
     if flow.queued is not None:
         return True
     return (
-        flow.service in _KEEPS_UP if flow.demand is None else not flow.demand.full and flow.service is not Service.DOWN
+        flow.service in KEEPS_UP if flow.demand is None else not flow.demand.full and flow.service is not Service.DOWN
     )
 
 
@@ -249,7 +248,7 @@ class _Sources:
         flow, now = self._flow(member), self.assessment.at
         if flow.backlog is None or (flow.service is Service.DOWN and member.cluster not in self.open):
             return 0  # without a listener and a controller, the number of runners is never corrected
-        if flow.service in _KEEPS_UP:
+        if flow.service in KEEPS_UP:
             return min(flow.backlog.missing, flow.queued or 0)  # ARC also lacks the runner of a job that has just ended
         freed = (job.freed_at for job in self._found() if job.member == member.name and job.freed_at)
         cancelled = sum(now - at < RUNNER_REMOVED_WITHIN for at in freed)

@@ -8,7 +8,7 @@ from support.e2e.operator import ask
 from support.e2e.rig import AWAY, HOME, SETTLED, Rig
 
 from monitor.model.request import Verb
-from monitor.model.status import Service
+from monitor.model.status import Availability
 from monitor.model.switch import Outcome, SwitchKind
 
 pytestmark = pytest.mark.anyio
@@ -54,5 +54,5 @@ async def test_the_main_story(tmp_path: Path) -> None:
     assert started(rig, HOME, back) > 0
     assert [one.outcome for one in rig.switches()] == [Outcome.DONE, Outcome.DONE]
     stretches = (await rig.run(1.0)).last_day["linux"]
-    assert {Service.DOWN, Service.IMPAIRED} & {one.state for one in stretches}
+    assert {Availability.DOWN, Availability.IMPAIRED} & {one.state for one in stretches}
     assert [key for key, _ in groupby(one.clusters for one in stretches)] == [(HOME,), (HOME, AWAY), (AWAY,), (HOME,)]

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 from support.paths import ROOT
 from support.soak import bounds
-from support.soak.claims import Blame, Claims, Move
+from support.soak.claims import Blame, Claims, SeenSwitch
 from support.soak.fleets import FLEETS, REPOSITORIES
 from support.soak.judge import Judge
 from support.soak.play import events
@@ -56,7 +56,7 @@ def switch(kind, opens="", closes=""):
     def act(script):
         moves, now = script.claims.moves, script.rig.clock.now()
         opened, closed = ((("linux", cluster),) if cluster else () for cluster in (opens, closes))
-        move = Move(f"s-{len(moves)}", kind, "Code", now, ("linux",), (closes,), opened, closed, "done", now)
+        move = SeenSwitch(f"s-{len(moves)}", kind, "Code", now, ("linux",), (closes,), opened, closed, "done", now)
         script.claims = replace(script.claims, moves=[*moves, move])
         if opens:
             script.github.allow(f"arc-{opens}", CANARY, *REPOSITORIES)

@@ -21,9 +21,9 @@ from monitor.model.github import (
     Visibility,
 )
 from monitor.model.kubernetes import ClusterObservation, Controller, RunnerSet, ScaleSet
-from monitor.model.service import Service as State
+from monitor.model.service import Availability as State
 from monitor.model.signal import Answer, Path, Signal
-from monitor.model.status import PollStats, Recorded, Service, Status, Stretch, SwitchTotals
+from monitor.model.status import Availability, PollStats, Recorded, Status, Stretch, SwitchTotals
 from monitor.model.switch import PoolState
 from monitor.model.verdict import (
     OBSERVER,
@@ -122,12 +122,12 @@ def with_finding(status: Status, found: Finding, *, since: float, outranked: tup
 
 def _day(at: float, state: PoolState) -> tuple[Stretch, ...]:
     """Served all the time; linux-x64 was elsewhere for two hours, and nowhere before that."""
-    served = Stretch(at - 90_000.0, Service.SERVES, state.open)
+    served = Stretch(at - 90_000.0, Availability.SERVES, state.open)
     if state.pool != "linux-x64":
         return (served,)
-    down = Stretch(at - 32_000.0, Service.DOWN, state.open)
-    elsewhere = Stretch(at - 31_300.0, Service.SERVES, ("west-1",))
-    return (served, down, elsewhere, Stretch(at - 24_000.0, Service.SERVES, state.open))
+    down = Stretch(at - 32_000.0, Availability.DOWN, state.open)
+    elsewhere = Stretch(at - 31_300.0, Availability.SERVES, ("west-1",))
+    return (served, down, elsewhere, Stretch(at - 24_000.0, Availability.SERVES, state.open))
 
 
 def _state(pool: Pool) -> PoolState:

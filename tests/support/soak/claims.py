@@ -13,7 +13,7 @@ Member = tuple[str, str]
 
 
 @dataclass(frozen=True)
-class Move:
+class SeenSwitch:
     """A switch that the daemon began by itself.
 
     Attributes:
@@ -61,7 +61,7 @@ class Claims:
         pages: those that this cycle sends.
     """
 
-    moves: Sequence[Move] = ()
+    moves: Sequence[SeenSwitch] = ()
     busy: bool = False
     reported: frozenset[Subject] = frozenset()
     blames: Sequence[Blame] = ()
@@ -98,12 +98,12 @@ def claims_of(status: Status, pages: Sequence[Page]) -> Claims:
     )
 
 
-def _move(intent: Intent) -> Move:
+def _move(intent: Intent) -> SeenSwitch:
     def members(action: StepAction) -> tuple[Member, ...]:
         names = (name.rpartition("@") for step in intent.steps if step.action is action for name in step.members)
         return tuple((pool, cluster) for pool, _, cluster in names)
 
-    return Move(
+    return SeenSwitch(
         intent.id, str(intent.kind), intent.code, intent.created_at, tuple(intent.pools), tuple(intent.source),
         members(StepAction.OPEN), members(StepAction.SHUT), str(intent.outcome or ""), intent.finished_at,
     )  # fmt: skip

@@ -28,7 +28,7 @@ from dataclasses import dataclass, field
 from support.soak import bounds
 from support.soak.bounds import GRACE, RECENT
 from support.soak.causes import explains
-from support.soak.claims import Blame, Claims, Move
+from support.soak.claims import Blame, Claims, SeenSwitch
 from support.soak.timelines import HARMLESS, Timeline, Trouble
 from support.soak.truth import GITHUB, Truth, places
 
@@ -99,7 +99,7 @@ class Judge:
     mistakes: list[Mistake] = field(default_factory=list)
     _since: dict[tuple[str, ...], float] = field(default_factory=dict)
     _came_up: dict[tuple[str, ...], float] = field(default_factory=dict)
-    _automatic: dict[str, Move] = field(default_factory=dict)
+    _automatic: dict[str, SeenSwitch] = field(default_factory=dict)
     _reported: set[tuple[str, str]] = field(default_factory=set)
     _done: set[str] = field(default_factory=set)
     _shows: dict[tuple[str, str], tuple[object, ...]] = field(default_factory=dict)
@@ -114,12 +114,12 @@ class Judge:
         self._waits = Waits(self.truth.world.github)
 
     @property
-    def switches(self) -> tuple[Move, ...]:
+    def switches(self) -> tuple[SeenSwitch, ...]:
         """Every switch that the daemon began by itself, as it stood last."""
         return tuple(self._automatic.values())
 
     @property
-    def failovers(self) -> tuple[Move, ...]:
+    def failovers(self) -> tuple[SeenSwitch, ...]:
         """Those of them that fence their source."""
         return tuple(move for move in self.switches if move.kind == "failover")
 
@@ -217,7 +217,7 @@ class Judge:
 
     # Switches that were.
 
-    def _judge_switch(self, move: Move, now: float) -> bool:
+    def _judge_switch(self, move: SeenSwitch, now: float) -> bool:
         """Note what is wrong with a new switch; return whether nothing is."""
         before, at = len(self.mistakes), now - self.began
         left = [member for member in move.closes if member[1] in move.source[:1]] or move.closes
@@ -237,7 +237,7 @@ class Judge:
         """Seconds for which the member has been healthy and without a backlog."""
         return min(self._for(now, "serves", pool, cluster), self._for(now, "keeps up", pool, cluster))
 
-    def _judge_targets(self, move: Move, now: float) -> None:
+    def _judge_targets(self, move: SeenSwitch, now: float) -> None:
         """The members that a switch opens, or else those that stay open, must be able to run jobs."""
         if move.kind == "shed-end":
             return  # the active member gets its usual role back
@@ -296,7 +296,7 @@ class Judge:
                 text = f"no runner group lets jobs of {pool} in, after {moved}"
                 self._note("cut off", "guest" if pool in fleet.guests else "pool", now - self.began, text)
 
-    def _survivors(self, move: Move, now: float) -> tuple[str, ...]:
+    def _survivors(self, move: SeenSwitch, now: float) -> tuple[str, ...]:
         """Of a switch that only shuts: a member that stays open, the one that could serve last."""
         pool, shut = move.pools[0], move.closes
         left = [one for one in self.timeline.fleet.clusters if (pool, one) not in shut]

@@ -7,7 +7,7 @@ import pytest
 from support import samples
 
 from monitor.model.flow import Flow, FlowState
-from monitor.model.status import Service, Status, Stretch
+from monitor.model.status import Availability, Status, Stretch
 from monitor.model.verdict import Health, Subject, SubjectKind
 from monitor.records.history import DAY, GAP, MOST, EarlierStatus, LastDay, read_back, with_present
 from monitor.status.build import packed
@@ -31,14 +31,14 @@ def seen(at: float, before: LastDay, health: Mapping[str, Health], opened: tuple
 @pytest.mark.parametrize(
     ("east", "west", "state"),
     [
-        (Health.HEALTHY, Health.HEALTHY, Service.SERVES),
-        (Health.HEALTHY, Health.FAILED, Service.IMPAIRED),
-        (Health.DEGRADED, Health.BLIND, Service.IMPAIRED),
-        (Health.FAILED, Health.BLIND, Service.UNKNOWN),
-        (Health.FAILED, Health.FAILED, Service.DOWN),
+        (Health.HEALTHY, Health.HEALTHY, Availability.SERVES),
+        (Health.HEALTHY, Health.FAILED, Availability.IMPAIRED),
+        (Health.DEGRADED, Health.BLIND, Availability.IMPAIRED),
+        (Health.FAILED, Health.BLIND, Availability.UNKNOWN),
+        (Health.FAILED, Health.FAILED, Availability.DOWN),
     ],
 )
-def test_a_pool_is_served_as_its_open_clusters_are(east: Health, west: Health, state: Service) -> None:
+def test_a_pool_is_served_as_its_open_clusters_are(east: Health, west: Health, state: Availability) -> None:
     opened = ("east-1", "west-1")
     day = seen(T, {}, {"east-1": east, "west-1": west, "north-1": Health.FAILED}, opened)
     assert day["linux-x64"] == (Stretch(T, state, opened),)
@@ -47,13 +47,13 @@ def test_a_pool_is_served_as_its_open_clusters_are(east: Health, west: Health, s
 @pytest.mark.parametrize(
     ("flow", "health", "state"),
     [
-        (FlowState.STOPPED, Health.HEALTHY, Service.DOWN),
-        (FlowState.PARTLY, Health.HEALTHY, Service.IMPAIRED),
-        (FlowState.SERVES, Health.FAILED, Service.SERVES),
-        (FlowState.IDLE, Health.FAILED, Service.DOWN),
+        (FlowState.STOPPED, Health.HEALTHY, Availability.DOWN),
+        (FlowState.PARTLY, Health.HEALTHY, Availability.IMPAIRED),
+        (FlowState.SERVES, Health.FAILED, Availability.SERVES),
+        (FlowState.IDLE, Health.FAILED, Availability.DOWN),
     ],
 )
-def test_job_flow_takes_precedence_over_health(flow: FlowState, health: Health, state: Service) -> None:
+def test_job_flow_takes_precedence_over_health(flow: FlowState, health: Health, state: Availability) -> None:
     name = "linux-x64@east-1"
     subject = Subject(SubjectKind.MEMBER, name)
     verdicts = {subject: replace(ALL_HEALTHY.assessment.verdicts[subject], health=health)}
@@ -66,9 +66,9 @@ def test_the_last_day_shows_a_failover_and_drops_older_entries() -> None:
     day = seen(T + 5.0, day, {})
     day = seen(T + 10.0, day, {"east-1": Health.FAILED})
     day = seen(T + 90.0, day, {"east-1": Health.FAILED}, ("west-1",))
-    moved = Stretch(T + 90.0, Service.SERVES, ("west-1",))
-    failed = Stretch(T + 10.0, Service.DOWN, ("east-1",))
-    assert day["linux-x64"] == (Stretch(T, Service.SERVES, ("east-1",)), failed, moved)
+    moved = Stretch(T + 90.0, Availability.SERVES, ("west-1",))
+    failed = Stretch(T + 10.0, Availability.DOWN, ("east-1",))
+    assert day["linux-x64"] == (Stretch(T, Availability.SERVES, ("east-1",)), failed, moved)
     assert seen(T + DAY + 50.0, day, {}, ("west-1",))["linux-x64"] == (failed, moved)
     assert seen(T + DAY + 91.0, day, {}, ("west-1",))["linux-x64"] == (moved,)
 
@@ -89,7 +89,7 @@ def stored(day: LastDay) -> bytes:
 def test_next_process_resumes_from_the_stored_document() -> None:
     day = seen(T - 60.0, {}, {"east-1": Health.FAILED})
     assert read_back(stored(day), T + 10.0).last_day == day
-    gap = Stretch(T, Service.UNKNOWN)
+    gap = Stretch(T, Availability.UNKNOWN)
     assert read_back(stored(day), T + GAP + 1.0).last_day == {name: (*known, gap) for name, known in day.items()}
 
 
