@@ -46,7 +46,8 @@ def unknown_to_github(member: MemberView) -> Evidence | None:
     period = member.served.missing
     if period is None or member.actions_service is None or period.lasted < MISSING_FOR:
         return None
-    text = f"the Actions service has no scale set {member.actions_service.name} in runner group {member.actions_service.group}"
+    reading = member.actions_service
+    text = f"the Actions service has no scale set {reading.name} in runner group {reading.group}"
     return member.github_fact(text, path=Path.SERVICE)
 
 

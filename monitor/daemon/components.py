@@ -26,9 +26,9 @@ from monitor.model.ports import Clock, ClusterProbe, GitHubProbe, Lease, StatusP
 from monitor.model.settings import ClusterAccess, GitHubAccess, Settings, TlsFiles
 from monitor.model.urls import Scope
 from monitor.notify.notifier import Notifications
+from monitor.observe.github.auth import GhToken
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe, full_names
-from monitor.observe.github.user_token import GhToken
 from monitor.observe.github.webhook_jobs import WorkflowJobs
 from monitor.observe.github.workflows import GitHubJobs
 from monitor.observe.kubernetes.client import connect

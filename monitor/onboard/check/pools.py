@@ -145,7 +145,7 @@ def _labels(area: Area, member: MemberView, one: ScaleSet, pool: Sequence[Member
         yield area.warned(
             "labels", text, "use the same scaleSetLabels in the Helm values of every scale set in the pool"
         )
-    known = member.service.found.labels if member.service and member.service.found else None
+    known = member.actions_service.found.labels if member.actions_service and member.actions_service.found else None
     unknown = sorted(folded(one.labels) - folded(known)) if known is not None else []
     if unknown:
         text = f"GitHub has no label {' or '.join(unknown)} for {one.name}, so jobs that request it will stay queued"

@@ -8,8 +8,8 @@ from support.decide.scene import NOW, Scene, decided, intent, pool
 from monitor.act.gate_writer import PARTIAL_VIEW, mentions_partial_view
 from monitor.decide.rescue import PastRescues
 from monitor.decide.stranded_jobs import TOO_SOON, too_soon
-from monitor.decide.wording import UNDONE, reason_of, step_label, switch_state
-from monitor.model.fleet import HOSTED, Mode
+from monitor.decide.wording import UNDONE, step_label, switch_state
+from monitor.model.fleet import Mode
 from monitor.model.rescue import RescuedRun, RescueStage
 from monitor.model.switch import Outcome, SwitchKind
 from monitor.model.text import full_stop
@@ -30,13 +30,7 @@ def test_decision_states_the_action_and_then_the_cause(mode, action):
     cause = full_stop(scene.assessment.member("linux@eu-west").finding.sentence)
     decision = decided(scene)
     assert decision.sentence == f"{action} {cause}"
-    assert reason_of(decision, linux) == cause
-
-
-def test_full_stop_in_the_cost_of_hosted_runners_does_not_start_the_cause():
-    linux = replace(pool(), last_resort=replace(pool().members[0], cluster=HOSTED), last_resort_cost="approx. $1")
-    decision = replace(decided(Scene()), sentence=f"Failing over linux to {linux.hosted}. eu-west is down.")
-    assert reason_of(decision, linux) == "eu-west is down."
+    assert decision.reason == cause
 
 
 @pytest.mark.parametrize(
