@@ -21,7 +21,7 @@ from monitor.model.github import (
     Visibility,
 )
 from monitor.model.kubernetes import ClusterObservation, Controller, RunnerSet, ScaleSet
-from monitor.model.service import Availability as State
+from monitor.model.service import Service as State
 from monitor.model.signal import Answer, Path, Signal
 from monitor.model.status import Availability, PollStats, Recorded, Status, Stretch, SwitchTotals
 from monitor.model.switch import PoolState
