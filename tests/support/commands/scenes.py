@@ -224,10 +224,11 @@ async def scene_of(rule: Rule, release: str, folder: Path, monkeypatch: pytest.M
     names: dict[str, Mapping[str, str]] = {}
     original = Rule.finding
 
-    def finding(self: Rule, name: str, *rest: Any, **more: Any) -> Finding:
+    def finding(self: Rule, subject: Any, *rest: Any, **more: Any) -> Finding:
+        found = original(self, subject, *rest, **more)
         if self.code == rule.code:
-            names[name] = more["names"]
-        return original(self, name, *rest, **more)
+            names[found.subject.name] = more.get("names") or getattr(subject, "names", {})
+        return found
 
     monkeypatch.setattr(Rule, "finding", finding)
     setting = setting_of(rule.code)

@@ -32,14 +32,14 @@ def modules(*arguments: str) -> list[str]:
 
 
 def loaded(*arguments: str) -> set[str]:
-    """Return the packages that a command loads, and the rooms of our own."""
+    """Return the packages that a command loads, with our own subpackages."""
     names = [name.split(".") for name in modules(*arguments)]
     return {name[0] for name in names} | {".".join(name[:2]) for name in names if name[0] == "monitor"}
 
 
 def test_version_loads_only_the_small_modules_of_the_model() -> None:
     found = {name.removeprefix("monitor.model.") for name in modules("--version") if name.startswith("monitor.model.")}
-    assert found <= {"errors", "request", "signal", "text"}
+    assert found <= {"errors", "member_name", "request", "signal", "text"}
 
 
 def test_the_help_loads_the_commands_alone() -> None:
@@ -48,7 +48,7 @@ def test_the_help_loads_the_commands_alone() -> None:
     assert {name for name in found if name.startswith("monitor.")} == {
         "monitor.cli",
         "monitor.model",
-        "monitor.observe",
+        "monitor.system",
     }
 
 

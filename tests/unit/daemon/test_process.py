@@ -48,7 +48,7 @@ def test_a_thread_that_hangs_does_not_keep_the_process() -> None:
     """Such as one that reads a file on a dead network drive."""
     program = """
 import asyncio, threading
-from monitor import process
+from monitor.daemon import process
 
 process.EXIT_WITHIN = 0.0
 

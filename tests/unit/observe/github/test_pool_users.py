@@ -21,7 +21,8 @@ def run(number, workflow=1):
 def script(scene, name, *labels, runs=None):
     """A repository with a run for each of ``labels``, newest first."""
     path = f"GET /repos/acme/{name}/actions/runs"
-    scene.github.on(path, reply({"workflow_runs": runs or [run(number) for number in range(len(labels))]}))
+    runs = runs or [run(number) for number in range(len(labels))]
+    scene.github.on(path, reply({"total_count": len(runs), "workflow_runs": runs}))
     for number, one in enumerate(labels):
         jobs = [{"id": number, "status": "completed", "labels": one}]
         scene.github.on(f"{path}/{number}/jobs", reply({"total_count": 1, "jobs": jobs}))
