@@ -8,8 +8,6 @@ from typing import Annotated
 import typer
 
 from monitor.cli.options import (
-    CHANGES_HEADING,
-    READ_ONLY_HEADING,
     AsOption,
     ConfigOption,
     DryRunOption,
@@ -37,13 +35,6 @@ AtOption = Annotated[
 ]
 SWITCHOVER_FORCE = "Skip the target's readiness checks, and proceed even if pools that share the gate are cut off."
 DrainOption = Annotated[bool, typer.Option("--wait-drain", help="Wait for running jobs on the source to finish.")]
-
-
-def register(app: typer.Typer) -> None:
-    """Add the commands to the root."""
-    for command in (switchover, failover, drain, resume, undo, drill, pause, unpause, approve, deny):
-        app.command(rich_help_panel=CHANGES_HEADING)(command)
-    app.command(rich_help_panel=READ_ONLY_HEADING)(stranded)
 
 
 def switchover(

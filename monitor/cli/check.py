@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from monitor.cli.options import (
-    READ_ONLY_HEADING,
     AllContextsOption,
     ConfigOption,
     ContextsOption,
@@ -30,11 +29,6 @@ if TYPE_CHECKING:
     from monitor.onboard.check import Facts
     from monitor.onboard.discovery import Wanted
     from monitor.onboard.discovery_report import Discovery
-
-
-def register(app: typer.Typer) -> None:
-    """Add the command to the root."""
-    app.command(rich_help_panel=READ_ONLY_HEADING)(check)
 
 
 def check(

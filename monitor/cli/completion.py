@@ -96,11 +96,6 @@ _TARGETS = {
 """The same for ``target``, by command."""
 
 
-def register(app: typer.Typer) -> None:
-    """Add the command to the root."""
-    app.command()(completion)
-
-
 def completion(shell: Annotated[Shell, typer.Argument(help="Shell to generate the script for.")]) -> None:
     """Print a shell completion script.
 

@@ -51,7 +51,8 @@ from monitor.observe.kubernetes.list_reader import NOT_INSTALLED
 from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.discovery import AT_ONCE, SOURCE, duplicates_of, judge
 from monitor.onboard.discovery_report import Discovery
-from monitor.onboard.draft import FoundCluster, draft, short_names
+from monitor.onboard.draft import FoundCluster, draft
+from monitor.onboard.names import short_names
 from monitor.system.paths import find_config
 from monitor.terminal.explain.job_answer import answer_text
 from monitor.terminal.explain.job_records import member_records

@@ -81,17 +81,29 @@ def root(
     """Define the options of the root command."""
 
 
-run.register(app)
-status.register(app)
-check.register(app)
-setup.register(app)
-replay.register(app)
-actions.register(app)
-trial.register(app)
-app.command()(run.demo)
-completion.register(app)
-app.add_typer(config.app, name="config")
-app.add_typer(store.app, name="store")
+_OPERATE = "Run the daemon"
+_SECTIONS: dict[str, tuple[Callable[..., None], ...]] = {
+    "Start here (these change nothing)": (run.demo, check.check, status.explain, setup.setup),
+    _OPERATE: (run.run, trial.trial, completion.completion),
+    "Inspect the fleet": (status.status, status.history, status.report, actions.stranded, replay.replay),
+    "Make changes (through the daemon)": (
+        actions.switchover,
+        actions.failover,
+        actions.drain,
+        actions.resume,
+        actions.undo,
+        actions.drill,
+        actions.pause,
+        actions.unpause,
+        actions.approve,
+        actions.deny,
+    ),
+}
+for _heading, _commands in _SECTIONS.items():
+    for _command in _commands:
+        app.command(rich_help_panel=_heading)(_command)
+app.add_typer(config.app, name="config", rich_help_panel=_OPERATE)
+app.add_typer(store.app, name="store", rich_help_panel=_OPERATE)
 
 
 def main() -> None:

@@ -127,8 +127,6 @@ def past(text: str, now: float, option: str) -> float:
     return (instant if instant.tzinfo else instant.replace(tzinfo=UTC)).timestamp()
 
 
-READ_ONLY_HEADING = "Read-only commands"
-CHANGES_HEADING = "Commands that make changes (through the daemon)"
 """Headings for the commands in ``--help``."""
 
 TOKEN_VARIABLE = "ARC_MONITOR_TOKEN_FILE"  # noqa: S105 - a variable's name

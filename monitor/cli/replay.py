@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from monitor.cli.options import (
-    READ_ONLY_HEADING,
     ConfigOption,
     Output,
     OutputOption,
@@ -109,11 +108,6 @@ UntilOption = Annotated[
         "--until", metavar="TIME", help="End time, in the same format as --since. Default: the end of the recording."
     ),
 ]
-
-
-def register(app: typer.Typer) -> None:
-    """Add the command to the root."""
-    app.command(rich_help_panel=READ_ONLY_HEADING)(replay)
 
 
 def replay(

@@ -11,11 +11,6 @@ from monitor.cli.options import ConfigOption, Exit, UsageError, load_settings, n
 SPEED = 20.0
 
 
-def register(app: typer.Typer) -> None:
-    """Add the command ``run`` to the root."""
-    app.command()(run)
-
-
 def run(config: ConfigOption = None) -> None:
     """Run the daemon.
 

@@ -6,18 +6,12 @@ from typing import Annotated
 import typer
 
 from monitor.cli.options import (
-    READ_ONLY_HEADING,
     AllContextsOption,
     ContextsOption,
     GitHubTokenOption,
     KubeconfigOption,
     UsageError,
 )
-
-
-def register(app: typer.Typer) -> None:
-    """Add the command to the root."""
-    app.command(rich_help_panel=READ_ONLY_HEADING)(setup)
 
 
 def setup(

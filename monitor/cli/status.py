@@ -12,7 +12,6 @@ import typer
 from monitor import __version__
 from monitor.cli.options import (
     CA_VARIABLE,
-    READ_ONLY_HEADING,
     TOKEN_VARIABLE,
     AllContextsOption,
     CaFileOption,
@@ -52,12 +51,6 @@ STALE_AFTER = 60.0
 _WHOLE_HISTORY = 10_000
 _FULL_HISTORY = 2_000
 """Entries that a store keeps at most: the first in SQLite, the second in Kubernetes."""
-
-
-def register(app: typer.Typer) -> None:
-    """Add the commands to the root."""
-    for command in (status, explain, history, report):
-        app.command(rich_help_panel=READ_ONLY_HEADING)(command)
 
 
 def status(

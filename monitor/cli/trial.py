@@ -24,11 +24,6 @@ if TYPE_CHECKING:
     from monitor.model.trial import TrialResults
 
 
-def register(app: typer.Typer) -> None:
-    """Add the command to the root."""
-    app.command()(trial)
-
-
 def trial(
     connection: Annotated[str, typer.Argument(help="GitHub connection to test. Required if there are several.")] = "",
     config: ConfigOption = None,

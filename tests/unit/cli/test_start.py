@@ -1,6 +1,7 @@
 """Commands start at once: each loads only what it needs. Counted in modules, as seconds say more of the machine."""
 
 import json
+import re
 import subprocess
 import sys
 import time
@@ -61,3 +62,8 @@ async def test_status_loads_no_rules_or_schema(tmp_path: Path) -> None:
     config.write_text("{clusters: {}, pools: {}, store: {sqlite: state.db}}")
     found = loaded("status", "--config", str(config))
     assert found & (SERVERS | {"monitor.assess", "monitor.config", "monitor.decide", "pydantic"}) == set()
+
+
+def test_help_starts_with_the_commands_for_a_first_visit() -> None:
+    done = subprocess.run([sys.executable, "-m", "monitor", "--help"], capture_output=True, text=True, check=True)
+    assert re.findall(r"^  ([a-z]+)  ", done.stdout, re.MULTILINE)[:4] == ["demo", "check", "explain", "setup"]
