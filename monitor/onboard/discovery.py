@@ -33,7 +33,8 @@ from monitor.observe.kubernetes.probe import KubernetesProbe
 from monitor.onboard.check.results import ClusterFacts
 from monitor.onboard.check_facts.cluster import facts_of
 from monitor.onboard.discovery_report import Absence, Discovery, LeftOut, left_out, registered_at
-from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft, short_names
+from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft
+from monitor.onboard.names import short_names
 
 SOURCE = "generated configuration"
 """Name of the drafted configuration in messages."""

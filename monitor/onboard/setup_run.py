@@ -23,14 +23,15 @@ from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.gates import GroupReader, Part
 from monitor.observe.github.workflow_files import read_requests
 from monitor.observe.kubernetes.kubeconfig import server_of
+from monitor.onboard.config_text import STORE
 from monitor.onboard.discovery import OnProgress, Wanted, discover
 from monitor.onboard.discovery_report import Absence, Discovery, registered_at
-from monitor.onboard.draft import STORE, region_of
+from monitor.onboard.names import region_of
 from monitor.onboard.setup.config_files import CONFIG, TOKEN, kubeconfig_of, laptop_config
 from monitor.onboard.setup.github_steps import APP_KEY
 from monitor.onboard.setup.plan import PLAN, checklist, make_plan
 from monitor.onboard.setup.survey import Choices, Cluster, Layout, Progress, Survey
-from monitor.onboard.setup.target import CANARY_REPOSITORY, CANARY_WORKFLOW, Target, choose_target
+from monitor.onboard.setup.target import CANARY_WORKFLOW, Target, choose_target
 from monitor.onboard.setup_folder import PlanFolder, shipped_files
 from monitor.store.sqlite import SqliteStore
 from monitor.system.paths import find_config
@@ -146,8 +147,7 @@ def _survey(found: Discovery, wanted: Wanted, access: GitHubAccess) -> Survey:
             region = region_of(context, server_of(wanted.kubeconfig, context))
             clusters.append(Cluster(name, context, region, scale_sets, seen, metrics))
     owner = f"{access.url.owner}/" if access.url.scope is not Scope.ENTERPRISE else ""
-    # After a trial or a drill the canary repository looks busy, but it shows no user's jobs.
-    sentinels = tuple(sorted({name.removeprefix(owner) for name in access.sentinel_repositories} - {CANARY_REPOSITORY}))
+    sentinels = tuple(sorted(name.removeprefix(owner) for name in access.sentinel_repositories))
     return Survey(access.name, access.url, tuple(clusters), {}, sentinels, wanted.kubeconfig, wanted.token_file)
 
 

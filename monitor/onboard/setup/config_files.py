@@ -1,16 +1,15 @@
 """The daemon's configuration for a laptop, and the chart's values that mean the same."""
 
 import posixpath
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 import yaml
 
-from monitor.config.recommended import OVERFLOW, RESCUE
 from monitor.config.rendering import flow
 from monitor.model.urls import Scope
-from monitor.onboard.draft import STORE
+from monitor.onboard.config_text import ClusterEntry, ConnectionEntry, MemberEntry, PoolEntry, config_text
 from monitor.onboard.setup.github_steps import APP_KEY
 from monitor.onboard.setup.survey import Choices, Cluster, Layout, Survey
 from monitor.onboard.setup.target import CANARY_WORKFLOW, Pool, Target
@@ -34,29 +33,17 @@ def kubeconfig_of(cluster: Cluster) -> str:
 
 def laptop_config(survey: Survey, target: Target, choices: Choices, branch: str) -> str:
     """Return ``config.yaml``; ``branch`` is the default branch of the canary repository."""
-    lines = [
-        "# Written by 'arc-monitor setup'. Your edits are kept, and the next run copies them to values.yaml.",
-        "# 'arc-monitor config example' describes every key.",
-        "github:",
-        f"  {flow(survey.connection)}:",
-        f"    url: {flow(survey.url.url)}",
-        f"    {_credentials(survey, choices)}",
-        "    # Busy repositories that use the pools. Their queued jobs show the impact of an outage.",
-        f"    sentinel_repositories: {flow(survey.sentinels)}",
-        "",
-        "clusters:",
-        *(f"  {flow(cluster.name)}: {flow(_access(cluster))}" for cluster in target.clusters),
-        "",
-        "defaults:",
-        "  mode: propose",
-        *_policy(target.layout),
-        "",
-        "pools:",
-        *(line for pool in target.pools for line in _pool(survey, target, pool, branch)),
-        "",
-        f"store: {{sqlite: {STORE}}}",
+    header = (
+        "Written by 'arc-monitor setup'. Your edits are kept, and the next run copies them to values.yaml.",
+        "'arc-monitor config example' documents every key.",
+    )
+    connection = ConnectionEntry(survey.connection, survey.url.url, (_credentials(survey, choices),), survey.sentinels)
+    clusters = [
+        ClusterEntry(cluster.name, cluster.region, kubeconfig_of(cluster), listener_metrics=cluster.metrics)
+        for cluster in target.clusters
     ]
-    return "\n".join(lines) + "\n"
+    pools = [_pool(survey, target, pool, branch) for pool in target.pools]
+    return config_text(header, [connection], clusters, pools, automation=True)
 
 
 def _credentials(survey: Survey, choices: Choices) -> str:
@@ -65,39 +52,19 @@ def _credentials(survey: Survey, choices: Choices) -> str:
     return f"app: {{id: {flow(choices.app_id)}, installation: {choices.app_installation}, private_key_file: {APP_KEY}}}"
 
 
-def _access(cluster: Cluster) -> dict[str, object]:
-    access = {"region": cluster.region, "kubeconfig": kubeconfig_of(cluster), "listener_metrics": cluster.metrics}
-    return {key: value for key, value in access.items() if value}
-
-
-def _policy(layout: Layout) -> Iterator[str]:
-    if layout.all_active:
-        yield "  serve: all"
-        yield "  # A failed cluster rejoins about 8 minutes after it looks healthy again."
-        yield "  # If it still starts no runners, it is closed again and retried, for about four hours."
-        yield from ("  failback: auto", "  failback_after: 3m", "  cooldown: 5m", "  max_switches_per_day: 48")
-    for setting in (OVERFLOW, RESCUE) if layout is Layout.STANDBY else (RESCUE,):
-        yield f"  # Gain: {setting.gain}"
-        yield f"  # Cost: {setting.cost}"
-        yield f"  {setting.key}: {setting.value}"
-
-
-def _pool(survey: Survey, target: Target, pool: Pool, branch: str) -> Iterator[str]:
-    yield f"  {flow(pool.name)}:"
-    if target.layout is Layout.VARIABLE:
-        yield "    gate: runs-on-variable"
-        yield f"    variable: {pool.variable}"
-    yield "    members:"
-    for member in pool.members:
-        keys = {"cluster": member.cluster.name}
-        if survey.url.scope is not Scope.REPOSITORY:
-            keys["runner_group"] = member.group
-        if member.name != pool.name:
-            keys["scale_set"] = member.name
-        yield f"      - {flow(keys)}"
-    if target.layout is not Layout.VARIABLE and (canary := target.canary.partition("/")[2]):
-        yield f"    canary_repositories: {flow([canary])}"
-        yield f"    canary_workflow: {flow(f'{canary}/{CANARY_WORKFLOW}@{branch}')}"
+def _pool(survey: Survey, target: Target, pool: Pool, branch: str) -> PoolEntry:
+    has_groups, by_variable = survey.url.scope is not Scope.REPOSITORY, target.layout is Layout.VARIABLE
+    canary = "" if by_variable else target.canary.partition("/")[2]
+    return PoolEntry(
+        pool.name,
+        survey.connection,
+        survey.url.scope,
+        tuple(MemberEntry(each.cluster.name, each.group if has_groups else "", each.name) for each in pool.members),
+        variable=pool.variable if by_variable else "",
+        serve_all=target.layout.all_active,
+        canaries=(canary,) if canary else (),
+        canary_workflow=f"{canary}/{CANARY_WORKFLOW}@{branch}" if canary else "",
+    )
 
 
 @dataclass(frozen=True, slots=True)

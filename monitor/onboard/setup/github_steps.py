@@ -8,7 +8,7 @@ from urllib.parse import urlencode, urlsplit
 from monitor.model.github import RunnerGroup, Visibility
 from monitor.model.text import inline, listed, name_list, quoted
 from monitor.model.urls import GitHubUrl, Scope, gh
-from monitor.onboard.draft import distinct, valid_name
+from monitor.onboard.names import distinct, valid_name
 from monitor.onboard.setup import terraform
 from monitor.onboard.setup.step import Block, Commands, Step, commands
 from monitor.onboard.setup.survey import Choices, Progress, Survey

@@ -12,11 +12,10 @@ from monitor.model.kubernetes import ScaleSet
 from monitor.model.session import listening_since
 from monitor.model.text import listed, plain
 from monitor.model.urls import Scope
-from monitor.onboard.draft import distinct, valid_name, variable_name
 from monitor.onboard.label_pools import pool_labels
+from monitor.onboard.names import CANARY_REPOSITORY, distinct, valid_name, variable_name
 from monitor.onboard.setup.survey import Choices, Cluster, Layout, Survey
 
-CANARY_REPOSITORY = "arc-monitor-canary"
 CANARY_WORKFLOW = "arc-monitor-canary.yaml"
 
 LABELS_SINCE = (0, 14)

@@ -4,6 +4,7 @@ import re
 from dataclasses import replace
 
 import pytest
+import yaml
 from support.commands.kubectl import Failed
 from support.onboard.site import CONFLICT
 
@@ -60,6 +61,19 @@ def unfinished_runs(site, before):
     return [newest[run] for run in began if newest[run].conclusion != "success"]
 
 
+async def assert_config_init_agrees(site):
+    """``config init`` writes the plan's file for the finished fleet, except for credentials and canary workflow."""
+    options = ["--all-contexts", "--token-file", str(site.folder / "token"), "--file", "-"]
+    written = await site.arc_monitor(["config", "init", *options])
+    found = yaml.safe_load(re.sub(r"^( *)#(?=\w)", r"\1", written, flags=re.MULTILINE))  # with the recommendations
+    planned = yaml.safe_load((site.plan / "config.yaml").read_text().replace("mode: auto", "mode: propose"))
+    for config in (found, planned):
+        for entry in (entry for section in ("github", "clusters", "pools") for entry in config[section].values()):
+            for key in ("app", "token_file", "kubeconfig", "context", "canary_workflow"):
+                entry.pop(key, None)
+    assert found == planned
+
+
 @pytest.mark.parametrize(
     ("world", "layout", "proof"),
     [
@@ -94,6 +108,8 @@ async def test_plan_ends_in_automatic_failover_without_a_lost_job(open_site, mon
             printed = await site.setup()
     assert next_steps(printed) == [list(site.steps()).index(CHART_STEP) + 1]
     assert conflicts == []
+    if layout != "variable":  # clusters don't show that workflows read a variable
+        await assert_config_init_agrees(site)
     assert not [file for file in site.plan.glob("config.yaml*") if re.search(f"sentinel.*{CANARY}", file.read_text())]
     checked = await site.arc_monitor(["check"])  # raises unless the exit status is 0
     if layout == "standby":

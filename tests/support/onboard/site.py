@@ -99,7 +99,7 @@ class Site(Rig):
             self.daemon = self.make_daemon(self.store, HeldLease(), self.seams())
             self._next_poll = self._next_cycle = self.clock.now()
             return ""
-        if arguments[0] in {"setup", "check", "trial"}:
+        if arguments[0] in {"setup", "check", "config", "trial"}:
             result = await asyncio.to_thread(CliRunner().invoke, app, arguments, "y\n", catch_exceptions=False)
             self._next_poll = self._next_cycle = self.clock.now()  # no cycle has run meanwhile
             if result.exit_code:

@@ -8,7 +8,8 @@ from monitor.config import parse
 from monitor.model.fleet import GateStrategy, Mode, Overflow, RescueMode, Serve
 from monitor.model.github import Repository, RunnerGroup, Visibility
 from monitor.model.kubernetes import ScaleSet
-from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft, sentinels, short_names
+from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft, sentinels
+from monitor.onboard.names import short_names
 
 ACME = "https://github.com/acme"
 

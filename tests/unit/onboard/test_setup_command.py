@@ -55,8 +55,8 @@ async def test_guide_shows_what_setup_prints(open_site):
 async def test_active_active_plan_has_the_failback_that_scenario_w11_tests(open_site):
     site = await open_site()
     await site.setup("--layout", "active-active")
-    defaults = yaml.safe_load((site.plan / "config.yaml").read_text())["defaults"]
-    assert named("W11").fleet.policy.items() <= defaults.items()
+    config = yaml.safe_load((site.plan / "config.yaml").read_text())
+    assert named("W11").fleet.policy.items() <= (config["defaults"] | config["pools"]["arc-runner-set"]).items()
 
 
 async def test_second_run_keeps_choices_and_edits(open_site):
