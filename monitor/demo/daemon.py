@@ -16,7 +16,11 @@ def main(config: str, speed: str) -> None:
     """Run the daemon until it is stopped."""
     settings = load(config)
     delays = Delays(*(seconds / float(speed) for seconds in astuple(DELAYS)))
-    asyncio.run(serve(replace(settings, fleet=replace(settings.fleet, delays=delays))))
+    connections = {
+        name: replace(access, write_spacing=access.write_spacing / float(speed))
+        for name, access in settings.connections.items()
+    }
+    asyncio.run(serve(replace(settings, connections=connections, fleet=replace(settings.fleet, delays=delays))))
 
 
 if __name__ == "__main__":

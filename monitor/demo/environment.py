@@ -278,7 +278,7 @@ async def _daemon(config: Path, log: Path, world: World) -> asyncio.subprocess.P
 async def _module(*arguments: str, stdout: object, stderr: object) -> asyncio.subprocess.Process:
     return await asyncio.create_subprocess_exec(
         sys.executable, "-m", *arguments,
-        stdin=asyncio.subprocess.DEVNULL, stdout=stdout, stderr=stderr, env=os.environ | {"COLUMNS": "110"},  # type: ignore[arg-type]
+        stdin=asyncio.subprocess.DEVNULL, stdout=stdout, stderr=stderr, env=os.environ | {"COLUMNS": "100"},  # type: ignore[arg-type]
     )  # fmt: skip
 
 

@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from rich.console import Console
 from rich.markup import escape
-from rich.table import Table
+from rich.text import Text
 
 from monitor.demo.environment import Stage
 from monitor.model.errors import MonitorError
@@ -15,8 +15,11 @@ from monitor.model.text import is_command
 from monitor.status.schema import FindingDoc, PoolDoc, StatusDocument, SwitchDoc
 
 POLL_EVERY = 0.1
-_HEAD = 24
-"""Width of the columns before the text: the times, and the source of the line."""
+WIDTH = 100
+"""Most columns that the demo uses."""
+
+_HEAD = 14
+"""Width of the columns before the text: the elapsed time, and the source of the line."""
 
 T = TypeVar("T")
 
@@ -28,10 +31,9 @@ class NotSeen(MonitorError):  # noqa: N818 - the name says what happened
 class Narrator:
     """Prints the commentary and records the steps that were seen."""
 
-    def __init__(self, stage: Stage, console: Console, speed: float) -> None:
+    def __init__(self, stage: Stage, console: Console) -> None:
         self._stage = stage
         self._console = console
-        self._speed = speed
         self._started = time.monotonic()
         self.seen: list[str] = []
 
@@ -42,15 +44,15 @@ class Narrator:
 
     def change(self, text: str) -> None:
         """Print a change that the story makes to the world."""
-        self._line("[yellow]event[/]  ", escape(text))
+        self._line("[yellow]event[/] ", escape(text))
 
     def report(self, text: str) -> None:
         """Print something that the daemon reports."""
-        self._line("[cyan]daemon[/] ", escape(text))
+        self._line("[cyan]daemon[/]", escape(text))
 
     def note(self, text: str) -> None:
         """Print a side note."""
-        self._beside("", f"[dim]{escape(text)}[/]", whole=is_command(text.removeprefix("hint: ")))
+        self._beside("", f"[dim]{escape(text)}[/]", whole=is_command(text))
 
     def finding(self, finding: FindingDoc) -> None:
         """Print a finding with its newest evidence and first hint; ``arc-monitor explain`` prints all of them."""
@@ -58,7 +60,7 @@ class Narrator:
         for item in finding.evidence[-1:]:
             self.note(f"evidence ({item.path}): {item.text}")
         for hint in finding.hints[:1]:
-            self.note(f"hint: {hint}")
+            self.note(hint if is_command(hint) else f"hint: {hint}")
 
     async def until(
         self, what: str, look: Callable[[StatusDocument], T | None], *, within: float = 60.0, quiet: bool = False
@@ -97,24 +99,20 @@ class Narrator:
     def passed(self, what: str) -> None:
         """Record and print a step that was seen."""
         self.seen.append(what)
-        self._line("[green]ok[/]     ", escape(what))
+        self._line("[green]ok[/]    ", escape(what))
 
     def _line(self, who: str, text: str) -> None:
-        seconds = time.monotonic() - self._started
-        minutes, rest = divmod(int(seconds * self._speed), 60)
-        self._beside(f"[dim]{seconds:5.1f}s {f'+{minutes}m{rest:02}s':>8}[/]  {who}", text)
+        self._beside(f"[dim]{time.monotonic() - self._started:5.1f}s[/]  {who}", text)
 
     def _beside(self, head: str, text: str, *, whole: bool = False) -> None:
-        """Print text in its column; on a terminal, wrap it there unless it must stay ``whole`` for copying."""
-        if whole or not self._console.is_terminal:
-            head = head or " " * _HEAD
-            self._console.print(f"{head} {text}", soft_wrap=True)
+        """Print text in its column; wrap it there unless it must stay ``whole`` for copying."""
+        if whole:
+            self._console.print(f"  {text}", soft_wrap=True)  # less indented, so that it fits
             return
-        row = Table.grid(padding=(0, 1, 0, 0))
-        row.add_column(width=_HEAD, no_wrap=True)
-        row.add_column(overflow="fold")
-        row.add_row(head, text)
-        self._console.print(row)
+        for line in Text.from_markup(text).wrap(self._console, self._console.width - _HEAD - 1, overflow="fold"):
+            line.rstrip()
+            self._console.print(Text.from_markup(head or " " * _HEAD), line, soft_wrap=True)
+            head = ""
 
 
 def pool(status: StatusDocument, name: str) -> PoolDoc:

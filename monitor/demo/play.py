@@ -11,7 +11,7 @@ from monitor.assess.checks import FENCE
 from monitor.decide.wording import step_label
 from monitor.demo import scenario_player
 from monitor.demo.environment import POOLS, TOO_BUSY, Stage, set_stage
-from monitor.demo.narrator import Narrator, NotSeen, findings, found, pool, serving, switch
+from monitor.demo.narrator import WIDTH, Narrator, NotSeen, findings, found, pool, serving, switch
 from monitor.demo.scenario import Scenario, named
 from monitor.model.errors import MonitorError
 from monitor.model.text import listed
@@ -21,8 +21,10 @@ HOME, AWAY = "eu-west", "us-east"
 CONFLICT = ("DuplicateScaleSet", "SharedScaleSetId")
 
 
-async def play_story(stage: Stage, narrator: Narrator, *, rescue: bool = True) -> str:
-    """Play all acts, and return the id of the failover; ``rescue`` is whether the pools have ``rescue: auto``.
+async def play_story(stage: Stage, narrator: Narrator, *, full: bool = True) -> str:
+    """Play all acts, and return the id of the failover.
+
+    Without ``full``, leave out the re-runs, which need ``rescue: auto``, and the second outage.
 
     Raises:
         NotSeen: an expected step did not happen in time.
@@ -30,12 +32,14 @@ async def play_story(stage: Stage, narrator: Narrator, *, rescue: bool = True) -
     await steady_state(stage, narrator)
     await conflict(stage, narrator)
     failover = await runner_outage(stage, narrator)
-    if rescue:
+    if full:
         narrator.note(
             f"GitHub doesn't move jobs already assigned to {HOME}, so arc-monitor re-runs them (rescue: auto)."
         )
         await narrator.until(f"The first stranded job was re-run in {AWAY}", lambda _: _rerun(stage) or None)
     await recovery(stage, narrator)
+    if full:
+        await second_outage(stage, narrator)
     await failback(stage, narrator, failover)
     return failover.id
 
@@ -79,7 +83,7 @@ async def runner_outage(stage: Stage, narrator: Narrator) -> SwitchDoc:
         lambda status: _ended(status, "overflow", len(POOLS)),
     )
     narrator.report(f"Overflow to {', '.join(overflow.target)} ({overflow.id}): {overflow.reason}")
-    finding = await narrator.until("Identified the cause", _runners_pending)
+    finding = await narrator.until("Diagnosed the outage", _runners_pending)
     narrator.finding(finding)
     status = await narrator.until("Failover is pending until its safety checks pass", _blocked)
     decision = pool(status, "linux").decision
@@ -98,7 +102,7 @@ async def runner_outage(stage: Stage, narrator: Narrator) -> SwitchDoc:
 
 
 async def recovery(stage: Stage, narrator: Narrator) -> None:
-    """Repair the region, which must stay fenced."""
+    """Repair the region, which becomes a standby."""
     narrator.act("Recovery")
     narrator.change(f"Runner pods in {HOME} become schedulable again")
     stage.world.faults.clear("runners_pending")
@@ -108,6 +112,22 @@ async def recovery(stage: Stage, narrator: Narrator) -> None:
     finding = found(status, "ReturnedMember", "FencedMemberReturned")
     if finding:
         narrator.finding(finding)
+
+
+async def second_outage(stage: Stage, narrator: Narrator) -> None:
+    """Let the region that took over fail too; the recovered one must reopen without an operator."""
+    narrator.act("Second outage")
+    narrator.change(f"Now runner pods in {AWAY} become unschedulable")
+    stage.world.faults.start("runners_pending", cluster=AWAY)
+    await narrator.until(
+        f"Reopened {HOME} without waiting for an operator or the cool-down",
+        lambda status: all(HOME in serving(status, name) for name in POOLS) or None,
+    )
+    began = stage.world.now
+    await narrator.until(f"Jobs are starting in {HOME}", lambda _: _started_since(stage, HOME, began) or None)
+    narrator.change(f"Runner pods in {AWAY} become schedulable again")
+    stage.world.faults.clear("runners_pending")
+    await narrator.until("no switch is running", lambda status: not status.running or None, quiet=True)
 
 
 async def failback(stage: Stage, narrator: Narrator, failover: SwitchDoc) -> None:
@@ -184,6 +204,10 @@ def _running(stage: Stage, cluster: str) -> bool:
     return stage.world.jobs.counts(cluster).running > 0
 
 
+def _started_since(stage: Stage, cluster: str, at: float) -> bool:
+    return any(job.cluster == cluster and (job.started_at or 0.0) >= at for job in stage.world.jobs.all())
+
+
 def _rerun(stage: Stage) -> bool:
     """Return whether a re-run has started in the standby."""
     return any(job.attempt > 1 and job.cluster == AWAY and job.started_at for job in stage.world.github.jobs.all())
@@ -239,11 +263,11 @@ async def _play(
         asyncio.get_running_loop().add_signal_handler(number, end, number)
     console = _console()
     console.print(f"[bold]arc-monitor demo[/]: simulated clusters and GitHub, running at {speed:g}x speed")
-    console.print("[dim]Each line shows the elapsed time, then the equivalent in production with default settings.[/]")
+    console.print(f"[dim]All times are the demo's own. In production, each takes {speed:g} times as long.[/]")
     if scenario is not None:
         return await _scenario(scenario, console, speed, port)
     async with set_stage(speed, port) as stage:
-        narrator = Narrator(stage, console, speed)
+        narrator = Narrator(stage, console)
         try:
             failover = await play_story(stage, narrator)
             await _report(stage, narrator, console, failover, whole=report)
@@ -281,7 +305,7 @@ class _Console(Console):
 
 
 def _console() -> Console:
-    return _Console(highlight=False, width=None if sys.stdout.isatty() else 110)
+    return _Console(highlight=False, width=min(Console().width, WIDTH) if sys.stdout.isatty() else WIDTH)
 
 
 async def _report(stage: Stage, narrator: Narrator, console: Console, switch: str, *, whole: bool) -> None:

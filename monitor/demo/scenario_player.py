@@ -8,7 +8,7 @@ from collections import deque
 from rich.console import Console
 from rich.table import Table
 
-from monitor.config.units import format_duration, parse_duration
+from monitor.config.units import parse_duration
 from monitor.demo.environment import BLIND, REQUEST_TIMEOUT, TOO_BUSY, Stage, set_stage
 from monitor.demo.narrator import POLL_EVERY, Narrator, NotSeen
 from monitor.demo.scenario.expectations import Judge, Milestone, findings, is_actionable
@@ -73,7 +73,7 @@ class ScenarioRun:
         self._stage = stage
         self._console = console
         self._speed = speed
-        self._narrator = Narrator(stage, console, speed)
+        self._narrator = Narrator(stage, console)
         # The time of real requests is not divided by the speed, so each limit is extended by a few timeouts.
         self._judge = Judge(scenario, scale=speed, slack=4 * REQUEST_TIMEOUT * speed)
         self._answers: dict[str, str] = {}
@@ -144,7 +144,7 @@ class ScenarioRun:
         return not self._judge.unmet() or None
 
     async def _happen(self, event: Event) -> None:
-        self._narrator.change(f"{format_duration(event.at)}: {event.text}")
+        self._narrator.change(event.text)
         faults = self._stage.world.faults
         match event.does:
             case "fault":

@@ -76,6 +76,16 @@ class AppKey:
     further_key_files: tuple[str, ...] = ()
 
 
+WRITE_SPACING = 1.0
+"""Seconds between the start of two writes; the second one also waits for the first one's response.
+
+GitHub's advice is to write one at a time and to wait for at least a second; its limits (80 content-creating requests a
+minute, 900 points a minute of which a write costs 5) allow 1.3 and 3 a second. It also names 500 content-creating
+requests an hour, and not whether changes of runner groups are such. If they are, it refuses the rest for a while, so
+switches that still have to open a gate come first (``decide.pace.in_order``).
+"""
+
+
 @dataclass(frozen=True, slots=True)
 class GitHubAccess:
     """Access to one organisation, repository or enterprise of one GitHub.
@@ -90,6 +100,7 @@ class GitHubAccess:
         variables: gates of its pools are Actions variables, which need their own permissions.
         webhook: receive ``workflow_job`` webhooks for it; jobs that wait for long are read by their id.
         runs: workflow runs may be started or cancelled: stranded ones, and canary workflows.
+        write_spacing: seconds between two writes. No setting changes it; the demo has a shorter one.
     """
 
     name: str
@@ -103,6 +114,7 @@ class GitHubAccess:
     variables: bool = False
     webhook: bool = False
     runs: bool = False
+    write_spacing: float = WRITE_SPACING
 
 
 @dataclass(frozen=True, slots=True)

@@ -108,7 +108,7 @@ class GitHubClient:
         }
         self.in_bulk = asyncio.Semaphore(self.IN_BULK_AT_ONCE)
         """Hold this around each request of a bulk read."""
-        self._turns = WritePacer(clock, http.timeout)
+        self._turns = WritePacer(clock, access.write_spacing, http.timeout)
         self._closed_until = dict.fromkeys(Lane, -math.inf)
         self._back_off = _BACK_OFF
         self._budget: RateBudget | None = None

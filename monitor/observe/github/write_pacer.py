@@ -8,27 +8,20 @@ from contextlib import asynccontextmanager
 from monitor.model.errors import Transient
 from monitor.model.ports import Clock
 
-MUTATION_SPACING = 1.0
-"""Seconds between the start of two writes; the second one also waits for the first one's response.
-
-GitHub's advice is to write one at a time and to wait for at least a second; its limits (80 content-creating requests a
-minute, 900 points a minute of which a write costs 5) allow 1.3 and 3 a second. It also names 500 content-creating
-requests an hour, and not whether changes of runner groups are such. If they are, it refuses the rest for a while, so
-switches that still have to open a gate come first (``decide.pace.in_order``).
-"""
-
 
 class WritePacer:
     """Lets one write through at a time.
 
     Args:
         clock: current time, and the pause between writes.
+        spacing: seconds between the start of two writes.
         timeout: seconds from the call of ``next`` after which nothing is sent. If the caller's lease is valid for
             longer, its write can't arrive after the lease has expired.
     """
 
-    def __init__(self, clock: Clock, timeout: float) -> None:
+    def __init__(self, clock: Clock, spacing: float, timeout: float) -> None:
         self._clock = clock
+        self._spacing = spacing
         self._timeout = timeout
         self._lock = asyncio.Lock()
         self._wrote_at = -math.inf
@@ -38,7 +31,7 @@ class WritePacer:
         """Wait until the previous write is done and a second has passed since it was sent; ``what`` names the write."""
         deadline = self._clock.now() + self._timeout
         async with self._lock:
-            pause = self._wrote_at + MUTATION_SPACING - self._clock.now()
+            pause = self._wrote_at + self._spacing - self._clock.now()
             if pause > 0:
                 await self._clock.sleep(pause)
             turn = WriteSlot(self._clock, what, deadline, self._timeout)

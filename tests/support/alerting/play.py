@@ -115,7 +115,7 @@ class Listener(Narrator):
     """Narrates the story, and waits for the expected alerts at some of its steps."""
 
     def __init__(self, stage: Stage, theatre: Theatre) -> None:
-        super().__init__(stage, Console(file=theatre.narration, width=160), SPEED)
+        super().__init__(stage, Console(file=theatre.narration, width=160))
         self._theatre = theatre
         self._title = ""
 
@@ -286,7 +286,7 @@ async def _play(theatre: Theatre) -> None:
     async with set_stage(SPEED, int(theatre.address.rsplit(":", 1)[1]), fleet) as stage:
         theatre.log = stage.log
         narrator = Listener(stage, theatre)
-        await play_story(stage, narrator, rescue=False)
+        await play_story(stage, narrator, full=False)
         await asked(stage, narrator, theatre)
         await incident(stage, narrator, theatre)
         await blind(stage, narrator, theatre)
