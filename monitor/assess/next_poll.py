@@ -37,7 +37,8 @@ def doubted_counts(view: View) -> dict[str, frozenset[str]]:
     """Return the scale sets whose own count of running runners may be wrong, by cluster.
 
     ARC counts a runner that crashes as running between its attempts. GitHub then lists fewer than half of the running
-    runners as online, or a job waits for long although every wanted runner runs.
+    runners as online, or a job waits for long although every wanted runner runs. In scenario D2a this brings the
+    overflow forward.
     """
     return _scale_sets(view, _doubted)
 

@@ -238,6 +238,7 @@ class MemberView:
         queue: waiting jobs that it may take, without those that may be another pool's backlog; None if not read.
             ``counts`` are the runners of its group.
         quick: for days none of its runners took long to start, so that ``pending_after`` is shorter than configured.
+            A region that goes down is then left within 100 s (``tests/e2e/test_start_times.py``).
         competing_pools: other pools that may take some of its waiting jobs.
         group_memory: the memory of its runner group.
         actions_service: the Actions service's answer about its scale set; None if there is none.

@@ -222,7 +222,7 @@ def _meant_for(member: Member, state: PoolState | None, queue: QueuedJobs | None
     """Return the waiting jobs that may be assigned to a member.
 
     GitHub leaves a job with the scale set that it was assigned to. Jobs that were waiting before a member was fenced
-    may therefore still be there, and do not count against the members that serve now.
+    may therefore still be there, and do not count against the members that serve now (scenario P28).
     """
     if queue is None or state is None or not state.fences:
         return queue
@@ -236,7 +236,8 @@ def _contested(members: tuple[MemberView, ...], fleet: Fleet) -> tuple[MemberVie
     """Return the members without waiting jobs that may be another pool's backlog.
 
     GitHub does not report to which of several matching scale sets it has assigned a job. While jobs start in another
-    pool that may take it, or all runners there are busy, a waiting job is no sign of a fault here.
+    pool that may take it, or all runners there are busy, a waiting job is no sign of a fault here. Otherwise an idle
+    pool would be reported as stalled whenever a pool with the same label is full.
     """
     if not any(member.queue and member.queue.contested for member in members):
         return members
