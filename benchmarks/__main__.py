@@ -32,7 +32,11 @@ def _run(name: str, arguments: argparse.Namespace) -> None:
     if name == "outages":
         outages.run(arguments)
     elif name == "large_fleet":
-        asyncio.run(large_fleet.run(quick=arguments.quick, size=arguments.clusters, baseline=arguments.baseline))
+        asyncio.run(
+            large_fleet.run(
+                quick=arguments.quick, size=arguments.clusters, cycle=arguments.cycle, baseline=arguments.baseline
+            )
+        )
     else:
         asyncio.run((QUICK.get(name, BENCHMARKS[name]) if arguments.quick else BENCHMARKS[name])())
 
@@ -42,6 +46,7 @@ def main() -> None:
     parser.add_argument("name", nargs="*", metavar="NAME", help="which ones; all of them when none is named")
     parser.add_argument("--quick", action="store_true", help="fewer rounds and a smaller fleet: a few minutes in all")
     parser.add_argument("--clusters", type=int, default=0, metavar="N", help="the size of large_fleet")
+    parser.add_argument("--cycle", type=float, default=0.0, metavar="SECONDS", help="timing.cycle in large_fleet")
     parser.add_argument("--baseline", type=Path, metavar="DIR", help="a checkout that large_fleet runs for comparison")
     outages.add_options(parser)
     arguments = parser.parse_args()

@@ -5,6 +5,7 @@ For part of the time, three clusters in ten accept requests and never respond. T
 
 import asyncio
 import gzip
+import json
 import os
 import sys
 import tempfile
@@ -36,7 +37,7 @@ _WORST = 240.0
 
 @dataclass(frozen=True, slots=True)
 class Phase:
-    """What was seen over one stretch of time, or over several of a kind."""
+    """Measurements of one period, or of several of the same kind."""
 
     cpu: float
     others: float
@@ -47,7 +48,7 @@ class Phase:
     failures: int
 
     def row(self, name: str) -> tuple[str, ...]:
-        """As it is printed."""
+        """Return the cells of its row."""
         worst = sorted(self.took)[int(len(self.took) * 0.99)] if self.took else 0.0
         return (
             name,
@@ -62,7 +63,7 @@ class Phase:
 
 
 def together(phases: Sequence[Phase]) -> Phase:
-    """Several stretches of one kind as one."""
+    """Combine periods of the same kind."""
     return Phase(
         cpu=sum(one.cpu for one in phases) / len(phases),
         others=sum(one.others for one in phases) / len(phases),
@@ -74,45 +75,51 @@ def together(phases: Sequence[Phase]) -> Phase:
     )
 
 
-async def run(*, quick: bool = False, size: int = 0, baseline: Path | None = None) -> None:
+async def run(*, quick: bool = False, size: int = 0, cycle: float = 0.0, baseline: Path | None = None) -> None:
     """Serve the fleet, watch it, and print a table.
 
     Args:
         quick: a smaller fleet, for a shorter time.
         size: number of clusters; 0 for the usual one.
+        cycle: ``timing.cycle`` in seconds; 0 for the default.
         baseline: checkout of another version, whose daemon is measured next.
     """
     allow_many()
     clusters = size or (QUICK_CLUSTERS if quick else CLUSTERS)
     warm_up, measured = (QUICK_WARM_UP, QUICK_MEASURED) if quick else (WARM_UP, MEASURED)
     checkouts = {"": _CHECKOUT} | ({"baseline: ": baseline} if baseline else {})
-    # One after the other: side by side on two cores, the busier daemon gets less CPU than it needs, and skips work.
-    results = [await _measure(checkout, clusters, warm_up, measured) for checkout in checkouts.values()]
+    # One after the other: side by side on two cores, the busier daemon gets less CPU than it needs,.
+    results = [await _measure(checkout, clusters, cycle, warm_up, measured) for checkout in checkouts.values()]
     show(
         f"large_fleet: {clusters:,} clusters, {clusters * POOLS:,} listeners, {clusters * POOLS // 2:,} pools, "
         f"a poll every {POLL:.0f} s over HTTPS",
         ("", "of a core", "RSS MiB", "poll ms, p50 / p99", "late s", "skipped", "failed", "cores taken by others"),
         [
-            together(phases).row(prefix + (f"{share:.0%} hang" if share else "all answer"))
+            together(phases).row(prefix + (f"{share:.0%} hang" if share else "all respond"))
             for prefix, by_share in zip(checkouts, results, strict=True)
             for share, phases in by_share.items()
         ],
         (
-            f"CPU is the daemon's own, user and system; after {warm_up:.0f} s four stretches of {measured:.0f} s",
-            "the stretches: all answer, some hang, some hang, all answer; so no drift falls on one kind alone",
+            f"CPU of the daemon alone, user and system, in four periods of {measured:.0f} s after {warm_up:.0f} s",
+            "clusters hang in the second and third period, so that drift affects both rows alike",
             "RSS is the highest of one reading per second",
-            "poll times, late (the latest beginning of a poll), skipped and failed are of the clusters that never hang",
-            "the fleet is served from the same cores; what neither it nor the daemon took of them, others did",
+            "poll times, late, skipped and failed are for the clusters that never hang",
+            "the fleet is served from the same cores",
         ),
     )
 
 
-async def _measure(checkout: Path, clusters: int, warm_up: float, measured: float) -> dict[float, list[Phase]]:
+async def _measure(
+    checkout: Path, clusters: int, cycle: float, warm_up: float, measured: float
+) -> dict[float, list[Phase]]:
     """Run the daemon of a checkout over a fleet of its own; return the phases by the share of clusters that hang."""
     phases: dict[float, list[Phase]] = {0.0: [], HANGING: []}
     with tempfile.TemporaryDirectory(prefix="arc-monitor-bench-") as name:
         async with worker("benchmarks.working_fleet", name, str(clusters)) as served:
             page = (await served.answer())["page"]
+            if cycle:
+                config = Path(name) / "config.yaml"
+                config.write_text(json.dumps(json.loads(config.read_text()) | {"timing": {"cycle": f"{cycle:g}s"}}))
             async with _daemon(checkout, Path(name)) as daemon:
                 await _shown(page, daemon)
                 await asyncio.sleep(warm_up)
@@ -152,7 +159,7 @@ async def _shown(page: int, daemon: asyncio.subprocess.Process) -> None:
 
 
 async def _phase(page: int, ours: tuple[int, int], seconds: float) -> Phase:
-    """Watch for so many seconds; ``ours`` are the daemon and whoever serves its fleet."""
+    """Measure for ``seconds``; ``ours`` are the process ids of the daemon and of the fleet's server."""
     daemon, fleet = ours
     before, began, all_began = _untroubled(await _status(page)), cpu_seconds(daemon), _all(fleet, daemon)
     late, resident, took = 0.0, 0.0, []
