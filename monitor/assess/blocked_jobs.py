@@ -62,7 +62,7 @@ def _passed_over(view: View, member: MemberView, opened: Sequence[MemberView]) -
     end = min(view.memory.flows[other.name].overtaken_at for other in opened) - DISORDER
     ungrouped = (kind.jobs for kind in kinds_of(member) if not kind.members)
     for queue in (opened[0].queue, *ungrouped):
-        jobs = queue.between(begin, end) if queue is not None and queue.created else None
+        jobs = queue.between(begin, end) if queue is not None and queue.created and not queue.reused else None
         if jobs is not None and jobs.oldest_at is not None:
             overdue = view.now - jobs.oldest_at >= member.learned.queue_age
             if jobs.count >= SEVERAL_JOBS or overdue:

@@ -118,6 +118,7 @@ class QueuedJobs:
         own: number of the other jobs, the oldest since ``own_oldest_at``; only set if some are contested.
         created: when they began to wait, oldest first; evenly chosen ones where there are many, () where unknown.
         partial: more jobs may wait, as a limit was reached or a source is incomplete; ``count`` is a lower bound.
+        reused: some are from an earlier reading, because the request budget is spent, and may have started since.
     """
 
     label: str
@@ -129,6 +130,7 @@ class QueuedJobs:
     own_oldest_at: float | None = None
     created: tuple[float, ...] = ()
     partial: bool = False
+    reused: bool = False
 
     def between(self, begin: float, end: float) -> "QueuedJobs":
         """Return the jobs that began to wait after ``begin`` and no later than ``end``; all where that is unknown."""

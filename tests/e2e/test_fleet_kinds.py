@@ -2,7 +2,11 @@
 
 import pytest
 from support.e2e.installation import MINUTE, Installation
+from support.e2e.operator import ask
+from support.e2e.rig import AWAY, SETTLED, Rig
 
+from monitor.model.request import Verb
+from monitor.observe.github.queued_jobs import ReadBudget
 from monitor.status.headline import headline
 
 pytestmark = pytest.mark.anyio
@@ -148,3 +152,17 @@ async def test_recovered_member_is_reopened_for_jobs_that_name_only_its_group(si
     switches = len(site.rig.switches())
     await site.watch(20 * MINUTE)
     assert len(site.rig.switches()) == switches, "it stays open while it runs such jobs"
+
+
+async def test_reused_list_of_queued_jobs_does_not_make_them_look_pinned(tmp_path, monkeypatch):
+    rig = Rig(tmp_path, interval=10.0, sentinels=("web", "api", "worker"), changes={"defaults": {"mode": "observe"}})
+    await rig.run(SETTLED)
+    await ask(rig, Verb.FAILOVER, "linux")
+    await rig.run(120.0)
+    rig.world.faults.start("runners_pending", cluster=AWAY)
+    await rig.run(120.0)
+    monkeypatch.setattr(ReadBudget, "requests", lambda _: 0)
+    rig.world.faults.clear("runners_pending")
+    codes = set()
+    await rig.run(170.0, watch=lambda status: codes.update(finding.code for finding in status.assessment.findings))
+    assert "JobsPinned" not in codes

@@ -149,6 +149,7 @@ class WaitingJob:
         created_at: since when it waits: its creation, or the first reading or delivery that called it queued.
         labels: what its ``runs-on`` asks for.
         group: for a job without labels, the case-folded runner group in which it ran last; else empty.
+        reused: it is from an earlier reading, and may have started since.
     """
 
     created_at: float
@@ -156,6 +157,7 @@ class WaitingJob:
     labels: frozenset[str] = field(compare=False)
     url: str = field(default="", compare=False)
     group: str = field(default="", compare=False)
+    reused: bool = field(default=False, compare=False)
 
 
 class JobStarts:
@@ -198,7 +200,7 @@ class Waiting:
 
     def held(self, now: float) -> "Waiting":
         """Return the same result at a later time, with the jobs' age unchanged."""
-        jobs = tuple(replace(job, created_at=job.created_at + now - self.at) for job in self.jobs)
+        jobs = tuple(replace(job, created_at=job.created_at + now - self.at, reused=True) for job in self.jobs)
         return replace(self, at=now, jobs=jobs)
 
 
@@ -543,4 +545,5 @@ def queued_jobs(
         own_oldest_at=own[0].created_at if own else None,
         created=tuple(job.created_at for job in jobs[:: math.ceil(len(jobs) / _TIMES) or 1]),
         partial=partial,
+        reused=any(job.reused for job in jobs),
     )
