@@ -157,7 +157,7 @@ properties:
   dnsPolicy: {enum: ["", ClusterFirst, ClusterFirstWithHostNet, Default, None], default: ""}
   dnsConfig: {$ref: "#/$defs/PodDNSConfig", default: {}}
   resources:
-    description: "The defaults are enough for a few dozen clusters. See docs/development/benchmarks.md for up to 1,000."
+    description: "The defaults are enough for a few dozen clusters. See docs/development/benchmarks.md for 200."
     $ref: "#/$defs/ResourceRequirements"
     default:
       requests: {cpu: 100m, memory: 192Mi}

@@ -31,6 +31,7 @@ from tools.dashboards.moments import moment
 from tools.permissions import permissions_page
 from tools.reference import api_page, commands_page, configuration_page
 from tools.rights import rights_page
+from tools.simulator import simulator_page
 
 ROOT = Path(__file__).resolve().parent.parent
 RULES_FILE = "alerts/arc-monitor.rules.yaml"
@@ -98,7 +99,7 @@ arc-monitor can also push findings and blocked or proposed switches directly to 
 same names and labels as the rules, so Alertmanager deduplicates them. For that to work, copy Prometheus's
 `external_labels` to `alertmanager.labels`. The Prometheus Operator sets one by default: `prometheus: NAMESPACE/NAME`.
 
-For more than one daemon, see [Several installations](installations.md).
+For more than one daemon, see [Several installations](replicas.md#several-installations).
 
 ## Severities
 
@@ -187,23 +188,34 @@ Another test runs the demo against a real Prometheus and three real Alertmanager
 receive alerts from the rules, from the daemon and from both. It checks firing, inhibition, delivery and resolution.
 """
 FINDINGS_HEAD = """\
-# Findings
+# Findings and runbooks
 
-These are the problems that arc-monitor can diagnose, in order of precedence. If several apply to one subject, the first
-one is treated as the cause. The table lists each rule's strongest reaction, its highest severity and the failure
-scenarios that it covers.
+Every finding and every alert has a runbook. `arc-monitor explain CODE` prints that of a finding.
+
+## Findings
+
+In order of precedence: if several apply to one subject, the first one is treated as the cause. The table shows each
+finding's strongest reaction and highest severity.
+
+"""
+REACTIONS_TEXT = """\
+## Reactions
 
 {reactions}
 
-arc-monitor never changes anything in a cluster. `arc-monitor explain` and the alerts include the commands that fix a
-problem. Some problems are best fixed in place ({repairable}). They raise a ticket as soon as they are detected, and the
+Some problems are best fixed in place ({repairable}). They raise a ticket as soon as they are detected, and the
 pool fails over if they aren't fixed within `confirm_after`.
+"""
+PHASES_HEAD = """\
+# Phases of a switch
+
+The transitions in `monitor/decide/phases.py`. [Switching](../switching.md#order) describes the courses.
 
 """
 SCENARIOS_HEAD = """\
 # Scenarios
 
-Each row is a file in [`monitor/demo/scenarios`](../monitor/demo/scenarios). It defines a fleet, a timeline of simulated
+Each row is a file in [`monitor/demo/scenarios`](../../monitor/demo/scenarios). It defines a fleet, a timeline of simulated
 failures, the expected findings and decisions, and anything that must not happen. The tests run every file through the
 whole daemon and check the results. To watch one:
 
@@ -214,9 +226,8 @@ arc-monitor demo --scenario my-own.yaml --speed 30
 ```
 
 The command exits with 0 only if all expectations are met. You can write a scenario for your own fleet. See
-[`schema.py`](../monitor/demo/scenario/schema.py) for the keys, [`monitor/sim/faults`](../monitor/sim/faults) for the
-failures, and the [simulator](development/simulator.md#traffic-and-nodes) for traffic and nodes. Here is a complete
-example:
+[`schema.py`](../../monitor/demo/scenario/schema.py) for the keys, and the [simulator reference](../reference/simulator.md)
+for faults, traffic and nodes. Here is a complete example:
 
 """
 DASHBOARDS_HEAD = """\
@@ -240,7 +251,7 @@ A test runs the demo against a real Prometheus, followed by a drill, a drain, a 
 visibility. It runs every query below during the listed stage, and fails if a query returns no data.
 """
 SCENARIO_FOLDERS = {
-    "catalogue": ("Failure catalogue", "These IDs appear in the last column of the [findings](findings.md) table."),
+    "catalogue": ("Failure catalogue", "One file for each known kind of failure."),
     "pairs": ("Two failures at once", "Failures that mask each other, or that overlap at the worst possible moment."),
     "fleets": (
         "Realistic fleets",
@@ -296,10 +307,11 @@ def files() -> dict[str, str]:
         "docs/alerts.md": alerts_page(),
         "docs/dashboards.md": dashboards_page(),
         "docs/findings.md": findings_page(),
-        "docs/scenarios.md": scenarios_page(),
+        "docs/development/scenarios.md": scenarios_page(),
         "docs/runbooks/README.md": index_page(),
         "docs/response.md": response_page(),
-        "docs/development/phases.md": phases_page(),
+        "docs/development/phases.md": f"{NOTICE}{PHASES_HEAD}{markdown()}\n",
+        "docs/reference/simulator.md": NOTICE + simulator_page(),
         "docs/reference/configuration.md": NOTICE + configuration_page(),
         "docs/reference/commands.md": NOTICE + commands_page(),
         "docs/reference/api.md": NOTICE + api_page(),
@@ -321,14 +333,6 @@ def response_page() -> str:
         head, _, rest = page.partition(f"<!-- {name} -->\n")
         page = f"{head}<!-- {name} -->\n{table}\n<!-- /{name} -->{rest.partition(f'<!-- /{name} -->')[2]}"
     return page
-
-
-def phases_page() -> str:
-    """Return the hand-written page with the current table of phases."""
-    page = _read("docs/development/phases.md") or ""
-    head, _, rest = page.partition("<!-- phases -->\n")
-    _, _, tail = rest.partition("\n<!-- /phases -->")
-    return f"{head}<!-- phases -->\n{markdown()}\n<!-- /phases -->{tail}"
 
 
 def prometheus_rule() -> str:
@@ -391,18 +395,18 @@ def dashboards_page() -> str:
 
 
 def findings_page() -> str:
-    """Return the page of all fault rules; earlier ones explain later ones."""
+    """Return the manual's index of runbooks."""
     rows = [
-        f"| [`{rule.code}`](runbooks/{rule.runbook}.md) | {rule.title} | {rule.looks_for} | {rule.reaction} "
-        f"| {rule.severity} | {', '.join(rule.catalogue)} |"
+        f"| [`{rule.code}`](runbooks/{rule.runbook}.md) | {rule.title} | {rule.reaction} | {rule.severity} |"
         for rule in RULES
     ]
-    head = "| code | problem | what the rule looks for | reaction | severity | scenarios |\n|---|---|---|---|---|---|\n"
+    findings = "\n".join(["| code | problem | reaction | severity |", "|---|---|---|---|", *rows])
     reactions = "\n".join(
         ["| reaction | what arc-monitor does |", "|---|---|", *(f"| {one} | {REACTIONS[one]} |" for one in Reaction)]
     )
     repairable = ", ".join(f"`{rule.code}`" for rule in RULES if rule.repairable)
-    return NOTICE + FINDINGS_HEAD.format(reactions=reactions, repairable=repairable) + head + "\n".join(rows) + "\n"
+    legend = REACTIONS_TEXT.format(reactions=reactions, repairable=repairable)
+    return f"{NOTICE}{FINDINGS_HEAD}{findings}\n\n{_alert_runbooks('runbooks/')}\n{legend}"
 
 
 def scenarios_page() -> str:
@@ -447,7 +451,7 @@ def _scenario_row(scenario: Scenario, path: Path) -> str:
         *(f"`{code}`" for code in never.codes),
     ]
     cells = (
-        f"[{scenario.id}](../{path.as_posix()})",
+        f"[{scenario.id}](../../{path.as_posix()})",
         scenario.title,
         found,
         "; ".join(decided) or "none",
@@ -458,18 +462,17 @@ def _scenario_row(scenario: Scenario, path: Path) -> str:
 
 
 def index_page() -> str:
-    """Return the index of all runbooks, for findings and for alerts."""
+    """Return the index of runbooks that the daemon serves, without the rest of the manual."""
+    findings = "\n".join(f"- [{rule.title}]({rule.runbook}.md) (`{rule.code}`, {rule.severity})" for rule in RULES)
+    return f"{NOTICE}# Runbooks\n\n## Findings\n\nIn order of precedence.\n\n{findings}\n\n{_alert_runbooks('')}"
+
+
+def _alert_runbooks(folder: str) -> str:
+    """Return the section with the runbooks that belong to no finding; ``folder`` is the prefix of their links."""
     of_rules = {rule.runbook for rule in RULES}
-    findings = [f"- [{rule.title}]({rule.runbook}.md) (`{rule.code}`, {rule.severity})" for rule in RULES]
     pages = sorted(path for path in (ROOT / "docs/runbooks").glob("*.md") if path.stem not in {*of_rules, "README"})
-    alerts = [f"- [{path.read_text(encoding='utf-8').splitlines()[0].lstrip('# ')}]({path.name})" for path in pages]
-    return (
-        f"{NOTICE}# Runbooks\n\n## Findings\n\nIn order of precedence.\n\n"
-        + "\n".join(findings)
-        + "\n\n## Alerts\n\n"
-        + "\n".join(alerts)
-        + "\n"
-    )
+    titles = {path.name: path.read_text(encoding="utf-8").splitlines()[0].lstrip("# ") for path in pages}
+    return "## Alerts\n\n" + "".join(f"- [{title}]({folder}{name})\n" for name, title in titles.items())
 
 
 def runbook(rule: Rule) -> str:
@@ -508,7 +511,7 @@ def _alert_row(rule: Mapping[str, Any]) -> str:
 
 def _fires_in(name: str) -> str:
     if name in IN_SCENARIOS:
-        return f"scenario [{IN_SCENARIOS[name]}](scenarios.md)"
+        return f"scenario [{IN_SCENARIOS[name]}](development/scenarios.md)"
     return IN_SCENES.get(name) or ELSEWHERE[name]
 
 

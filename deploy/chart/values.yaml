@@ -154,7 +154,7 @@ dnsPolicy: ""
 
 dnsConfig: {}
 
-# The defaults are enough for a few dozen clusters. See docs/development/benchmarks.md for up to 1,000.
+# The defaults are enough for a few dozen clusters. See docs/development/benchmarks.md for 200.
 resources:
   requests: {cpu: 100m, memory: 192Mi}
   limits: {memory: 512Mi}

@@ -38,7 +38,7 @@ class Mutant:
 
     Attributes:
         name: what was broken.
-        rule: of ``docs/development/testing.md``.
+        rule: a key of ``support.proof.rules.RULES``.
         patch: breaks it.
         notices: passes with the whole engine and fails, or raises ``Broken``, with the broken one.
         by: where that is, for the docs page.

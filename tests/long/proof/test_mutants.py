@@ -6,6 +6,7 @@ import pytest
 from long.proof.mutants import MUTANTS, Mutant
 from support.paths import ROOT
 from support.proof.beginnings import Broken
+from support.proof.rules import RULES
 
 pytestmark = [pytest.mark.anyio, pytest.mark.full]
 PAGE = "docs/development/testing.md"
@@ -24,7 +25,7 @@ async def test_a_mutant_is_caught(mutant: Mutant, tmp_path: Path, monkeypatch: p
 
 
 def test_every_rule_of_safety_has_a_mutant() -> None:
-    assert {one.rule for one in MUTANTS} >= {f"S{number}" for number in range(1, 25)}
+    assert {one.rule for one in MUTANTS} >= {rule for rule in RULES if rule.startswith("S")}
 
 
 def test_the_tests_that_the_page_names_exist() -> None:

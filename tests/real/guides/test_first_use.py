@@ -70,6 +70,7 @@ def test_readme(guide, fleet, monkeypatch):
     assert (guide.folder / "github-token").stat().st_mode & 0o077 == 0
     with daemon(guide, monkeypatch):
         guide.run()
+    assert (guide.folder / "arc-monitor-setup/PLAN.md").is_file()
 
 
 def test_getting_started(guide, fleet, monkeypatch):
@@ -102,7 +103,7 @@ def test_troubleshooting(guide, fleet):
 
 @pytest.mark.quiet
 def test_scenarios(guide):
-    [example] = blocks(DOCS / "scenarios.md", "yaml")
+    [example] = blocks(DOCS / "development/scenarios.md", "yaml")
     (guide.folder / "my-own.yaml").write_text(example.text, "utf-8")
     listed, *played = guide.run().values()
     assert all("RunnersPending" in output for output in played)

@@ -1,7 +1,7 @@
 """The commands in the README and the guides, and the test that runs each of them.
 
 A test in ``RUN`` reads its commands from the page and must run all of them, so it also runs any that are added later.
-``test_coverage.py`` fails for a command that is in none of the tables below.
+``test_command_coverage.py`` fails for a command that is in none of the tables below.
 """
 
 import re
@@ -12,7 +12,12 @@ from support.docs.pages import DOCS, ROOT, blocks
 
 PAGES = [
     str(page.relative_to(ROOT))
-    for page in (ROOT / "README.md", ROOT / "deploy/chart/README.md", *sorted(DOCS.glob("*.md")))
+    for page in (
+        ROOT / "README.md",
+        ROOT / "deploy/chart/README.md",
+        DOCS / "development/scenarios.md",
+        *sorted(DOCS.glob("*.md")),
+    )
 ]
 """``tests/e2e/docs`` checks the syntax of commands on other pages; ``tests/e2e/commands`` runs those of findings."""
 
@@ -78,10 +83,10 @@ _RUN = {
     "test_eks_access_entry": select("docs/credentials.md", starts="aws "),
     "test_verify_a_release": select("docs/release.md", "Verify a release"),
     "test_shell_completion": select("docs/getting-started.md", "Install", starts=("source ", "arc-monitor ")),
-    "test_readme": select("README.md", "What is wrong now?", "Why is this job queued?", "Monitor the fleet"),
+    "test_readme": select("README.md", "A 409, or a job that stays queued", "One cluster", "Two regions"),
     "test_getting_started": [step for step in steps("docs/getting-started.md") if step.section != "Install"],
     "test_setup": select("docs/two-regions.md", "", "Write the plan"),
-    "test_scenarios": select("docs/scenarios.md"),
+    "test_scenarios": select("docs/development/scenarios.md"),
     "test_troubleshooting": select("docs/troubleshooting.md") + select("docs/rbac.md"),
     "test_outage_and_review": [
         step for page in ("on-call", "stranded-jobs", "history", "operations") for step in steps(f"docs/{page}.md")
@@ -110,4 +115,4 @@ _RUN = {
 }
 EXCEPTIONS = {step for *_, listed in ELSEWHERE for step in listed}
 RUN = {test: [step for step in listed if step not in EXCEPTIONS] for test, listed in _RUN.items()}
-"""Commands by the name of the test in this folder that runs them."""
+"""Commands by the name of the test in ``tests/real/guides`` that runs them."""

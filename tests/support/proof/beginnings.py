@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 import pytest
+from support.proof.rules import RULES
 
 from monitor.model.fleet import Failback, Fleet, Order, Overflow, Policy
 from monitor.model.switch import Intent, Outcome, Phase, PoolState, SwitchKind
@@ -38,7 +39,7 @@ class Broken(pytest.fail.Exception):  # type: ignore[name-defined, misc]  # pyte
     """A rule was broken. It is no ``Exception``, so that nothing in the daemon takes it for a fault of the world."""
 
     def __init__(self, rule: str, story: str) -> None:
-        super().__init__(f"{rule}: {story}")
+        super().__init__(f"{rule}: {story}\nThe rule: {RULES[rule]}")
         self.rule = rule
 
 

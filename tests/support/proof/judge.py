@@ -2,7 +2,7 @@
 
 It stands where the world does. It reads GitHub's own gates, the store's own records and the list of faults that the
 test made, and asks nothing of the daemon: what a daemon believes proves nothing. Each rule has its name from
-``docs/development/testing.md``; a rule that is broken raises ``Broken`` with that name.
+``rules.py``; a rule that is broken raises ``Broken`` with that name.
 """
 
 from collections import Counter

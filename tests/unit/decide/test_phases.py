@@ -1,7 +1,6 @@
 """The table of phases is complete and nothing gets stuck in it."""
 
 import pytest
-from support.paths import ROOT
 
 from monitor.decide.phases import TABLE, Event, course_of, markdown, move
 from monitor.model.fleet import Order
@@ -49,9 +48,3 @@ def test_the_page_has_every_row() -> None:
         for course in cells[3].split(", ")
     }
     assert documented == {(row.phase, row.event, row.guard or "any", row.next) for row in TABLE}
-
-
-def test_phases_page_matches_the_table() -> None:
-    page = (ROOT / "docs/development/phases.md").read_text(encoding="utf-8")
-    documented = page.partition("<!-- phases -->\n")[2].partition("\n<!-- /phases -->")[0]
-    assert documented == markdown()

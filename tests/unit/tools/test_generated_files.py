@@ -6,6 +6,8 @@ import pytest
 
 from monitor.metrics import METRICS
 from tools import generate
+import subprocess
+import pytest
 
 
 def test_generated_files_are_up_to_date(capsys: pytest.CaptureFixture[str]) -> None:
@@ -30,3 +32,12 @@ def test_every_metric_is_documented() -> None:
     page = generate.metrics_page()
     for metric in METRICS:
         assert f"| `{metric.name}` | {metric.kind} |" in page
+
+
+def test_generated_files_are_marked_for_git():
+    paths = sorted(generate.files().keys() - {"docs/response.md"})  # only its tables are generated
+    command = ["git", "check-attr", "linguist-generated", "--", *paths]
+    done = subprocess.run(command, cwd=generate.ROOT, capture_output=True, text=True, check=False)
+    if done.returncode:
+        pytest.skip("not a git checkout")
+    assert [line for line in done.stdout.splitlines() if not line.endswith(": set")] == []
