@@ -35,7 +35,7 @@ _RENDERINGS = 5
 
 
 class _HeldLease:
-    """Leadership that nobody contests."""
+    """A lease that is always held."""
 
     async def acquire(self) -> bool:
         return True

@@ -84,7 +84,7 @@ def script(kubeconfigs: Sequence[Path], _: AsyncExitStack) -> Poll:
 
 
 def narrow_script(kubeconfigs: Sequence[Path], _: AsyncExitStack) -> Poll:
-    """The same script by somebody who knows the selectors: it asks for exactly what arc-monitor asks for."""
+    """The same script by an author who knows the selectors: it asks for exactly what arc-monitor asks for."""
     return _typed(kubeconfigs, narrow=True)
 
 

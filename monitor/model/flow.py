@@ -78,7 +78,7 @@ class JobCounts:
         )
 
     def since(self, before: "JobCounts") -> "JobCounts":
-        """Return what was counted after ``before``; all of it where the counter has begun anew meanwhile."""
+        """Return what was counted after ``before``; all of it where the counter has restarted meanwhile."""
         passed = self - before
         return self if min(passed.started, passed.succeeded, passed.failed, *passed.waits) < 0 else passed
 
@@ -205,7 +205,7 @@ class Tally:
 
     @classmethod
     def resumed(cls, kept: KeptTally) -> "Tally":
-        """Return the tally of a new process, which has not read the counter yet: it may have begun anew."""
+        """Return the tally of a new process, which has not read the counter yet: it may have restarted."""
         newest_first = sorted(kept.recent, reverse=True)
         totals = accumulate(map(_read, newest_first), JobCounts.__sub__, initial=NO_JOBS)
         marks = [(float(part[0]), total) for part, total in zip(newest_first, islice(totals, 1, None), strict=True)]

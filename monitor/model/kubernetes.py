@@ -344,7 +344,7 @@ class ListenerGauges:
         assigned: jobs that GitHub has assigned to the scale set (``gha_assigned_jobs``), including running ones.
         running: running jobs (``gha_running_jobs``).
         registered: runners registered at GitHub (``gha_registered_runners``); ``busy`` and ``idle`` are parts of them.
-        jobs: what it has counted since it started (``gha_started_jobs_total`` and the like); it starts anew often.
+        jobs: what it has counted since it started (``gha_started_jobs_total`` and the like); it starts again often.
     """
 
     listener: str

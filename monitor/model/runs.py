@@ -21,7 +21,7 @@ CANT_BE_RERUN = {
     "merge_group": "cancelling it removes its pull request from the merge queue, and a re-run does not put it back",
     "dynamic": "GitHub manages it and does not allow a re-run",
 }
-"""Events whose runs have to be started anew, each with the reason."""
+"""Events whose runs have to be started again, each with the reason."""
 
 _RISKS = CANT_BE_RERUN | {
     TAG: "it is for a tag, and a re-run could publish an old version over a newer one",

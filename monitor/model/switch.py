@@ -32,7 +32,7 @@ class StrandedJob:
         automatic: whether the daemon re-runs it without an operator, now or when the other jobs of its run have ended.
         superseded: whether a newer run has replaced its run, so that it is no longer needed.
         singly: whether it has to be re-run alone, because another job of its run has failed.
-        cancel_only: whether its run can't be re-run and has to be started anew, as one of the merge queue.
+        cancel_only: whether its run can't be re-run and has to be started again, as one of the merge queue.
     """
 
     id: int

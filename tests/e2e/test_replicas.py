@@ -154,7 +154,7 @@ async def test_a_leader_cut_off_from_the_store_stops_before_another_begins(tmp_p
     assert not leader.leads
 
 
-async def test_a_flapping_api_costs_no_leadership_and_no_switch(tmp_path: Path) -> None:
+async def test_flapping_api_interrupts_neither_leadership_nor_switches(tmp_path: Path) -> None:
     replicas = Replicas(tmp_path)
     await replicas.healthy()
     replicas.flap(seed=0, share=0.2)

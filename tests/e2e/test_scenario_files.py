@@ -1,4 +1,4 @@
-"""Every scenario file is judged rightly by the whole daemon, in simulated time; the files cover what they have to."""
+"""Every scenario file is judged correctly by the whole daemon, in simulated time; the files cover what they have to."""
 
 from pathlib import Path
 
@@ -52,7 +52,7 @@ def test_every_id_of_the_catalogue_has_a_file_of_its_own() -> None:
     assert {one for name in library() for one in named(name).catalogue} == IDS
 
 
-def test_what_a_rule_says_that_it_covers_has_a_file() -> None:
+def test_every_catalogue_id_of_a_rule_has_a_file() -> None:
     assert {one for rule in RULES for one in rule.catalogue} <= IDS
 
 
@@ -86,7 +86,7 @@ def test_faults_that_mask_each_other_have_thirty_files_and_more() -> None:
     assert all(len(one.timeline) >= 2 for one in pairs)
 
 
-def test_every_file_says_why_in_one_sentence_and_where_it_is_known_from() -> None:
+def test_every_file_has_a_one_sentence_reason_and_sources() -> None:
     for name in library():
         one = named(name)
         assert one.why.endswith("."), name

@@ -183,7 +183,7 @@ async def test_a_refusal_without_a_waiting_command_is_in_history(tmp_path: Path)
 
 
 async def test_a_proposal_outlives_a_restart(tmp_path: Path) -> None:
-    """Somebody may be about to approve it, and a daemon that has just begun can't know that the fault is over."""
+    """A user may be about to approve it, and a daemon that has just begun can't know that the fault is over."""
     rig = await ready(tmp_path, mode="propose", overflow="never")
     rig.world.faults.start("runners_pending", cluster=HOME)
     status = await rig.run(600.0, lambda status: bool(status.proposals))

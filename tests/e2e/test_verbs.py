@@ -19,7 +19,7 @@ ALL = {"serve": "all"}
 
 
 def let_in(rig: Rig, cluster: str, name: str) -> int:
-    """Somebody lets a repository of theirs into a cluster's group; its id."""
+    """A user lets a repository of theirs into a cluster's group; its id."""
     github, group = rig.world.github, group_of(rig, cluster)
     new = github.add_repository(name.rpartition("/")[2])
     github.groups.put(replace(group, repositories=group.repositories | {new.id}))

@@ -50,7 +50,7 @@ CONFIRMED_PER_POLL = 4
 
 WARM_AFTER = 900.0
 QUIET_AFTER = 3600.0
-"""The feed is complete ``WARM_AFTER`` seconds after its first delivery. It begins anew after a silence of this length,
+"""The feed is complete ``WARM_AFTER`` seconds after its first delivery. It restarts after a silence of this length,
 as deliveries may have been lost."""
 
 MAX_WAITING = 10_000

@@ -341,7 +341,7 @@ class _Known:
     def outdated(self, one: RunnerSet, tally: RunnerTally, now: float, every: float) -> bool:
         """Return whether the reasons have to be determined again.
 
-        Those of the reading with the most crashed runners count for ``FLICKER``, because some may be starting anew.
+        Those of the reading with the most crashed runners count for ``FLICKER``, because some may be starting again.
         """
         if self.troubles is None or self.grown(one):
             return True

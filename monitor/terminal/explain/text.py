@@ -207,7 +207,7 @@ def _pool_title(pool: PoolDoc) -> Line:
         healths.append(pool.verdict.health)
     worst = max(healths, key=BY_WEIGHT.index, default="healthy")
     affected = sum(member.verdict.health == worst for member in pool.members)
-    members = "all clusters healthy"
+    members = "" if any(member.verdict.run for member in pool.members) else "all clusters healthy"
     if worst != "healthy":
         scope = f"in {affected} of {count(len(pool.members), 'cluster')}" if affected else "pool-wide"
         members = f"{health_name(worst)} {scope}" if len(pool.members) > 1 else health_name(worst)
@@ -217,7 +217,10 @@ def _pool_title(pool: PoolDoc) -> Line:
     clusters = [cluster for cluster in opened if cluster not in closed]
     served = f"open in {', '.join(clusters)}" if clusters else "no open cluster found"
     return Line(
-        "; ".join([served, members, *turning]), lead=f"Pool {pool.name}  ", style=STYLES[worst], lead_style=HEAD
+        "; ".join(filter(None, [served, members, *turning])),
+        lead=f"Pool {pool.name}  ",
+        style=STYLES[worst],
+        lead_style=HEAD,
     )
 
 

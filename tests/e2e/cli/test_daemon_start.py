@@ -48,7 +48,7 @@ def _no_token(site: Site, connection: str) -> str:
 
 
 def _hanging_token(site: Site, connection: str) -> str:
-    """Hangs whoever reads it, as a file on a dead network drive does."""
+    """Blocks every reader, as a file on a dead network drive does."""
     token = Path(site.document["github"][connection]["token_file"])
     token.unlink()
     os.mkfifo(token)

@@ -13,7 +13,7 @@ WRITES = "^(PUT|PATCH) "
 
 
 def asks(site: Site, target: str) -> Process:
-    """Somebody who asks for a switchover and waits for its answer."""
+    """An operator who asks for a switchover and waits for its answer."""
     arguments = ("switchover", "linux", "--to", target, "--yes", "--force", "--config", str(site.config))
     return Process(arguments, site.folder / "asked.log")
 

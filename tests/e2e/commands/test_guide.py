@@ -32,7 +32,7 @@ def validated(folder: Path, **modes: str) -> list[str]:
     return result.output.splitlines()
 
 
-def test_the_configuration_says_what_moves_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_configuration_shows_what_moves_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     (first, *shown), *_ = steps()
     assert first == "$ arc-monitor config validate"

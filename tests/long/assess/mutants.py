@@ -177,7 +177,7 @@ def stale_observation_is_ignored() -> None:
 
 
 def _offline_is_gone(patch: pytest.MonkeyPatch) -> None:
-    """Whoever is offline was online once."""
+    """An offline runner was online before."""
     whole = github_memory._fold_group
 
     def fold(was: Any, counts: Any, at: float, max_gap: float) -> Any:

@@ -83,7 +83,7 @@ async def test_an_edit_that_is_lost(tmp_path: Path, *, known: bool) -> None:
     assert (figures.edits, figures.edits_lost, figures.failed) == (1, 0 if known else 1, not known)
 
 
-async def test_an_edit_that_stands_or_goes_with_a_late_request(tmp_path: Path) -> None:
+async def test_edit_that_is_kept_or_lost_with_a_late_request(tmp_path: Path) -> None:
     async def scene(system: JudgedSystem, observer: Observer) -> None:
         theirs = system.world.github.add_repository("theirs").id
         system.edit(HOME, repository=theirs)

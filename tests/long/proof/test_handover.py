@@ -1,4 +1,4 @@
-"""A request of a switch meets its fate, before every kind of gate; whoever leads then finishes the switch, once."""
+"""A request of a switch meets its fate, before every kind of gate; the next leader then finishes the switch, once."""
 
 from pathlib import Path
 

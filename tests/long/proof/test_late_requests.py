@@ -84,7 +84,7 @@ async def test_repeated_late_requests_need_an_operator(tmp_path: Path) -> None:
 
 
 async def fenced_late(folder: Path, *, killed: bool = False) -> JudgedSystem:
-    """A fence that somebody opened was put back by a request that is under way still; then people went back there."""
+    """A fence that a user opened was put back by a request that is under way still; then people went back there."""
     system = JudgedSystem(folder)
     system.start()
     await system.run(300.0)

@@ -7,7 +7,7 @@ from monitor.decide.phases import TABLE, Event
 from monitor.model.switch import Course, Phase
 
 OF_POOLS = {Event.FAULT_SEEN, Event.FAULT_CONFIRMED, Event.PROPOSED, Event.REVERTED, Event.CLEARED}
-"""Of a pool and no switch: told anew each cycle, or of a fence. ``tests/unit/act/test_enforce.py`` has the fences."""
+"""Of a pool and no switch: told again each cycle, or of a fence. ``tests/unit/act/test_enforce.py`` has the fences."""
 
 
 @pytest.mark.parametrize("course", list(Course))

@@ -70,7 +70,7 @@ async def test_restarted_alertmanager_gets_active_alerts_again(peer: servers.Ale
     await sender.close()
 
 
-async def test_an_incident_stands_for_the_alerts_that_rules_fire(tmp_path: Path) -> None:
+async def test_incident_replaces_the_alerts_that_rules_fire(tmp_path: Path) -> None:
     access = AlertmanagerAccess(incidents=True)
     with servers.alertmanager(tmp_path, EXAMPLE.replace("https://hooks.example.com", "http://127.0.0.1:9")) as peer:
         settings: Any = SimpleNamespace(alertmanager=replace(access, urls=(peer.url,)), notify=NotifySettings())

@@ -100,7 +100,7 @@ def test_values_override_the_access_and_their_removal_closes_the_page(
     assert release.open_to() == "local"
 
 
-def test_renamed_installation_stays_open_and_must_say_where_its_state_is(release: Release) -> None:
+def test_renamed_installation_stays_open_and_must_name_where_its_state_is(release: Release) -> None:
     release.install("open")
     with pytest.raises(AssertionError, match="Set moveStoreFrom to kubernetes:arc-monitor/arc-monitor-state"):
         release.upgrade("fullnameOverride=renamed")

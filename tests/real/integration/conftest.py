@@ -23,7 +23,7 @@ def as_installed() -> AbstractContextManager[None]:
 
 @pytest.fixture(scope="package")
 def regions(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Region]]:
-    """Two clusters that are watched, the serving one first; `scene` installs ARC anew in them."""
+    """Two clusters that are watched, the serving one first; `scene` reinstalls ARC in them."""
     assets = find_assets()
     if assets is None or missing():
         pytest.skip(f"needs a real kube-apiserver: {missing()}")

@@ -80,7 +80,7 @@ class Stage:
     def fill(self) -> None:
         """The disk is full, and what SQLite keeps of its own is of no use.
 
-        Somebody reads the store (a backup), so that its log can't be begun anew where room is left in it.
+        A user reads the store (a backup), so that its log can't be restarted where room is left in it.
         """
         assert self.site.daemon is not None
         reader = self.stack.enter_context(closing(sqlite3.connect(f"file:{self.store}?mode=ro", uri=True)))

@@ -250,7 +250,7 @@ def test_a_stopped_switch_pauses_between_two_steps(stage: Stage, number: signal.
         first.daemon.send_signal(number)
         poll(lambda: "stopping" in (first.folder / "daemon.log").read_text("utf-8"), first.diagnostics)
     assert first.daemon.wait() == 0
-    # The request that was under way is read back and written down; the next step is somebody else's.
+    # The request that was under way is read back and written down; the next step is the next leader's.
     (switch,) = stage.switches()
     assert (switch.phase, switch.running) == (Phase.SHUTTING, True)
     assert stage.served.serving() == {HOME, AWAY}

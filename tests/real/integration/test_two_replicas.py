@@ -15,7 +15,7 @@ pytestmark = pytest.mark.real("kube-apiserver")
 
 OURS = "/api/v1/namespaces/arc-monitor/configmaps"
 LEASE = "/apis/coordination.k8s.io/v1/namespaces/arc-monitor/leases/arc-monitor"
-# Short, so that a killed leader is replaced while somebody waits; a renewal is due every 1.3 s.
+# Short, so that a killed leader is replaced while a user waits; a renewal is due every 1.3 s.
 TIMING = {"lease": "8s", "quiet_start": "1s"}
 
 

@@ -56,7 +56,7 @@ def one(plane: ControlPlane, collection: str, name: str) -> Any:
     return found
 
 
-def test_the_api_server_tells_its_release(plane: ControlPlane) -> None:
+def test_api_server_reports_its_version(plane: ControlPlane) -> None:
     assert plane.request("GET", "/version")["gitVersion"] in {version(), PACKAGED}
 
 

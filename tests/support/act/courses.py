@@ -61,7 +61,7 @@ def standby() -> Stage:
 
 
 def with_a_guest() -> Stage:
-    """Somebody has let a repository into the standby."""
+    """A user has let a repository into the standby."""
     return Stage(Path(), groups=Groups({SOURCE: image(SOURCE, WEB, CANARY), TARGET: image(TARGET, API, CANARY)}))
 
 

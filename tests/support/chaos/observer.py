@@ -101,12 +101,12 @@ class Observer:
             self._figures.violations.append(str(broken))
 
     def edited(self, repository: int) -> None:
-        """Somebody let a repository of theirs in, and means it to stay."""
+        """A user let a repository of theirs in, and means it to stay."""
         self._figures.edits += 1
         self._theirs.add(repository)
 
     def reverted(self, taken: frozenset[int]) -> None:
-        """Somebody else took these out again, which is no fault of ours."""
+        """Another user took these out again, which is no fault of ours."""
         self._theirs -= taken
 
     def edits_stand(self) -> None:
@@ -134,7 +134,7 @@ class Observer:
         )
 
     def disturb(self) -> None:
-        """Somebody interferes: the time in which a switch is due begins anew."""
+        """A user interferes: the time in which a switch is due restarts."""
         self._alone_since = None
 
     def sample(self, state: PoolState | None, since_switch: float, *, leads: bool, held: bool) -> None:

@@ -106,7 +106,7 @@ class Story:
             await self._run(self.dice.choice([5.0, 20.0, 60.0, 200.0, 600.0]))
 
     async def _healing(self) -> None:
-        """Everything is well again, and somebody answers for what waits for a person: until GitHub is as desired."""
+        """Everything is well again, and a user answers for what waits for a person: until GitHub is as desired."""
         self._recover()
         await self._converge()
         await self._resume()

@@ -266,7 +266,7 @@ class Site:
         return self.daemon.end()
 
     def get(self, path: str) -> httpx.Response | None:
-        """What the daemon's page answers; None while nobody listens."""
+        """What the daemon's page answers; None while it does not listen."""
         try:
             return httpx.get(f"{self.url}{path}", timeout=TIMEOUT, headers=self.headers, verify=PLAIN)
         except httpx.TransportError:
@@ -455,7 +455,7 @@ def poll(look: Callable[[], T | None], describe: Callable[[], str] = str, within
 
 
 def granted(ask: Callable[..., CommandResult], *arguments: str) -> CommandResult:
-    """Ask again for as long as it is refused: readiness is judged anew all the time, and asked at any moment of it."""
+    """Ask again for as long as it is refused: readiness is judged again all the time, and asked at any moment of it."""
     deadline = time.monotonic() + TIMEOUT
     result = ask(*arguments)
     while result.code == Exit.REFUSED and time.monotonic() < deadline:

@@ -38,7 +38,7 @@ class GateRig(Rig):
         """Change the fence externally."""
 
     def let_in(self, cluster: str) -> None:
-        """Somebody opens a member's gate by hand."""
+        """A user opens a member's gate by hand."""
 
 
 class MovingRig(GateRig):

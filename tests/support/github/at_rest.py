@@ -43,7 +43,7 @@ class Tally:
         self.counted: Counter[Kind] = Counter()
 
     def clear(self) -> None:
-        """Begin anew."""
+        """Reset the counts."""
         self.sent.clear()
         self.counted.clear()
 

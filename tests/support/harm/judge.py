@@ -98,7 +98,7 @@ class JobLog:
     def waits(self, pools: Sequence[str]) -> list[Wait]:
         """Return the wait of each job. One that asks for further labels belongs to the first pool."""
         jobs = [[attempts[number] for number in sorted(attempts)] for attempts in self._attempts.values()]
-        # The attempts after an interrupted one wait anew.
+        # The attempts after an interrupted one wait again.
         jobs += [own[number + 1 :] for own in jobs for number, job in enumerate(own[:-1]) if job.interrupted]
         jobs += [[canary] for canary in self._canaries.values()]
         return [_wait(attempts, pools) for attempts in jobs]

@@ -27,7 +27,7 @@ class Pod:
     """What a kubelet would make of a pod.
 
     Attributes:
-        folder: stands for the pod's ``/``; made anew for each pod.
+        folder: stands for the pod's ``/``; recreated for each pod.
         management: the cluster that it runs in.
         spec: the pod's specification.
     """

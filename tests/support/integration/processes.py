@@ -25,7 +25,7 @@ PAUSE: Final = 0.5
 
 @dataclass
 class ListenerPod:
-    """A listener's pod, made anew whenever its process has ended.
+    """A listener's pod, recreated whenever its process has ended.
 
     Attributes:
         lines: everything that the present process has written.

@@ -52,7 +52,7 @@ class Region:
         group: the runner group of its scale set.
         plane: the control plane; break it through the methods here, which keep ARC from writing meanwhile.
         kubelet: its one node.
-        arc: ARC as installed properly; ``second`` is where somebody installs the scale set once more.
+        arc: ARC as installed properly; ``second`` is where a user installs the scale set once more.
     """
 
     def __init__(self, name: str, plane: ControlPlane, kubelet: Kubelet) -> None:
@@ -175,7 +175,7 @@ class Region:
         """Let a listener be refused its session again and again, as ARC's is that lost it to another cluster.
 
         Inside the block it has died once already. Its pod runs for a moment, says the line that ARC's listener says,
-        ends, is deleted and made anew: same name, new UID, restart count 0.
+        ends, is deleted and recreated: same name, new UID, restart count 0.
 
         Args:
             listener: whose pod it is.

@@ -77,7 +77,7 @@ class Scene:
 
     @contextmanager
     def conflict(self, *, serving_one_loses: bool, termination_message: bool) -> Iterator[str]:
-        """Let somebody install the serving region's scale set in the standby too: same name, same runner group.
+        """Let a user install the serving region's scale set in the standby too: same name, same runner group.
 
         Args:
             serving_one_loses: the second listener takes the session and brings the jobs there; otherwise it is the one
@@ -178,7 +178,7 @@ def clusters(names: Sequence[str], assets: Assets, folder: Path) -> Iterator[dic
 
 @contextmanager
 def scene(regions: dict[str, Region], port: int, version: str = "0.14.2", warm: int = 0) -> Iterator[Scene]:
-    """Serve a new GitHub on a port, install ARC anew in the real clusters, and let jobs flow, until the block ends.
+    """Serve a new GitHub on a port, reinstall ARC in the real clusters, and let jobs flow, until the block ends.
 
     Args:
         regions: the real clusters.

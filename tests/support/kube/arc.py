@@ -228,7 +228,7 @@ class Arc:
             self.kubelet.logs[key].text += f"{stamp} {line}\n"
 
     def crash_cycle(self, name: str, message: str, *, exit_code: int = 1, reason: str = "Error") -> str:
-        """Go once around the crash loop: run, end with a message, be deleted and made anew. Return the new pod's UID.
+        """Go once around the crash loop: run, end with a message, be deleted and recreated. Return the new pod's UID.
 
         The new pod has the same name and is not yet scheduled.
         """

@@ -36,7 +36,7 @@ STATE: Final = "system:serviceaccount:arc-monitor:arc-monitor"
 """The service account of ``deploy/state-rbac.yaml``."""
 
 OPERATOR: Final = "on-call"
-"""Somebody who may get the rights of that file's role for people."""
+"""An operator who may get the rights of that file's role for people."""
 
 GROUP: Final = "actions.github.com"
 TIMEOUT: Final = 120.0

@@ -124,7 +124,7 @@ class Kubelet:
                 self.wfile.write(content)
 
             def _follow(self, key: tuple[str, str], query: dict[str, list[str]]) -> None:
-                """Send what is there and what comes, until the pod is made anew and its log with it."""
+                """Send what is there and what comes, until the pod is recreated and its log with it."""
                 self.send_response(200)
                 self.send_header("Content-Type", "text/plain")
                 self.send_header("Connection", "close")

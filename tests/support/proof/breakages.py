@@ -166,7 +166,7 @@ def unbroken(track: Any, seen: Any, observed_at: float, now: float, limits: Any)
 
 
 def padded(memory: Any, blind_until: float) -> Any:
-    """What was counted is kept over a spell in which nobody looked."""
+    """What was counted is kept across a period without polls."""
     return replace(memory, blind_until=blind_until)
 
 

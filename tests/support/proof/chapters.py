@@ -54,7 +54,7 @@ class Processes(Story):
 
     @rule()
     def hours_pass(self) -> None:
-        """Nobody looks meanwhile: a machine that slept."""
+        """Advance time without polls, as on a suspended machine."""
         self.it.clock.advance(7200)
 
     @rule(mode=st.sampled_from(["auto", "auto", "propose", "observe"]))
@@ -159,7 +159,7 @@ class Failovers(Story):
         fleet = system.judge.fleet
         bound = sum(term.worst for term in terms(fleet.pools[POOL], fleet.timing, fleet.thresholds))
         begun = await system.run_until(lambda: self.begins_another(known), bound)
-        # Whoever leads newly looks first, and so does a process that had begun just before; and people may hold it.
+        # A new leader observes first, and so does a process that had begun just before; and people may hold it.
         led = leader is not None and leader is system.leader
         undisturbed = led and free and not fates and doom is None
         if not begun and target in system.judge.open_clusters() and self.no_job_waits_unnoticed(source):
@@ -201,7 +201,7 @@ class Left(Failovers):
 
 
 class PutBack(Story):
-    """What serves is left, and somebody shuts the target again before the source is shut."""
+    """What serves is left, and a user shuts the target again before the source is shut."""
 
     @initialize()
     def begins(self) -> None:

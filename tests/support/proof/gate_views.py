@@ -57,7 +57,7 @@ class GroupView:
 
 @dataclass
 class ParkingView:
-    """Scale sets that are moved aside: open is that the scale set lies in a group which lets somebody in."""
+    """Scale sets that are moved aside: open is that the scale set lies in a group which lets a user in."""
 
     world: World
     clusters: tuple[str, ...]

@@ -66,7 +66,7 @@ async def _blind(system: JudgedSystem) -> None:
 
 
 async def _led_anew(system: JudgedSystem) -> None:
-    """Whoever leads dies as the fault begins; the next one has watched all the while, and looks first."""
+    """The leader crashes as the fault begins; the next one has watched all the while, and looks first."""
     system.start("b")
     await system.run(30)
     system.fault("region_dark", HOME)

@@ -187,7 +187,7 @@ class JudgedSystem:
             self.judge.tally[f"killed in {running[0].phase}" if running else "killed at rest"] += 1
 
     def reload(self, **policy: object) -> None:
-        """Every process is started anew with another policy."""
+        """Every process is started again with another policy."""
         self.policy |= policy
         self.rig.changes = self._changes()
         self.settings = self.rig.settings = parse(json.dumps(self.rig.document()), str(self.folder / "config.yaml"))
@@ -285,7 +285,7 @@ class JudgedSystem:
         self.world.github.groups.put(replace(self.groups.group(cluster), repositories=self.home[cluster]))
 
     def let_in(self, cluster: str) -> None:
-        """Somebody opens a gate by hand: lets everybody in whom the group that served at first let in."""
+        """A user opens a gate by hand: lets everybody in whom the group that served at first let in."""
         if isinstance(self.rig, GateRig):
             self.rig.let_in(cluster)
             return
@@ -293,13 +293,13 @@ class JudgedSystem:
         self.world.github.groups.put(replace(group, repositories=group.repositories | self.home[HOME]))
 
     def shut(self, cluster: str) -> None:
-        """Somebody takes everybody but the canaries out of a group."""
+        """A user takes all repositories but the canaries out of a group."""
         group, canary = self.groups.group(cluster), self.world.github.repository(CANARY)
         assert canary is not None
         self.world.github.groups.put(replace(group, repositories=frozenset({canary.id})))
 
     async def shut_on_the_way(self, cluster: str, patience: float) -> bool:
-        """Whoever leads dies between opening a target and shutting its source, somebody shuts the target again, and the
+        """The leader crashes between opening a target and shutting its source, a user shuts the target again, and the
         next process starts; whether it came to that in time.
         """
         self.store.doomed = Phase.SHUTTING
@@ -384,4 +384,4 @@ def _replay(body: bytes) -> Any:
 
 
 async def _nowhere(_message: Any) -> None:
-    """The answer reaches nobody."""
+    """Discard the response."""

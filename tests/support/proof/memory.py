@@ -186,7 +186,7 @@ class ConfigMaps:
         self.store.outside = self.store
 
     def process(self, name: str) -> tuple[Store, Lease]:
-        """See ``Memory``. A process that begins anew is another one to the Lease."""
+        """See ``Memory``. A process that restarts is another one to the Lease."""
         proxy = self._proxies[name] = ManagementProxy(self._api)
         life = f"{name}-{len(self._lives)}"
         self._lives[life] = name

@@ -2,7 +2,7 @@
 
 A process keeps nothing that the store does not hold, so a crash between two calls is the same as going on: every action
 here may be a process's last. A request may be lost, and one that was sent may land at any time until the next is sent.
-Between any two requests somebody else may shut the target once.
+Between any two requests a user else may shut the target once.
 """
 
 from collections import deque
@@ -27,7 +27,7 @@ BEGIN_IN = (Phase.STABLE, Phase.SUSPECT, Phase.CONFIRMED, Phase.PROPOSED, Phase.
 class State:
     """``open`` are the open gates, ``late`` a request that is under way: its gate, and whether it opens it.
 
-    ``put_back`` says that somebody else has shut the target.
+    ``put_back`` says that a user else has shut the target.
     """
 
     phase: Phase
@@ -155,7 +155,7 @@ def _last_open(intent: Intent, step: Step, state: State) -> bool:
 
 
 def _undone(intent: Intent, state: State) -> tuple[Step, ...]:
-    """The steps whose gates somebody has shut again, where they are meant to stay open."""
+    """The steps whose gates a user has shut again, where they are meant to stay open."""
     if intent.course is Course.VISIT:
         return ()
     opened = (one for one in intent.steps if one.action is StepAction.OPEN and one.name in intent.finished)

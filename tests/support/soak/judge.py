@@ -360,7 +360,7 @@ class Judge:
         self._note("missed", f"{faults}, {what}: {decision}", now - self.began, text)
 
     def _watched(self, now: float, *key: str) -> float:
-        """Seconds for which it has held and the daemon could time it: anew when its clock jumps or it is restarted."""
+        """Seconds for which it has held and the daemon could time it: again when its clock jumps or it is restarted."""
         return min(self._for(now, *key), self._undisturbed(now))
 
     def _undisturbed(self, now: float) -> float:
@@ -450,7 +450,7 @@ class Judge:
     def _failed(self, pool: str, cluster: str, now: float) -> int:
         """Jobs that failed at a member one after the other, where the daemon has a source that counts them.
 
-        It counts anew after a restart: the source's counters say what was added, not when. For jobs that lost their
+        It counts again after a restart: the source's counters say what was added, not when. For jobs that lost their
         runner, GitHub's list of runners is the source, where scale sets stay in their group.
         """
         fleet = self.timeline.fleet

@@ -157,7 +157,7 @@ class Truth:
         return frozenset(name for name, there in found.items() if there)
 
     def shows(self, pool: str, cluster: str) -> frozenset[str]:
-        """What can be seen of a member's problems; where that changes, whoever watches has to time it anew.
+        """What can be seen of a member's problems; where that changes, whoever watches has to time it again.
 
         A silent API hides everything behind it.
         """
@@ -225,7 +225,7 @@ class Truth:
         return max(waiting, default=0.0)
 
     def github_degraded(self) -> bool:
-        """Whether GitHub itself is at fault, for everybody alike."""
+        """Whether GitHub itself is at fault, for all clusters."""
         github, page = self.world.github, self.world.status_page
         traffic = github.traffic
         failing = traffic.error_status >= 500 and traffic.error_rate >= 0.9

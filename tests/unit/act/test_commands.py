@@ -243,7 +243,7 @@ async def test_state_of_the_pool_is_what_was_asked_for(stage: Stage) -> None:
 
 @pytest.mark.parametrize("phase", [Phase.ROLLING_BACK, Phase.STABLE])
 async def test_undo_of_a_switch_that_is_already_ending_does_not_crash(stage: Stage, phase: Phase) -> None:
-    """Whoever leads may have died between turning the switch, or its last step, and the answer to whoever asked."""
+    """The leader may have crashed between turning the switch, or its last step, and the answer to the operator."""
     process = stage.process()
     intent = await process.starter.begin(await stage.wanted(process), PLANNED)
     done = tuple(StepRecord(step.name, NOW, "", ()) for step in intent.steps) if phase is Phase.STABLE else ()

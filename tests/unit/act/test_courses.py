@@ -163,7 +163,7 @@ async def refused(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
 
 
 async def shut_again(case: Case, path: Path, phase: Phase, moves: Moves) -> None:
-    """Somebody shuts what was opened, before the source is shut or while its proof is waited for."""
+    """A user shuts what was opened, before the source is shut or while its proof is waited for."""
     stage, intent = await reached(case, path, phase, moves)
     opened = next(step for step in intent.steps if step.action is StepAction.OPEN)
     stage.groups.images[opened.gate] = image(opened.gate, CANARY)
@@ -270,7 +270,7 @@ async def test_a_drain_fences_with_owner_reason_and_end(tmp_path: Path) -> None:
     assert (found.open, fence.kind, fence.by, fence.until) == ((US,), SwitchKind.DRAIN, "ann", drain.until)
 
 
-async def test_the_kill_switch_stops_a_running_switch_of_anybody(tmp_path: Path) -> None:
+async def test_kill_switch_stops_a_running_switch_of_daemon_or_operator(tmp_path: Path) -> None:
     stage = await prepared(CASES["switchover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["switchover"], stage, Phase.SHUTTING)
     stage.stopped = "hands off"

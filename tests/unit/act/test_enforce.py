@@ -1,4 +1,4 @@
-"""Between switches: a fence that somebody opens is shut again, what a late request of ours has shut is opened again."""
+"""Between switches: a fence that a user opens is shut again, what a late request of ours has shut is opened again."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -24,7 +24,7 @@ pytestmark = pytest.mark.anyio
 
 @pytest.fixture
 async def stage(tmp_path: Path) -> Stage:
-    """After a failover to us-east; somebody has opened the fenced group of eu-west again."""
+    """After a failover to us-east; a user has opened the fenced group of eu-west again."""
     stage = Stage(tmp_path / "state.db")
     await stage.adopt()
     await begin(stage, AUTOMATIC)
@@ -108,7 +108,7 @@ def test_fence_is_not_enforced_while_automation_is_blocked() -> None:
 
 
 def test_fenced_gate_that_another_pool_needs_stays_open() -> None:
-    """Somebody opened the gate for a pool of another cluster, for which nothing open is desired."""
+    """A user opened the gate for a pool of another cluster, for which nothing open is desired."""
     found, _ = scene()
     builds = pool("builds", Policy(), groups=("arc-eu",), clusters=(AP,))
     states = {"linux": found.states["linux"], "builds": PoolState("builds", 1, ())}

@@ -1,4 +1,4 @@
-"""Switches are carried out step by step, and a process killed anywhere is followed by one that goes on rightly."""
+"""Switches are carried out step by step, and a process killed anywhere is followed by one that goes on correctly."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -130,7 +130,7 @@ async def number_of_calls(path: Path) -> int:
     return fuse.calls
 
 
-async def test_killed_anywhere_the_next_process_goes_on_rightly(tmp_path: Path) -> None:
+async def test_killed_anywhere_the_next_process_completes_the_switch(tmp_path: Path) -> None:
     calls = await number_of_calls(tmp_path / "count.db")
     assert calls > 15
     for at in range(1, calls + 1):
@@ -230,7 +230,7 @@ async def test_without_a_lease_that_outlives_the_request_nothing_is_sent(stage: 
 
 
 async def test_former_leader_overwrites_nothing(stage: Stage) -> None:
-    """It slept between its reading and its write; meanwhile somebody took the switch back at the new leader."""
+    """It slept between its reading and its write; meanwhile a user took the switch back at the new leader."""
     await begin(stage)
     asleep, awake = stage.process(), stage.process()
     (intent,) = await asleep.store.running()

@@ -1,4 +1,4 @@
-"""Somebody else shuts a gate while a switch runs: we never shut the last one, and nothing ends as done that is not."""
+"""Another user shuts a gate while a switch runs: we never shut the last one, and nothing ends as done that is not."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -38,7 +38,7 @@ async def test_a_source_is_not_shut_once_its_target_was_shut_again(tmp_path: Pat
 
 
 async def test_partial_edit_by_another_user_is_kept(tmp_path: Path) -> None:
-    """What was shut, or put back as it was, is opened again; a repository that somebody took out stays out."""
+    """What was shut, or put back as it was, is opened again; a repository that a user took out stays out."""
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.SHUTTING)
     stage.groups.images[TARGET] = image(TARGET, WEB, CANARY)
@@ -76,7 +76,7 @@ async def test_target_closed_during_verification_is_reopened(name: str, tmp_path
 
 
 async def test_switch_does_not_complete_while_its_target_is_closed(tmp_path: Path) -> None:
-    """It was shut since it was looked at last: whoever asked is told, and the finding tells the rest."""
+    """It was shut since it was looked at last: the operator is notified, and the finding tells the rest."""
     stage = await prepared(CASES["failover"], tmp_path / "state.db")
     intent = await stopped_in(CASES["failover"], stage, Phase.VERIFYING)
     shut(stage, TARGET)
@@ -85,7 +85,7 @@ async def test_switch_does_not_complete_while_its_target_is_closed(tmp_path: Pat
 
 
 async def drained(stage: Stage, *, force: bool) -> Intent:
-    """eu-west is to be drained; us-east, which serves too, is shut by somebody before that begins."""
+    """eu-west is to be drained; us-east, which serves too, is shut by a user before that begins."""
     process = stage.process()
     situation = replace(stage.scene.with_states(), pools=await process.store.pools())
     member = stage.fleet.pools["linux"].member(EU)

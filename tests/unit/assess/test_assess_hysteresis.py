@@ -75,7 +75,7 @@ def test_lost_memory_causes_and_confirms_no_fault() -> None:
     assert (back.held, back.readings) == (DEGRADED, 1)
 
 
-def test_a_recovery_may_be_partial_and_a_relapse_begins_it_anew() -> None:
+def test_recovery_may_be_partial_and_a_relapse_restarts_it() -> None:
     assert run((FAILED, 10), (HEALTHY, 10), (DEGRADED, 11)).held is DEGRADED
     assert run((FAILED, 10), (HEALTHY, 20), (FAILED, 1), (HEALTHY, 20)).held is FAILED
 

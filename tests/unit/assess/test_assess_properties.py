@@ -140,7 +140,7 @@ def test_the_order_of_mappings_does_not_matter(story: list[tuple[dict[str, str],
 
 @settings(max_examples=10, deadline=None)
 @given(some.lists(moments, min_size=1, max_size=5))
-def test_every_assessment_is_whole_and_explained(story: list[tuple[dict[str, str], str, int]]) -> None:
+def test_every_assessment_is_complete_and_explained(story: list[tuple[dict[str, str], str, int]]) -> None:
     daemon = Daemon(fleet(pool(clusters=CLUSTERS), clusters=CLUSTERS), states())
     at = START
     for faults, github, polls in story:

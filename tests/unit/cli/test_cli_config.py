@@ -120,7 +120,7 @@ def test_valid_but_unlikely_settings_give_advice_only(here: Here, tmp_path: Path
     assert valid.startswith(f"{file}: valid: ")
 
 
-def test_no_configuration_says_where_one_is_looked_for(
+def test_missing_configuration_error_names_the_default_paths(
     here: Here, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

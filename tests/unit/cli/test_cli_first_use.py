@@ -44,7 +44,7 @@ def test_contexts_and_configuration_are_exclusive(here, arguments):
     assert here(*arguments).code == Exit.USAGE
 
 
-def test_without_a_configuration_and_a_terminal_check_says_what_is_missing(here, tmp_path, monkeypatch):
+def test_without_a_configuration_and_a_terminal_check_reports_what_is_missing(here, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "none"))
     monkeypatch.delenv("ARC_MONITOR_CONFIG", raising=False)

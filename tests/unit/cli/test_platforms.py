@@ -67,7 +67,7 @@ def test_commands_that_only_read_run(tmp_path, served):
     assert passed >= {f"cluster {HOME}", f"cluster {AWAY}", "github acme"}
 
 
-def test_the_daemon_says_in_one_line_what_it_needs(tmp_path):
+def test_daemon_reports_in_one_line_what_it_needs(tmp_path):
     config = tmp_path / "config.yaml"
     config.write_text("{}")
     wanted = "requires Linux or macOS. On Windows, use WSL; read-only commands work without it"

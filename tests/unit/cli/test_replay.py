@@ -64,7 +64,7 @@ def test_bad_input_is_one_line(here: Here, flown: Path, arguments: tuple[str, ..
     assert result.err.count("\n") == 1
 
 
-def test_without_a_recording_it_says_which_file_to_give(here: Here, flown: Path) -> None:
+def test_without_a_recording_the_error_names_the_file_to_pass(here: Here, flown: Path) -> None:
     document = json.loads((flown / "observe.yaml").read_text())
     (flown / "off.yaml").write_text(json.dumps({**document, "recording": "off"}))
     result = here("replay", "--config", str(flown / "off.yaml"))

@@ -41,7 +41,7 @@ def flown(world: tuple[Path, float], monkeypatch: pytest.MonkeyPatch) -> Path:
     return config
 
 
-def test_it_says_what_would_be_decided_and_when(here: Here, flown: Path) -> None:
+def test_output_shows_what_would_be_decided_and_when(here: Here, flown: Path) -> None:
     result = here("explain", "--if", f"cluster={HOME}:dark", "--config", str(flown))
     assert result.code == 0
     assert f"linux: would switch from {HOME} to {AWAY}" in result.out
@@ -56,7 +56,7 @@ def test_as_data(here: Here, flown: Path) -> None:
 
 
 @pytest.mark.parametrize("subject", ["linux", f"linux@{HOME}", HOME, "eu"])
-def test_a_cluster_or_region_stands_for_its_pools(here: Here, flown: Path, subject: str) -> None:
+def test_cluster_or_region_selects_its_pools(here: Here, flown: Path, subject: str) -> None:
     result = here("explain", subject, "--if", f"cluster={HOME}:dark", "--config", str(flown))
     assert (result.code, result.err) == (0, "")
     assert f"linux: would switch from {HOME} to {AWAY}" in result.out

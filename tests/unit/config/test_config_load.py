@@ -26,7 +26,7 @@ from monitor.model.settings import (
 from monitor.model.verdict import Severity
 
 
-def test_a_whole_file_becomes_the_values_that_it_says(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_complete_file_is_parsed_into_its_values(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HOME", "/home/ann")
     settings = parse(FULL, SOURCE)
     fleet = settings.fleet
@@ -219,7 +219,7 @@ def test_rules_are_tried_on_what_is_right() -> None:
         ("pools:\n", "alertmanager: {labels: {a-b: c}}\npools:\n", "alertmanager.labels.a-b: expected a label name"),
     ],
 )
-def test_a_wrong_value_says_what_was_expected(old: str, new: str, expected: str) -> None:
+def test_wrong_value_names_what_was_expected(old: str, new: str, expected: str) -> None:
     (problem,) = problems(changed(old, new))
     assert expected in problem
 

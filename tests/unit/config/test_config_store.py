@@ -26,7 +26,7 @@ OURS = "store: {kubernetes: {namespace: arc-monitor}}\n"
         ),
     ],
 )
-def test_the_store_is_where_the_file_says(section: str, expected: StoreSettings) -> None:
+def test_store_path_comes_from_the_file(section: str, expected: StoreSettings) -> None:
     settings = parse(MINIMAL + section, SOURCE)
     assert settings.store == expected
     assert parse(show(settings), SOURCE).store == expected

@@ -13,7 +13,7 @@ from monitor.daemon import process
 
 
 @pytest.mark.parametrize("anew", [False, True])
-def test_the_command_runs_itself_again_to_begin_anew(monkeypatch: pytest.MonkeyPatch, *, anew: bool) -> None:
+def test_command_executes_itself_to_restart(monkeypatch: pytest.MonkeyPatch, *, anew: bool) -> None:
     runs = list[tuple[str, list[str]]]()
 
     async def serve(_: object) -> bool:
@@ -29,7 +29,7 @@ def test_the_command_runs_itself_again_to_begin_anew(monkeypatch: pytest.MonkeyP
 
 @pytest.mark.anyio
 @pytest.mark.parametrize(("set_back", "anew"), [(600.0, False), (86400.0, True)])
-async def test_the_daemon_begins_anew_when_the_clock_is_set_back_by_far(monkeypatch, set_back, anew) -> None:
+async def test_daemon_restarts_when_the_clock_is_set_far_back(monkeypatch, set_back, anew) -> None:
     """Its own clock would have to wait for days; a smaller step it waits for."""
     stop, offsets = asyncio.Event(), iter([0.0, 0.0, -set_back])
 

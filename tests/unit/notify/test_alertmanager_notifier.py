@@ -122,7 +122,7 @@ async def test_alerts_that_are_refused_do_not_hold_up_the_rest() -> None:
 
 
 @pytest.mark.anyio
-async def test_the_token_is_read_anew_each_time(tmp_path: Path) -> None:
+async def test_token_is_read_again_each_time(tmp_path: Path) -> None:
     file = tmp_path / "token"
     file.write_text("one\n", encoding="utf-8")
     peer = Peer()

@@ -422,7 +422,7 @@ async def test_pagerduty_incident_resolves_on_downgrade(tmp_path):
     assert [body["event_action"] for body in peer.received] == ["trigger", "resolve"]
 
 
-def test_slack_takes_a_long_message_whole():
+def test_slack_accepts_a_long_message_untruncated():
     """Slack cuts a text after 40,000 characters."""
     text = message(
         [AlertUpdate(failed(f"{'p' * 900}-{number}", f"cluster-{number}"), NOW) for number in range(100)], ""

@@ -126,7 +126,7 @@ async def test_a_page_that_cannot_be_read_is_unknown(page: Page, words: str) -> 
     assert seen.components == {}
 
 
-async def test_a_word_that_is_not_known_loses_us_nothing_else() -> None:
+async def test_unknown_value_does_not_affect_the_others() -> None:
     seen = await probe(Page(summary({"Actions": "on\nfire", "API Requests": "major_outage"}))).poll()
     assert (seen.signal.answer, seen.signal.cause) == (Answer.OK, UnknownCause.NONE)
     assert "unrecognized status 'on fire' for Actions" in seen.signal.detail

@@ -38,7 +38,7 @@ def site(tmp_path: Path, served: Served) -> Iterator[Site]:
 
 
 def answers(url: str) -> bool:
-    """Whether somebody listens there."""
+    """Whether a server listens there."""
     with socket.socket() as one:
         return one.connect_ex(("127.0.0.1", urlsplit(url).port or 0)) == 0
 

@@ -317,7 +317,7 @@ def test_an_unknown_organisation_leads_to_its_address() -> None:
     assert hint.startswith(f"Check github.{CONNECTION}.url. The organization acme does not exist")
 
 
-def test_nothing_at_all_is_still_a_whole_table() -> None:
+def test_empty_status_renders_a_complete_table() -> None:
     bare = settings()
     facts = Facts(
         bare,

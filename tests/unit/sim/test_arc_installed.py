@@ -186,7 +186,7 @@ def test_a_runner_has_what_arc_hands_down_to_it() -> None:
 
 
 @pytest.mark.real("arc-recorded")
-def test_recorded_objects_are_read_whole() -> None:
+def test_recorded_objects_are_read_completely() -> None:
     def decoded_one(decoder: decode.Decoder[Any], plural: str) -> Any:
         page = decoder.page(json.dumps(recorded_list(plural)).encode(), 0.0)
         assert page.odd == ()

@@ -81,7 +81,7 @@ async def test_the_primary_limit_is_403_until_its_reset() -> None:
     assert (await github.ask("GET", GROUPS)).status == 200
 
 
-async def test_the_secondary_limit_says_when_to_come_back() -> None:
+async def test_secondary_limit_sets_retry_after() -> None:
     world, _ = started(interval=0)
     world.faults.start("github_rate_limited", secondary=True)
     answer = await GitHub(world).ask("GET", GROUPS)

@@ -161,7 +161,7 @@ async def test_the_real_client_gets_all_the_way_through() -> None:
     assert [one.method for one in world.github.landed] == ["POST", "POST", "PATCH", "POST", "DELETE", "DELETE"]
 
 
-async def test_a_second_listener_dies_of_the_conflict_and_takes_over_after_a_stop(tmp_path: Path) -> None:
+async def test_second_listener_exits_with_a_conflict_and_takes_over_after_a_stop(tmp_path: Path) -> None:
     async with served() as (world, places):
         one = registered(world)
         async with listening(places.github, one.id, tmp_path / "first") as first:
@@ -223,7 +223,7 @@ async def test_a_move_to_another_group_leaves_the_listener_alone_and_takes_its_j
             await listener.says('"assigned job"=1 decision=1')
 
 
-async def test_a_listener_of_a_deleted_scale_set_says_so(tmp_path: Path) -> None:
+async def test_listener_of_a_deleted_scale_set_logs_the_deletion(tmp_path: Path) -> None:
     async with served() as (world, places):
         one = registered(world)
         async with listening(places.github, one.id, tmp_path) as listener:

@@ -142,7 +142,7 @@ async def test_a_watch_streams() -> None:
         assert {"MODIFIED", "DELETED", "ADDED"} <= kinds
 
 
-async def test_the_files_say_where_everything_is(tmp_path: Path) -> None:
+async def test_files_contain_all_addresses(tmp_path: Path) -> None:
     async with served(regions={"eu": ("eu-1", "eu-2"), "us": ("us-1",)}) as (world, places):
         files = write_files(tmp_path / "world", world, places)
     assert files.token.read_text().strip() == world.github.token

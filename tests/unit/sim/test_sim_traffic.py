@@ -75,7 +75,7 @@ async def test_later_pages_of_a_list_can_fail() -> None:
 
 
 @pytest.mark.parametrize("status", [403, 429])
-async def test_the_secondary_limit_says_so_with_either_status(status: int) -> None:
+async def test_secondary_limit_is_named_with_either_status(status: int) -> None:
     world, _ = started(interval=0)
     world.faults.start("github_rate_limited", secondary=True, status=status)
     answer = await GitHub(world).ask("GET", GROUPS)

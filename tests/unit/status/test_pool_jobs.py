@@ -138,7 +138,7 @@ def test_a_later_process_knows_the_last_minutes_and_weeks() -> None:
     assert before is not None
     assert after == before
     assert resumed.recent(T + WINDOW + 1.0) is None
-    # The counter may have begun anew or gone on: only what comes after its first reading is new.
+    # The counter may have restarted or gone on: only what comes after its first reading is new.
     again = resumed.add(JobCounts(500, 400, 100), T + 60.0)
     assert again.recent(T + 60.0, 120.0) == resumed.recent(T + 60.0, 120.0)
     assert again.add(JobCounts(503, 402, 101), T + 75.0).total == JobCounts(3, 2, 1)

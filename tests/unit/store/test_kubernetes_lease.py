@@ -73,7 +73,7 @@ async def test_the_time_left_counts_from_before_the_renewal_was_sent(scene: Scen
     assert scene.a.remaining() == LASTS - 7.0
 
 
-async def test_a_dead_holder_s_lease_is_free_after_its_whole_time(scene: Scene) -> None:
+async def test_dead_holder_s_lease_is_free_after_its_full_duration(scene: Scene) -> None:
     await scene.a.acquire()
     died = scene.clock.now()
     while not await scene.b.acquire():
@@ -106,7 +106,7 @@ async def test_a_holder_configured_with_a_longer_time_gets_it(scene: Scene) -> N
     assert patient.remaining() == 29.0
 
 
-async def test_a_renewal_that_fails_costs_nothing_while_time_is_left(scene: Scene) -> None:
+async def test_renewal_that_fails_has_no_effect_while_time_is_left(scene: Scene) -> None:
     await scene.a.acquire()
     scene.proxies["a"].away = True
     for _ in range(59):

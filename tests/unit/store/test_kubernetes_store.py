@@ -160,7 +160,7 @@ async def test_a_switch_of_an_organisation_with_thousands_of_repositories_fits(s
     assert await store.running() == (big,)
 
 
-async def test_a_switch_that_does_not_fit_is_refused_whole(store: KubernetesStore) -> None:
+async def test_switch_that_does_not_fit_is_refused_entirely(store: KubernetesStore) -> None:
     with pytest.raises(Permanent, match=r"journal is \d+ bytes, over the ConfigMap limit"):
         await store.begin(intent(reason=_noise(LIMIT)), [state()])
     assert await store.running() == ()

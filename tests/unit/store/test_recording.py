@@ -86,7 +86,7 @@ def test_what_is_learned_is_in_key_frames_alone_and_known_in_all() -> None:
     assert b"linux@" not in zlib.decompress(second)
 
 
-def test_a_fleet_at_rest_costs_next_to_nothing() -> None:
+def test_idle_fleet_needs_few_requests() -> None:
     """What says the same again is not written again, only the time at which it did."""
     writer, first = FrameWriter(), samples.all_healthy(T)
     whole = writer.key_frame(first)
@@ -185,7 +185,7 @@ async def test_it_can_be_read_while_it_is_written(path: str) -> None:
     await one.close()
 
 
-async def test_a_disk_that_refuses_costs_the_recording_and_nothing_else(path: str) -> None:
+async def test_unwritable_disk_stops_only_the_recording(path: str) -> None:
     """One line when it stands still, one when it goes on; the first frame after that is a whole one."""
     one = recorder(path)
     one.record(samples.all_healthy(T))
@@ -204,7 +204,7 @@ async def test_a_disk_that_refuses_costs_the_recording_and_nothing_else(path: st
     assert [line["event"] for line in logged] == ["recording failed", "recording resumed"]
 
 
-async def test_a_full_disk_costs_what_was_recorded_and_is_no_end(path: str) -> None:
+async def test_full_disk_drops_the_recording_and_continues(path: str) -> None:
     """The store may need the room, and nothing can be deleted from a file that can't grow."""
     one = recorder(path)
     one.record(samples.all_healthy(T))
@@ -223,7 +223,7 @@ async def test_a_full_disk_costs_what_was_recorded_and_is_no_end(path: str) -> N
 
 
 @pytest.mark.parametrize("running", [False, True], ids=["before the start", "while it runs"])
-def test_a_damaged_recording_is_moved_aside_and_begun_anew(path: str, running: bool) -> None:
+def test_damaged_recording_is_moved_aside_and_restarted(path: str, running: bool) -> None:
     asyncio.run(record(path, (samples.all_healthy(T + 5.0 * number) for number in range(50))))
     one = recorder(path) if running else None
     with Path(path).open("r+b") as file:
@@ -239,7 +239,7 @@ def test_a_damaged_recording_is_moved_aside_and_begun_anew(path: str, running: b
     assert re.search("(started|starting) a new", str(logged[0]))
 
 
-async def test_a_number_that_is_too_large_costs_its_frame_alone(path: str) -> None:
+async def test_number_that_is_too_large_drops_only_its_frame(path: str) -> None:
     one, odd = recorder(path), samples.all_healthy(T)
     one.record(replace(odd, pools={name: replace(state, epoch=2**70) for name, state in odd.pools.items()}))
     one.record(samples.all_healthy(T + 5.0))

@@ -42,7 +42,7 @@ def test_a_field_that_an_older_version_did_not_write_takes_its_default() -> None
     assert decode(PoolState, json.dumps(older)) == state(reverts=0)
 
 
-def test_stranded_job_of_an_older_version_opens_whole() -> None:
+def test_stranded_job_of_an_older_version_is_read_completely() -> None:
     older = json.loads(encode(intent(stranded=LEFT)))
     for name in ("singly", "cancel_only"):
         older["stranded"]["jobs"][0].pop(name, None)

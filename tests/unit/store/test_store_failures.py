@@ -239,7 +239,7 @@ def test_a_file_that_is_not_ours_is_refused_and_left_alone(
 
 
 @pytest.mark.anyio
-async def test_a_file_of_the_first_schema_is_read_whole(tmp_path: Path) -> None:
+async def test_file_of_the_first_schema_is_read_completely(tmp_path: Path) -> None:
     path = tmp_path / "state.db"
     with sqlite3.connect(path) as connection:
         connection.executescript(FIRST_SCHEMA.read_text("utf-8"))
@@ -268,7 +268,7 @@ def names(folder: Path) -> set[str]:
 
 
 @pytest.mark.anyio
-async def test_a_file_of_the_first_schema_is_copied_first_and_the_copy_is_whole(tmp_path: Path) -> None:
+async def test_file_of_the_first_schema_is_copied_first_and_the_copy_is_complete(tmp_path: Path) -> None:
     path, copy = tmp_path / "state.db", tmp_path / "state.db.schema-1"
     with sqlite3.connect(path) as connection:
         connection.executescript(FIRST_SCHEMA.read_text("utf-8"))

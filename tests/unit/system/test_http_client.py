@@ -359,7 +359,7 @@ async def test_the_environments_proxy_is_used_and_passed_by(monkeypatch: pytest.
 
 
 @pytest.mark.parametrize("name", ["HTTP_PROXY", "ALL_PROXY"])
-async def test_a_proxy_without_a_scheme_speaks_http(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+async def test_proxy_without_a_scheme_uses_http(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     async with serving(writes(b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nproxy")) as port:
         monkeypatch.setenv(name, f"127.0.0.1:{port}")
         async with asking("http://github.test") as http:

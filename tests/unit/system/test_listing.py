@@ -31,7 +31,7 @@ def test_it_fits_the_terminal_and_breaks_no_name(width: int) -> None:
     assert set(DETAILS.split()) <= {word for line in sent for word in line.split()}
 
 
-def test_without_room_beside_them_the_sentence_stands_beneath_the_cells() -> None:
+def test_without_room_beside_them_the_sentence_is_below_the_cells() -> None:
     head, _, row, *beneath = lines(80, WHEN, "failover done", "", SWITCH, DETAILS)
     assert head.split() == ["When", "What", "By", "Switch"]
     assert row == f"{WHEN}  failover done  {SWITCH}"
@@ -39,5 +39,5 @@ def test_without_room_beside_them_the_sentence_stands_beneath_the_cells() -> Non
     assert all(line.startswith("    ") for line in beneath)
 
 
-def test_with_room_every_sentence_stands_in_its_row() -> None:
+def test_with_room_every_sentence_fits_in_its_row() -> None:
     assert any(WHEN in line and DETAILS in line for line in lines(250, WHEN, "failover done", "kim", SWITCH, DETAILS))

@@ -87,7 +87,7 @@ def test_terminals_get_only_printable_text() -> None:
         ("<+13>-13", "2026-09-21 14:13:20Z / Tue 03:13 +13"),
     ],
 )
-def test_the_local_time_stands_beside_utc(monkeypatch, zone, shown) -> None:
+def test_local_time_is_shown_beside_utc(monkeypatch, zone, shown) -> None:
     monkeypatch.setenv("TZ", zone)
     time.tzset()
     try:

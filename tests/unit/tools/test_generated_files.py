@@ -1,13 +1,12 @@
 """Generated files match the code."""
 
+import subprocess
 from pathlib import Path
 
 import pytest
 
 from monitor.metrics import METRICS
 from tools import generate
-import subprocess
-import pytest
 
 
 def test_generated_files_are_up_to_date(capsys: pytest.CaptureFixture[str]) -> None:

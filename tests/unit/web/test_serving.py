@@ -334,7 +334,7 @@ async def test_a_websocket_is_an_ordinary_request() -> None:
         assert (await scene.ask(upgrade)).startswith(b"HTTP/1.1 200")
 
 
-async def test_the_status_comes_whole_over_a_socket() -> None:
+async def test_status_is_complete_over_a_socket() -> None:
     async with serving(PATIENT) as scene:
         answer = await scene.ask(b"GET /api/v1/status HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
         assert json.loads(answer.partition(b"\r\n\r\n")[2])["pools"]

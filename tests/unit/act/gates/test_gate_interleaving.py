@@ -29,7 +29,7 @@ GROUPS = {EU: "arc-eu", US: "arc-us"}
 
 @dataclass
 class Admin:
-    """Somebody with the right to change runner groups, and what they meant each list to be beside our scope.
+    """A user with the right to change runner groups, and what they meant each list to be beside our scope.
 
     The scope is whom the pool's groups let in when the switch begins; whom they let in later is theirs alone.
     """
@@ -121,7 +121,7 @@ class Edit:
 
 
 async def switch(folder: Path, edits: Sequence[Edit], cause: Cause) -> Run:
-    """Carry a switch out while somebody edits."""
+    """Carry a switch out while a user edits."""
     bench = access_of_organization(folder)
     admin = Admin(bench)
     methods: list[str] = []

@@ -1,4 +1,4 @@
-"""Whatever the gate is: somebody puts it back between the two steps of a switch, and the switch still ends rightly."""
+"""Whatever the gate is: a user puts it back between the two steps of a switch, and the switch still ends correctly."""
 
 from collections.abc import Callable
 from dataclasses import replace

@@ -109,7 +109,7 @@ async def test_credentials_that_see_everything_replace_each_list_at_once(tmp_pat
     assert len(acme.bench.proxy.writes) == len(acme.replaced_lists) == 2
 
 
-async def test_list_that_shows_more_than_the_installation_has_is_whole(tmp_path, monkeypatch):
+async def test_list_that_shows_more_than_the_installation_has_is_complete(tmp_path, monkeypatch):
     acme = Organisation(tmp_path, "app")
     acme.github.select_repositories("canary", "web")
     filtered = acme.github.visible
@@ -143,7 +143,7 @@ async def test_rollback_puts_the_list_of_the_standby_back(tmp_path, visibility):
     assert acme.github.groups.named("arc-us") == before
 
 
-async def test_switch_reads_a_long_list_whole_three_times(tmp_path):
+async def test_switch_reads_a_complete_long_list_three_times(tmp_path):
     acme = Organisation(tmp_path, "ghp_classic", more=1000)
     assert (await acme.switch()).outcome is Outcome.DONE
     assert acme.listed("arc-us") == acme.everybody

@@ -208,7 +208,7 @@ def test_shutting_a_group_for_all_repositories_keeps_the_canaries() -> None:
     assert calls[1].body == {"selected_repository_ids": [8]}
 
 
-def test_shutting_the_list_of_a_pool_that_serves_everybody_leaves_the_canaries() -> None:
+def test_closing_a_group_for_all_repositories_keeps_the_canaries() -> None:
     (call,) = shut_calls(image(SELECTED, 1, 2, 8), Access(ALL), canaries(8))
     assert call.body == {"selected_repository_ids": [8]}
 

@@ -220,7 +220,7 @@ async def test_errors_contain_no_secret_of_the_app(key_file: Path) -> None:
     assert await credentials.token(Rights.READ) == "ghs_secret1"
 
 
-async def test_an_app_on_ghes_speaks_below_the_api_path(key_file: Path) -> None:
+async def test_app_on_ghes_uses_the_api_path(key_file: Path) -> None:
     scene = app_bench(key_file, url="https://ghes.example.test/acme")
     scene.github.on("POST /api/v3/app/installations/42/access_tokens", minted(scene.github))
     scene.github.on("GET /api/v3/meta", reply({"installed_version": "3.19.0"}))

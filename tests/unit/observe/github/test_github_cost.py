@@ -27,12 +27,12 @@ SMALL = Organisation(groups=2, runners=20, repositories=3, sentinels=1, app=Fals
         pytest.param(replace(SMALL, app=True), id="an App"),
     ],
 )
-async def test_an_hour_costs_what_was_reckoned(plan: Organisation, tmp_path: Path) -> None:
+async def test_hour_costs_what_was_estimated(plan: Organisation, tmp_path: Path) -> None:
     (hour,), reckoned = await measure(plan, tmp_path, 1)
     assert hour == reckoned
 
 
-async def test_a_changed_token_costs_nothing_but_the_token(tmp_path: Path) -> None:
+async def test_changed_token_needs_only_a_new_token(tmp_path: Path) -> None:
     plan = replace(SMALL, app=True, sentinels=0)
     _, second = (await measure(plan, tmp_path, 2))[0]
     assert {kind: counted for kind, (_, counted) in second.items() if counted} == {Kind.TOKENS: 1}

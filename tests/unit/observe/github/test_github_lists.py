@@ -86,7 +86,7 @@ async def test_what_is_kept_is_bounded(scene: Bench, monkeypatch: pytest.MonkeyP
 
 @pytest.mark.parametrize("linked", [True, False])
 @pytest.mark.parametrize("count", [0, 1, 99, 100, 101, 250, 5000])
-async def test_a_list_is_read_whole(scene: Bench, count: int, *, linked: bool) -> None:
+async def test_list_is_read_completely(scene: Bench, count: int, *, linked: bool) -> None:
     scene.github.on(f"GET {REPOSITORIES}", paged("repositories", repositories(*range(count)), linked=linked))
     assert [item.id for item in await read_repositories(scene)] == list(range(count))
     assert len(scene.github.seen) == max(1, -(-count // 100))

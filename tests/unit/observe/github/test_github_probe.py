@@ -198,7 +198,7 @@ async def test_a_group_is_found_however_its_name_is_spelt(scene: Bench) -> None:
     assert (seen.groups or {})["EU"].repositories
 
 
-async def test_one_odd_group_does_not_lose_us_the_others(scene: Bench) -> None:
+async def test_one_malformed_group_does_not_affect_the_others(scene: Bench) -> None:
     script(scene, "eu")
     scene.github.on(f"GET {GROUPS}", reply(groups(group(2, "eu"), group(9, "odd", "interstellar"))))
     seen = await scene.probe(pool("eu")).poll()
@@ -233,7 +233,7 @@ async def test_failed_poll_maps_to_a_github_signal(
     assert len(scene.github.seen) == 1
 
 
-async def test_a_hanging_part_leaves_a_gap_and_the_rest_stands(scene: Bench) -> None:
+async def test_hanging_part_leaves_a_gap_and_the_rest_is_read(scene: Bench) -> None:
     script(scene, "eu")
     hang = scene.github.app
 

@@ -64,7 +64,7 @@ def sane(seen: GitHubObservation) -> None:
         assert not unread or "repositories" in missing
 
 
-async def test_the_answers_are_sane_when_nothing_is_odd() -> None:
+async def test_valid_responses_are_accepted() -> None:
     seen = await odd("/nothing", reply({})).poll()
     assert (seen.gaps, seen.signal.answer) == ((), SignalAnswer.OK)
     sane(seen)

@@ -46,7 +46,7 @@ async def test_the_way_in_is_asked_for_once_as_arcs_client_asks() -> None:
     assert jwt.decode(first.token, options={"verify_signature": False})["n"] == 1
 
 
-async def test_the_way_in_costs_two_requests_of_the_hourly_limit_and_the_service_none() -> None:
+async def test_sign_in_costs_two_requests_of_the_hourly_limit_and_the_service_none() -> None:
     scene = ready()
     for _ in range(3):
         await scene.client.service.scale_set(7)

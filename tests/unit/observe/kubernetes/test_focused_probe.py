@@ -320,7 +320,7 @@ async def test_a_watch_that_may_not_be_had_is_a_gap_that_names_the_right(world: 
         (RuntimeError("a bug"), ["listener_logs"]),
     ],
 )
-async def test_a_stream_that_fails_costs_only_itself(world: World, error: Exception, gaps: list[str]) -> None:
+async def test_stream_that_fails_does_not_affect_the_others(world: World, error: Exception, gaps: list[str]) -> None:
     world.cluster.feeds = {PODS: error, LOG: error}
     seen = await world.poll()
     assert seen.signal.answer is Answer.OK
@@ -328,7 +328,7 @@ async def test_a_stream_that_fails_costs_only_itself(world: World, error: Except
     assert world.naps == 0, "there is nothing to wait for"
 
 
-async def test_an_expired_watch_is_begun_anew(world: World) -> None:
+async def test_expired_watch_is_restarted(world: World) -> None:
     gone = {"type": "ERROR", "object": {"kind": "Status", "code": 410, "message": "too old resource version"}}
     world.watch.say(json.dumps(gone).encode())
     world.cluster.feeds[LOG] = refusal(404)
@@ -353,7 +353,7 @@ ODD_LINES = [
 
 
 @pytest.mark.parametrize("line", ODD_LINES)
-async def test_an_odd_line_of_a_watch_is_passed_over(world: World, line: bytes) -> None:
+async def test_malformed_line_of_a_watch_is_skipped(world: World, line: bytes) -> None:
     world.watch.say(line, event("MODIFIED", world.dead("a", 137, "OOMKilled")))
     assert exit_causes(only(await world.poll())) == [("a", ExitCause.OUT_OF_MEMORY)]
 

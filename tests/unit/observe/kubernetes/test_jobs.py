@@ -139,6 +139,6 @@ async def test_what_may_not_be_read_is_a_gap_that_names_the_right() -> None:
     assert f"list ephemeralrunners.actions.github.com in namespace {objects.RUNNERS}" in reason
 
 
-async def test_an_odd_runner_costs_none_of_the_others() -> None:
+async def test_malformed_runner_does_not_affect_the_others() -> None:
     jobs = await World({"metadata": {"name": "odd"}, "status": {"jobId": [1]}}, busy("a")).jobs()
     assert (jobs.busy, jobs.runner) == (1, "a")

@@ -223,7 +223,7 @@ ODD: dict[str, Any] = {
 
 @pytest.mark.parametrize("decoder", DECODERS.values(), ids=DECODERS)
 @pytest.mark.parametrize("odd", ODD.values(), ids=ODD)
-def test_an_odd_object_costs_only_itself(odd: Any, decoder: decode.Decoder[Any]) -> None:
+def test_malformed_object_does_not_affect_the_others(odd: Any, decoder: decode.Decoder[Any]) -> None:
     good = {
         "metadata": objects.metadata("good"),
         "involvedObject": {"kind": "Pod", "name": "good", "uid": "u"},
@@ -242,13 +242,13 @@ def test_an_odd_object_costs_only_itself(odd: Any, decoder: decode.Decoder[Any])
         (decode.CONTROLLERS, objects.controller() | {"spec": {"replicas": 10**400}}),
     ],
 )
-def test_a_number_that_kubernetes_can_not_have_is_odd(decoder: decode.Decoder[Any], source: Any) -> None:
+def test_number_that_kubernetes_cannot_produce_is_invalid(decoder: decode.Decoder[Any], source: Any) -> None:
     """It fits into no recording, and a longer one into no metric: one cluster would end every cycle."""
     page = decoder.page(listing("TheList", source), NOW)
     assert (page.items, len(page.odd)) == ((), 1)
 
 
-def test_the_odd_object_is_named() -> None:
+def test_malformed_object_is_named() -> None:
     odd = objects.pod()
     odd["status"]["containerStatuses"] = "none"
     (reported,) = decode.PODS.page(listing("PodList", odd), NOW).odd

@@ -133,7 +133,7 @@ ODD_SERVERS: dict[str, tuple[str, bytes, UnknownCause | None]] = {
 
 
 @pytest.mark.parametrize(("scheme", "reply", "cause"), ODD_SERVERS.values(), ids=ODD_SERVERS)
-async def test_a_server_that_is_odd(desk: Desk, scheme: str, reply: bytes, cause: UnknownCause | None) -> None:
+async def test_unusual_server(desk: Desk, scheme: str, reply: bytes, cause: UnknownCause | None) -> None:
     server = await speak(reply)
     port = server.sockets[0].getsockname()[1]
     with pytest.raises(Transient) as caught:

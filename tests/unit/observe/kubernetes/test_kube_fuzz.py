@@ -62,7 +62,7 @@ def broken(source: Any, path: tuple[Any, ...], odd: Any, *, gone: bool) -> Any:
 
 @pytest.mark.parametrize("name", DECODERS)
 @given(data=st.data())
-def test_one_broken_object_costs_itself_alone(name: str, data: st.DataObject) -> None:
+def test_one_broken_object_does_not_affect_the_others(name: str, data: st.DataObject) -> None:
     decoder, source = DECODERS[name]
     path = data.draw(st.sampled_from(places(source)))
     bad = broken(source, path, data.draw(ODD), gone=data.draw(st.booleans()))

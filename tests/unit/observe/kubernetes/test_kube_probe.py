@@ -30,7 +30,7 @@ async def poll(cluster: Cluster, access: ClusterAccess = ACCESS, timing: Timing 
     return await KubernetesProbe(access, cluster, FakeClock(POLLED_AT), timing or Timing()).poll()
 
 
-async def test_a_healthy_cluster_is_read_whole() -> None:
+async def test_healthy_cluster_is_read_completely() -> None:
     seen = await poll(healthy())
     assert (seen.cluster, seen.at, seen.signal.answer, seen.signal.path) == (
         "west",
@@ -115,7 +115,7 @@ async def test_all_pages_are_read() -> None:
     assert [each.get("resourceVersion") for each in asked] == ["0", None, None], "refused beside a continue token"
 
 
-async def test_an_expired_page_begins_the_list_anew() -> None:
+async def test_expired_page_restarts_the_list() -> None:
     expired = iter([refusal(410, "too old"), listing("PodList", objects.pod("b-listener"))])
     first = listing("PodList", objects.pod("a-listener"), more="1")
     cluster = healthy(pods=lambda params: next(expired) if "continue" in params else first)
@@ -176,7 +176,7 @@ WHOLE: dict[str, tuple[scripted.Reply, Answer, UnknownCause]] = {
 
 
 @pytest.mark.parametrize(("reply", "answer", "cause"), WHOLE.values(), ids=WHOLE)
-async def test_a_cluster_that_fails_whole(reply: scripted.Reply, answer: Answer, cause: UnknownCause) -> None:
+async def test_cluster_that_fails_completely(reply: scripted.Reply, answer: Answer, cause: UnknownCause) -> None:
     seen = await poll(all_lists(reply), timing=HURRY if reply is None else None)
     assert (seen.signal.answer, seen.signal.cause) == (answer, cause)
     assert seen.signal.detail
@@ -219,7 +219,7 @@ NAMES = {"pods": "listener_pods", "events": "listener_starts"}
 
 
 @pytest.mark.parametrize("part", PARTS)
-async def test_a_missing_right_costs_one_part_and_is_named(part: str) -> None:
+async def test_missing_permission_affects_one_part_and_is_named(part: str) -> None:
     seen = await poll(healthy(**{part: refusal(403)}))
     field = NAMES.get(part, part)
     resource, where = PARTS[part]
@@ -232,7 +232,7 @@ async def test_a_missing_right_costs_one_part_and_is_named(part: str) -> None:
 
 
 @pytest.mark.parametrize("part", PARTS)
-async def test_a_part_that_hangs_costs_only_itself(part: str) -> None:
+async def test_part_that_hangs_does_not_affect_the_others(part: str) -> None:
     seen = await poll(healthy(**{part: None}), timing=HURRY)
     assert seen.signal.answer is Answer.OK
     assert getattr(seen, NAMES.get(part, part)) is None
@@ -260,7 +260,7 @@ async def test_one_of_two_namespaces_is_not_enough() -> None:
     assert any("in namespace team-b" in gap.reason for gap in seen.gaps)
 
 
-async def test_an_odd_object_is_a_gap_and_the_others_stay() -> None:
+async def test_malformed_object_is_a_gap_and_the_others_stay() -> None:
     seen = await poll(healthy(pods=listing("PodList", objects.pod(), {"metadata": {"name": "odd", "uid": 1}})))
     assert [each.name for each in seen.listener_pods or ()] == [scripted.LISTENER]
     (gap,) = seen.gaps
@@ -328,7 +328,7 @@ async def test_a_dead_cluster_that_refuses_is_asked_for_everything(answer: scrip
     assert (await probe.poll()).signal.answer is Answer.OK
 
 
-async def test_a_lost_connection_costs_no_list() -> None:
+async def test_lost_connection_loses_no_list() -> None:
     replies = iter([Unreachable("reset"), Unreachable("reset"), listing("PodList", objects.pod())])
     cluster = healthy(pods=lambda _: next(replies))
     assert (await poll(cluster)).complete

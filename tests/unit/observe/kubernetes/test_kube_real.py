@@ -76,7 +76,9 @@ async def poll_until(
 
 
 @pytest.mark.parametrize("namespace", ["", "arc-systems"])
-async def test_a_serving_scale_set_is_read_whole(plane: ControlPlane, arc: Arc, tmp_path: Path, namespace: str) -> None:
+async def test_serving_scale_set_is_read_completely(
+    plane: ControlPlane, arc: Arc, tmp_path: Path, namespace: str
+) -> None:
     name = f"quiet-{namespace or 'all'}"
     listener = await asyncio.to_thread(arc.install, scale_set=name, scale_set_id=7, group="blue", url=URL)
     uid = await asyncio.to_thread(arc.listener_running, listener)
@@ -119,7 +121,7 @@ async def test_a_crash_loop_is_counted_and_its_cause_is_caught(plane: ControlPla
 
 
 async def test_last_log_lines_are_read_between_polls(plane: ControlPlane, arc: Arc, tmp_path: Path) -> None:
-    """A pod dies, is deleted and made anew between two polls, its log with it: watch and log have caught it."""
+    """A pod dies, is deleted and recreated between two polls, its log with it: watch and log have caught it."""
     listener = await asyncio.to_thread(arc.install, scale_set="gone", scale_set_id=11, url=URL)
     uid = await asyncio.to_thread(arc.listener_running, listener)
     await asyncio.to_thread(arc.write_log, listener, 'level=INFO msg="Starting listener"')

@@ -150,7 +150,7 @@ async def test_the_same_trouble_with_many_logs_is_one_gap(world: World) -> None:
     assert gap.reason.endswith("dial tcp 10.0.0.1:10250 (5 times)")
 
 
-async def test_a_log_that_hangs_costs_only_itself() -> None:
+async def test_log_that_hangs_does_not_affect_the_others() -> None:
     cluster = healthy(log=None)
     probe = KubernetesProbe(ClusterAccess("west"), cluster, FakeClock(POLLED_AT), Timing(request_timeout=0.5))
     seen = await probe.poll()

@@ -360,7 +360,7 @@ async def test_sets_take_turns() -> None:
 
 
 @pytest.mark.parametrize("path", [RUNNERS, RUNNER_PODS])
-async def test_a_missing_right_is_named_and_costs_nothing_else(path: str) -> None:
+async def test_missing_permission_is_named_and_affects_nothing_else(path: str) -> None:
     world = World(counters())
     world.cluster.replies[path] = refusal(403)
     seen = await world.after(SHORT)
