@@ -215,9 +215,9 @@ The transitions in `monitor/decide/phases.py`. [Switching](../switching.md#order
 SCENARIOS_HEAD = """\
 # Scenarios
 
-Each row is a file in [`monitor/demo/scenarios`](../../monitor/demo/scenarios). It defines a fleet, a timeline of simulated
-failures, the expected findings and decisions, and anything that must not happen. The tests run every file through the
-whole daemon and check the results. To watch one:
+Each row is a file in [`monitor/demo/scenarios`](../../monitor/demo/scenarios). It defines a fleet, a timeline of
+simulated failures, the expected findings and decisions, and anything that must not happen. The tests run every file
+through the whole daemon and check the results. To watch one:
 
 ```sh
 arc-monitor demo --list
@@ -226,8 +226,8 @@ arc-monitor demo --scenario my-own.yaml --speed 30
 ```
 
 The command exits with 0 only if all expectations are met. You can write a scenario for your own fleet. See
-[`schema.py`](../../monitor/demo/scenario/schema.py) for the keys, and the [simulator reference](../reference/simulator.md)
-for faults, traffic and nodes. Here is a complete example:
+[`schema.py`](../../monitor/demo/scenario/schema.py) for the keys, and the
+[simulator reference](../reference/simulator.md) for faults, traffic and nodes. Here is a complete example:
 
 """
 DASHBOARDS_HEAD = """\

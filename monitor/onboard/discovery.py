@@ -26,6 +26,7 @@ from monitor.model.urls import Scope
 from monitor.observe.github.auth import GhToken, Rights
 from monitor.observe.github.client import GitHubClient
 from monitor.observe.github.probe import RestProbe
+from monitor.observe.github.runs_api import repository_path
 from monitor.observe.github.user_token import EnvironmentToken, user_token
 from monitor.observe.github.workflows import read_users
 from monitor.observe.kubernetes.kubeconfig import context_names, server_of
@@ -34,7 +35,7 @@ from monitor.onboard.check.results import ClusterFacts
 from monitor.onboard.check_facts.cluster import facts_of
 from monitor.onboard.discovery_report import Absence, Discovery, LeftOut, left_out, registered_at
 from monitor.onboard.draft import FoundCluster, GitHubAnswers, draft
-from monitor.onboard.names import short_names
+from monitor.onboard.names import CANARY_REPOSITORY, short_names
 
 SOURCE = "generated configuration"
 """Name of the drafted configuration in messages."""
@@ -214,6 +215,8 @@ async def _ask_github(
             groups = _groups_of(pools, seen)
             on_progress(f"Reading recent workflow runs from {access.url.url}")
             users = await read_users(client, access.url, groups, JobRouting.of(pools, labels), clock.now())
+            if await _has_canary(client, access):
+                answers = replace(answers, with_canary=answers.with_canary | {access.name})
         answers = answers.plus(access.name, seen.groups, users)
     files = token_files({name: login for name, login in logins.items() if not isinstance(login, EnvironmentToken)})
     text = draft(drafted, wanted.token_file, replace(answers, token_files=files), missing)
@@ -224,6 +227,17 @@ async def _ask_github(
             github[name] = await _poll_github(client, access, settings, clock, labels)
     tokens = {file: logins[name].host for name, file in files.items()}
     return replace(found, github=github, text=text, settings=settings, notes=tuple(notes), tokens=tokens)
+
+
+async def _has_canary(client: GitHubClient, access: GitHubAccess) -> bool:
+    """Return whether an organization has the canary repository that ``setup`` creates."""
+    if access.url.scope is not Scope.ORGANIZATION:
+        return False
+    try:
+        await client.get(repository_path(f"{access.url.owner}/{CANARY_REPOSITORY}"))
+    except MonitorError:
+        return False
+    return True
 
 
 async def _logins(settings: Settings) -> dict[str, GhToken]:

@@ -67,11 +67,13 @@ class GitHubAnswers:
         users: by connection, the repositories whose jobs use each pool, with their number of jobs an hour; connections
             whose workflow runs could not be read are missing.
         token_files: by connection, a file that ``gh auth token`` can fill, if no other token was given.
+        with_canary: the organizations' connections in which ``setup`` has created its canary repository.
     """
 
     groups: Mapping[str, Mapping[str, RunnerGroup]] = field(default_factory=dict)
     users: Mapping[str, Mapping[str, Mapping[str, float]]] = field(default_factory=dict)
     token_files: Mapping[str, str] = field(default_factory=dict)
+    with_canary: frozenset[str] = frozenset()
 
     def plus(
         self,
@@ -310,12 +312,8 @@ def _pool_entry(pool: _Pool, scope: Scope, answers: GitHubAnswers, variable: str
         questions.append(
             "These runner groups allow different repositories. Check whether their access lists should match."
         )
-    users = answers.users.get(pool.connection, {}).values()
-    known = {name for reach in reaches for name in reach.names} | {
-        name.rpartition("/")[2] for used in users for name in used
-    }
-    if not canaries and CANARY_REPOSITORY in known and scope is Scope.ORGANIZATION:
-        canaries = [CANARY_REPOSITORY]  # with equal access lists, only its name shows that it is one
+    if not canaries and pool.connection in answers.with_canary:
+        canaries = [CANARY_REPOSITORY]  # equal access lists don't show it
     members = [member for member, _ in served] or pool.members
     return PoolEntry(
         pool.name,

@@ -8,12 +8,12 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-import act.test_courses as courses
-import act.test_enforce as fences
-import act.test_executor as switches
-import assess.test_assess_hysteresis as runs
-import decide.test_blocks as conditions
-import decide.test_decide as decisions
+import unit.act.test_courses as courses
+import unit.act.test_enforce as fences
+import unit.act.test_executor as switches
+import unit.assess.test_assess_hysteresis as runs
+import unit.decide.test_blocks as conditions
+import unit.decide.test_decide as decisions
 from support.act.stage import AUTOMATIC, Stage
 from support.decide.spoilers import SPOILERS
 from support.e2e.gate_rigs import SharedRig

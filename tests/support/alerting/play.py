@@ -30,7 +30,7 @@ from monitor.demo.narrator import Narrator
 from monitor.demo.play import AWAY, HOME, play_story
 from monitor.demo.scenario.schema import FleetPart
 from monitor.status.schema import StatusDocument
-from tools.dashboards.moments import BLIND, GITHUB, REST
+from tools.dashboards.moments import BLIND, FAILBACK, GITHUB, REST
 
 T = TypeVar("T")
 
@@ -127,6 +127,8 @@ class Listener(Narrator):
             moments[self._title] = (moments[self._title][0], now)
         moments[title] = (now, now)
         self._title = title
+        if title == FAILBACK:  # a switch must last long enough for Prometheus to scrape it half done
+            self._stage.world.faults.start("github_slow", seconds=0.15)
 
     async def until(
         self, what: str, look: Callable[[StatusDocument], T | None], *, within: float = 60.0, quiet: bool = False
@@ -137,6 +139,7 @@ class Listener(Narrator):
 
     async def check(self, what: str, *, holds: bool) -> None:
         await super().check(what, holds=holds)
+        self._stage.world.faults.clear("github_slow")
         await self._listen(what)
 
     async def _listen(self, what: str) -> None:
