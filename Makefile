@@ -10,7 +10,7 @@ export PYTHONDONTWRITEBYTECODE :=
 UV_LOCK := uv pip compile --quiet --universal --generate-hashes --no-emit-index-url --no-header --no-strip-extras
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all lint format kube cluster lock bench chaos screenshots harm soak effects generate docs manifests dist sbom audit clean
+.PHONY: help demo test test-all test-slow lint format kube cluster lock bench chaos screenshots harm soak effects generate docs manifests dist sbom audit clean
 
 help:  ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -36,6 +36,10 @@ test: $(VENV)/.with-test  ## run the tests that need no real component (TEST="-k
 
 test-all: $(LOCKS:%=$(VENV)/.with-%)  ## run every test; tests whose components are missing are skipped and listed (TEST="-m full" leaves out what `make test` runs)
 	@$(BIN)/python -m pytest -n auto --dist loadgroup $(TEST)
+
+test-slow:  ## run the slow tests that .ci/run leaves out (`.ci/run slow` also installs their components)
+	@$(MAKE) --no-print-directory test-all TEST="-m slow --ignore=tests/real/cluster --durations=10"
+	@$(MAKE) --no-print-directory test-all TEST="-m slow -n 0 tests/real/cluster"
 
 lint: $(VENV)/.with-otel $(VENV)/.with-lint  ## ruff, mypy (strict), import-linter, hadolint
 	@$(BIN)/ruff check .

@@ -1,4 +1,4 @@
-"""What every test may ask for, and what happens to tests whose real component is missing."""
+"""Fixtures for all tests, their selection by markers, and the handling of missing real components."""
 
 import gc
 import os
@@ -51,7 +51,7 @@ FULL = frozenset(("real", "long", "e2e/redaction", "unit/system/test_spans.py", 
 FULL_PACKAGES = ("dockerfile_parse", "grafana_foundation_sdk", "opentelemetry", "playwright", "schemathesis")
 """Packages that ``make test`` does not install."""
 
-MARKED = ("pytest.mark.full", "pytest.mark.real(")
+MARKED = ("pytest.mark.full", "pytest.mark.real(", "pytest.mark.slow")
 """What a file outside ``FULL`` has in its text if any of its tests runs only in ``make test-all``."""
 
 HERE = Path(__file__).parent
@@ -183,9 +183,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Leave out what ``-m "not full"`` or ``-m full`` selects nothing of: it takes time, and may need more packages."""
+    """Skip files in which the markers select nothing: loading them takes time, and may need more packages."""
     selected = config.getoption("markexpr")
-    if selected not in {"full", "not full"} or not collection_path.is_relative_to(HERE):
+    if selected not in {"full", "full and not slow", "slow", "not full"} or not collection_path.is_relative_to(HERE):
         return None
     if selected == "not full":
         return _is_full(collection_path) or None
@@ -206,7 +206,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Mark what runs only in ``make test-all``, and keep the tests of one heavy component on one worker."""
     for item in items:
         components = {mark.args[0] for mark in item.iter_markers("real")}
-        if components or _is_full(item.path):
+        if components or _is_full(item.path) or item.get_closest_marker("slow"):
             item.add_marker("full")
         for heavy in components & {"node", "kube-apiserver", "image", "chromium"}:
             item.add_marker(pytest.mark.xdist_group(heavy))

@@ -15,6 +15,8 @@ defaults:
 jobs:
   test:
     uses: ./.github/workflows/test.yaml
+    with:
+      slow: true
 
   publish:
     needs: test

@@ -5,6 +5,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      slow:
+        description: Also run the slow tests
+        type: boolean
+        default: false
 
 permissions:
   contents: read
@@ -26,12 +31,15 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+          fetch-depth: 0 # the upgrade tests run earlier releases
       - name: Install Python
         run: |
           apt-get update -q
           apt-get install -y -q --no-install-recommends python3-venv
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+      - run: .ci/run slow
+        if: inputs.slow
 
   python:
     name: Python ${{ matrix.python }}

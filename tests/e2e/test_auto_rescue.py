@@ -312,7 +312,7 @@ async def crash_at(folder: Path, request: int, *, lands: bool) -> bool:
     return crashed
 
 
-@pytest.mark.full
+@pytest.mark.slow
 @pytest.mark.parametrize("lands", [True, False])
 async def test_crash_at_any_request_loses_no_run_and_repeats_none(tmp_path_factory, lands: bool) -> None:
     request = 1

@@ -31,7 +31,7 @@ CAUSES = {"RunnersPending", "ControllerDown", "MaxRunnersZero", "ListenerNotStar
 
 
 @pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=() if name in QUICK else pytest.mark.full) for name in sorted(library())]
+    "name", [pytest.param(name, marks=() if name in QUICK else pytest.mark.slow) for name in sorted(library())]
 )
 async def test_commands_and_daemon_agree_on_place_cause_and_remedy(name, tmp_path):
     scenario = named(name)

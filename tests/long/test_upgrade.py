@@ -11,6 +11,8 @@ from support.cli.site import AWAY, HOME, arc_monitor, granted, new_site, new_wor
 from support.paths import ROOT
 from support.redaction.management import NAMESPACE, management
 
+pytestmark = pytest.mark.slow
+
 RELEASES = ("0b728d5", "790db83", "48c372f", "ed678c92")
 WITH_OVERFLOW = {"ed678c92"}
 WITH_RESCUE = {"790db83", "48c372f", "ed678c92"}

@@ -69,7 +69,7 @@ def cases() -> Iterator[Any]:
         for release in RELEASES if changes else RELEASES[:1]:
             if (rule.code, release) not in ABSENT:
                 quick = rule.code in QUICK and release == RELEASES[0]
-                marks = () if quick else pytest.mark.full
+                marks = () if quick else pytest.mark.full if release == RELEASES[0] else pytest.mark.slow
                 yield pytest.param(rule, release, marks=marks, id=f"{rule.code}-{release}")
 
 

@@ -13,7 +13,7 @@ from support.web.site import serving
 from monitor.status.build import document
 
 __all__ = ["browser"]
-pytestmark = pytest.mark.real("chromium")
+pytestmark = [pytest.mark.real("chromium"), pytest.mark.slow]
 
 TRUTH = {
     "paused": ("Cluster is down: linux, gpu in eu-west; new jobs are queuing", "arc-monitor failover linux", "now"),

@@ -89,6 +89,7 @@ def test_chart_pod_runs_and_responds_to_exec(here: Installed) -> None:
     assert "Automation paused for linux. Reason: a story" in paused.stdout
 
 
+@pytest.mark.slow
 def test_an_image_that_cannot_be_pulled(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "image@here", "ImagePullBackOff")
     corrected = time.time()
@@ -96,10 +97,12 @@ def test_an_image_that_cannot_be_pulled(with_jobs: Installed) -> None:
     wait_for_job(with_jobs, corrected, "image")
 
 
+@pytest.mark.slow
 def test_a_quota_that_is_used_up(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "quota@here", "ResourceQuota")
 
 
+@pytest.mark.slow
 def test_runners_that_need_more_memory_than_they_may_have(with_jobs: Installed) -> None:
     wait_for(with_jobs, "RunnersPending", "memory@here", "pod failed")
 
@@ -119,6 +122,7 @@ def long_job(here: Installed) -> dict[str, Any]:
     return queued
 
 
+@pytest.mark.slow
 def test_job_whose_own_pod_is_unschedulable_is_waiting(here: Installed, long_job: dict[str, Any]) -> None:
     pod = ARC.job_pod({"metadata": {"name": explain(here, long_job)["runner"], "namespace": RUNNERS}})
     pod["spec"]["containers"][0]["resources"] = {"requests": {"memory": "1Ti"}}
@@ -135,6 +139,7 @@ def test_job_whose_own_pod_is_unschedulable_is_waiting(here: Installed, long_job
     here.node.plane.request("DELETE", f"{pods}/{pod['metadata']['name']}")
 
 
+@pytest.mark.slow
 def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed, long_job: dict[str, Any]) -> None:
     pod = explain(here, long_job)["runner"]
     # What kubectl drain sends for each pod; the node itself also runs the daemon.
@@ -148,6 +153,7 @@ def test_job_whose_pod_was_drained_is_reported_as_lost(here: Installed, long_job
     until(lambda: counted in here.get("/metrics"), "the loss is counted", WAITS)
 
 
+@pytest.mark.slow
 def test_a_listener_that_is_killed(here: Installed) -> None:
     killed = here.listener("linux")
     assert killed is not None
@@ -158,6 +164,7 @@ def test_a_listener_that_is_killed(here: Installed) -> None:
     wait_for_job(here, since + STALE_SESSION)
 
 
+@pytest.mark.slow
 def test_a_node_that_is_lost(here: Installed) -> None:
     here.node.freeze_kubelet()
     try:
@@ -204,6 +211,7 @@ def test_standby_opens_while_the_active_member_is_stalled_and_closes_afterwards(
     assert "failover" not in dict(ended)
 
 
+@pytest.mark.slow
 def test_fenced_member_reopens_when_the_other_one_fails(here: Installed) -> None:
     """It continues with the scale sets of the story before it."""
     here.change(standby.POOL, "active", image=standby.ABSENT)
@@ -223,6 +231,7 @@ def test_fenced_member_reopens_when_the_other_one_fails(here: Installed) -> None
     assert ("overflow", ["active"]) in switches[switches.index(("failover", ["standby"])) :]
 
 
+@pytest.mark.slow
 def test_chart_values_of_the_plan_run(here: Installed) -> None:
     """It replaces the release that the other stories use, so it comes last."""
     reinstall_as_planned(here)

@@ -31,7 +31,7 @@ from monitor.store.kubernetes.configmaps import Objects
 from monitor.store.kubernetes.store import KubernetesStore
 from monitor.system.clock import SystemClock
 
-pytestmark = pytest.mark.real("kube-apiserver")
+pytestmark = [pytest.mark.real("kube-apiserver"), pytest.mark.slow]
 
 LEASE = 8.0
 TIMING = {"lease": f"{LEASE:g}s", "quiet_start": "1s"}
