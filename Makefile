@@ -39,7 +39,7 @@ test-all: $(LOCKS:%=$(VENV)/.with-%)  ## run every test; tests whose components 
 
 test-slow:  ## run the slow tests that .ci/run leaves out (`.ci/run slow` also installs their components)
 	@$(MAKE) --no-print-directory test-all TEST="-m slow --ignore=tests/real/cluster --durations=10"
-	@$(MAKE) --no-print-directory test-all TEST="-m slow -n 0 tests/real/cluster"
+	@$(MAKE) --no-print-directory test-all TEST="-n 0 tests/real/cluster"  # all stories, as they build on each other
 
 lint: $(VENV)/.with-otel $(VENV)/.with-lint  ## ruff, mypy (strict), import-linter, hadolint
 	@$(BIN)/ruff check .
