@@ -7,7 +7,7 @@
     │   └── Unreachable  the server refused the connection or did not respond in time
     ├── Unauthorised     missing or invalid credentials or permissions; an operator must fix them, the region is fine
     ├── Conflict         another process changed the data first; read again, then decide again
-    ├── Refused          the request is valid but not allowed now; ``reason`` says why
+    ├── Refused          the request is valid but not allowed now; ``reason`` explains why
     └── Permanent        a retry will not help; report it
         └── ConfigError  invalid configuration; every line names file, line and key
 """
@@ -25,7 +25,7 @@ class Transient(MonitorError):  # noqa: N818 - the name says how to react
     """A retry may work.
 
     Attributes:
-        retry_after: seconds to wait before the retry; None if the server did not say.
+        retry_after: seconds to wait before the retry; None if the server gave no delay.
         cause: the kind of reason, for signals and gaps.
     """
 

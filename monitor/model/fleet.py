@@ -143,7 +143,7 @@ class Order(StrEnum):
 
 
 class GateStrategy(StrEnum):
-    """The control at GitHub that lets jobs in or keeps them out; docs/gates.md compares them.
+    """The control at GitHub that admits or blocks jobs; docs/gates.md compares them.
 
     RUNNER_GROUP_ACCESS: the access list of a runner group. SCALE_SET_GROUP: the runner group of one scale set.
     RUNS_ON_VARIABLE: an Actions variable with the name of the scale set that workflows use.
@@ -156,13 +156,13 @@ class GateStrategy(StrEnum):
 
 @dataclass(frozen=True, slots=True, order=True)
 class GateRef:
-    """Identity of a gate. Members with the same gate move together.
+    """Identity of a gate. Members with the same gate switch together.
 
     Attributes:
         organization: the organisation, the enterprise's slug, or the repository's owner.
         group: the runner group of its scale sets; for ``runner-group-access`` the gate itself.
         scale_set: the only scale set behind it; empty if all scale sets of the group are.
-        parking_group: runner group of a shut scale set with ``scale-set-group``; empty otherwise.
+        parking_group: runner group of a closed scale set with ``scale-set-group``; empty otherwise.
         variable: the variable with the open member's scale set for ``runs-on-variable``; empty otherwise.
         repository: name of the repository that has the variable; empty for an organisation's variable.
         enterprise: whether ``organization`` is an enterprise, whose groups list organisations instead of repositories.
@@ -194,7 +194,7 @@ class GateRef:
 
     @property
     def control(self) -> str:
-        """The control at GitHub that opens and shuts the gate, as text."""
+        """The control at GitHub that opens and closes the gate, as text."""
         match self.strategy:
             case GateStrategy.RUNNER_GROUP_ACCESS:
                 return f"runner group {self.group}"
@@ -205,11 +205,11 @@ class GateRef:
 
     @property
     def carries_access(self) -> bool:
-        """Whether a switch copies an access list from the gate that shuts to the gate that opens."""
+        """Whether a switch copies an access list from the gate that closes to the gate that opens."""
         return self.strategy is GateStrategy.RUNNER_GROUP_ACCESS
 
     def rivals(self, other: "GateRef") -> bool:
-        """Return whether opening one of the two gates shuts the other, as both depend on one variable."""
+        """Return whether opening one of the two gates closes the other, as both depend on one variable."""
         if not self.variable or self.scale_set == other.scale_set:
             return False
         return (self.connection, self.holder, self.variable) == (other.connection, other.holder, other.variable)
@@ -267,7 +267,7 @@ class Policy:
 
     Attributes:
         failback_after: seconds for which the former member must have been healthy.
-        failback_window: hours in UTC (see ``model.window``), empty for any time; ``drill_window`` likewise.
+        failback_window: hours in UTC (see ``Window``), empty for any time; ``drill_window`` likewise.
         drill_every: seconds between two scheduled drills; 0 for none.
         objective_within: seconds within which ``objective_percent`` of the jobs should start; 0 for ``queue_age``.
         runner_hour_price: for estimates of the cost; 0 for none.
@@ -329,12 +329,12 @@ class Pool:
     """The target of ``runs-on`` in workflows, served by one or more members in order of preference.
 
     Attributes:
-        canary_repositories: full names that keep access to a shut gate, so that a parked member can be tested; for an
+        canary_repositories: full names that keep access to a closed gate, so that a parked member can be tested; for an
             enterprise's groups, logins of organisations.
         canary_workflow: proves an opened member without users' jobs; None to wait for a user's job.
-        last_resort: GitHub-hosted runners, for the time in which no member can serve; None if not configured. Its
-            ``cluster`` is ``HOSTED``, its ``scale_set`` their label. There is no cluster to monitor, so it is none of
-            the members, and only decisions and switches use it.
+        last_resort: GitHub-hosted runners, used while no member can run jobs; None if not configured. Its
+            ``cluster`` is ``HOSTED``, its ``scale_set`` their label. There is no cluster to monitor, so it is not one
+            of the members, and only decisions and switches use it.
         last_resort_cost: what they cost, as configured; empty if it is not.
     """
 
@@ -367,7 +367,7 @@ class Pool:
         return self.policy.overflow is not Overflow.NEVER and not self.exclusive
 
     def called(self, cluster: str) -> str:
-        """Return what a reader should see for a cluster of its desired state: for ``HOSTED`` the last resort."""
+        """Return the display name of a cluster in the pool's desired state; for ``HOSTED``, that of the last resort."""
         return self.hosted if cluster == HOSTED and self.hosted else cluster
 
     @property
@@ -394,7 +394,8 @@ class Timing:
         lease: duration of leadership without renewal.
         quiet_start: no switch starts this soon after the process started or became the leader.
         freshness: older observations count as UNKNOWN.
-        late: after a cycle this late, or a clock jump of this size, the monitor counts as blind for ``blind_hold``.
+        late: after a cycle this late, or a clock jump of this size, the monitor's observations count as unreliable for
+            ``blind_hold``.
     """
 
     poll: float = 15.0
@@ -412,15 +413,15 @@ class Thresholds:
     """Limits from which a reading is a symptom; docs/detection.md has the evidence for each value.
 
     Attributes:
-        churn_restarts: so many listener starts ...
+        churn_restarts: this many listener starts ...
         churn_window: ... within this time are a crash loop.
         listener_absent: a listener without a pod for this long has lost it.
         listener_silent: a running listener without log lines for this long hangs; its long poll ends every ~50 s.
         session_grace: time for a stale session to expire after its listener was killed.
         pending_after: runners that are pending for this long while jobs are assigned will not start.
         queue_age: a job that waits for a runner for longer than this affects users.
-        serving_window: a job that started within this time proves that a member serves.
-        correlation_window: faults in several members that begin within this time are one fault.
+        serving_window: a job that started within this time proves that a member is running jobs.
+        correlation_window: problems in several members that begin within this time count as one outage.
         learn_starts: whether ``pending_after`` follows how long a member's runners usually take to start.
     """
 
@@ -442,7 +443,7 @@ class Pace:
 
     Attributes:
         max_at_once: most switches that run at the same time.
-        region_gap: seconds after a switch left a region in which no switch leaves another region.
+        region_gap: seconds after a switch away from one region during which no switch away from another region starts.
     """
 
     max_at_once: int = 10
@@ -451,7 +452,7 @@ class Pace:
 
 @dataclass(frozen=True, slots=True)
 class Delays:
-    """How many seconds GitHub and ARC take for a job. No setting changes them; the demo's world has shorter ones.
+    """How many seconds GitHub and ARC take for a job. No setting changes them; the demo uses shorter ones.
 
     Attributes:
         assigned_late: after a gate has closed, GitHub may still assign jobs to the member.
@@ -459,11 +460,11 @@ class Delays:
             warm runners.
         demand_lag: from queueing a job until the cluster that it is assigned to asks for a runner.
         out_of_order: jobs that were queued closer together may start in any order.
-        overtaken_by: a member was not assigned a queued job if it has started one that was queued so much later.
+        overtaken_by: a member was not assigned a queued job if it has started one that was queued this much later.
         no_start: a failed member that has started a job within this time may still start the others.
         given_up_after: GitHub ends a job after three offers, five minutes apart, at the earliest. An earlier end is a
             cancellation.
-        unnoticed_for: a member may look healthy and idle for so long while GitHub has assigned it a job.
+        unnoticed_for: a member may look healthy and idle for this long while GitHub has assigned it a job.
     """
 
     assigned_late: float = 120.0
@@ -484,8 +485,8 @@ class Fleet:
     """All watched pools, clusters and connections.
 
     Attributes:
-        members: every member, pool by pool, in order of preference; ``places`` are they and the last resorts.
-        alike: by pool name, an equal number for pools with equal gates, which have the same access.
+        members: every member, pool by pool, in order of preference; ``places`` also includes the last resorts.
+        alike: by pool name, a number shared by all pools with the same gates, and therefore the same access.
     """
 
     clusters: Mapping[str, Cluster]
@@ -521,7 +522,7 @@ class Fleet:
         return tuple(member for member in self.members if member.cluster == cluster)
 
     def sharing(self, gate: GateRef) -> tuple[Member, ...]:
-        """Return all members behind ``gate``, which move together."""
+        """Return all members behind ``gate``, which switch together."""
         return tuple(member for member in self.in_group(gate) if member.gate == gate)
 
     def in_group(self, gate: GateRef) -> tuple[Member, ...]:
@@ -529,15 +530,16 @@ class Fleet:
         return self._in_group.get((gate.connection, gate.group.casefold()), ())
 
     def canaries(self, gate: GateRef) -> frozenset[str]:
-        """Return full names of the repositories that keep access while the gate is shut.
+        """Return full names of the repositories that keep access while the gate is closed.
 
-        They are those of all pools behind it: for a pool without canaries, too, they are no sign that it is served.
+        This includes the canaries of every pool behind the gate. Their access does not mean that the gate is open, even
+        for a pool that has no canaries of its own.
         """
         pools = {member.pool for member in self.shut_by(gate)}
         return frozenset(name for pool in pools for name in self.pools[pool].canary_repositories)
 
     def shut_by(self, gate: GateRef) -> tuple[Member, ...]:
-        """Return all members that get no jobs while ``gate`` is shut.
+        """Return all members that get no jobs while ``gate`` is closed.
 
         A runner group that admits no repository also stops the scale sets in it that have a gate of another kind.
         """

@@ -23,7 +23,7 @@ from monitor.model.signal import Path
 
 
 class FlowState(StrEnum):
-    """Whether a member's jobs run. The words are part of the API."""
+    """Whether a member's jobs run. The values are part of the API."""
 
     SERVES = "serves"
     PARTLY = "serves less than asked"
@@ -33,26 +33,25 @@ class FlowState(StrEnum):
 
 
 WAITS: Final = (10, 20, 30, 40, 60, 90, 120, 180, 300, 600, 1200, 3600, 86400)
-"""Seconds by which jobs are sorted that have waited for their start. ARC's listeners have the same bounds and more, and
-GitHub cancels a job that has waited for a day."""
+"""Upper bounds of the queue time buckets, in seconds. ARC's listeners have the same bounds and more, and GitHub
+cancels a job that has been queued for a day."""
 
 MOST: Final = 0.9
-"""Share of the jobs that must have started within a time for "jobs start within"."""
+"""Quantile of the queue time that ``JobCounts.start_within`` reports."""
 
 
 def waited(seconds: float) -> tuple[int, ...]:
-    """Return the count of one job that has waited so long, as in ``JobCounts.waits``."""
+    """Return the histogram of one job with this queue time, as in ``JobCounts.waits``."""
     return (0,) * min(bisect_left(WAITS, seconds), len(WAITS) - 1) + (1,)
 
 
 @dataclass(frozen=True, slots=True)
 class JobCounts:
-    """Jobs that a listener, or GitHub for a runner group, has counted since some beginning, or within a window.
+    """Jobs that a listener, or GitHub for a runner group, has counted, either cumulatively or within a window.
 
     Attributes:
-        failed_seconds: how long the failed ones ran, together.
-        waits: started jobs by the bound of ``WAITS`` within which they started; empty if that is not known, and without
-            the zeros at its end.
+        failed_seconds: total run time of the failed jobs.
+        waits: started jobs by queue time, in the buckets of ``WAITS``, without trailing zeros; empty if unknown.
         failed_alike: failed ones that are known to belong to one repository.
     """
 
@@ -78,7 +77,7 @@ class JobCounts:
         )
 
     def since(self, before: "JobCounts") -> "JobCounts":
-        """Return what was counted after ``before``; all of it where the counter has restarted meanwhile."""
+        """Return what was counted after ``before``; the whole count if the counter was reset in between."""
         passed = self - before
         return self if min(passed.started, passed.succeeded, passed.failed, *passed.waits) < 0 else passed
 
@@ -96,7 +95,7 @@ class JobCounts:
 
     @property
     def start_within(self) -> int | None:
-        """Return the seconds within which most of the jobs started; None if it is not known of any."""
+        """Return the ``MOST`` quantile of the queue time in seconds; None if no queue time is known."""
         if not (jobs := sum(self.waits)):
             return None
         return next(bound for bound, begun in zip(WAITS, accumulate(self.waits), strict=False) if begun >= MOST * jobs)
@@ -117,11 +116,10 @@ NO_JOBS: Final = JobCounts()
 
 _WEEK: Final = 7 * 86400
 _COARSE: Final = 2
-"""Marks of a tally of which one is kept for later processes."""
+"""One in this many marks of a tally is stored for later processes."""
 
 Kept = tuple[int, ...]
-"""Counts as they are stored: the time from which on they were counted, and the fields of ``JobCounts`` in their order,
-without the zeros at the end."""
+"""Stored counts: the time when counting began, then the fields of ``JobCounts`` in order, without trailing zeros."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,7 +148,7 @@ class Tally:
 
     Attributes:
         read: the counter as it was read last; None before the first reading.
-        marks: ``total`` at some times of the last window, oldest first. What an earlier process counted is no part of
+        marks: ``total`` at some times of the last window, oldest first. What an earlier process counted is not part of
             ``total``, so its marks are below zero.
         week: what was counted since ``week_at``, with the earlier processes' part; ``week_before`` is that of the week
             before.
@@ -194,7 +192,7 @@ class Tally:
         return WINDOW if self.week_before != NO_JOBS else min(WINDOW, now - self.week_at)
 
     def kept(self, now: float) -> KeptTally:
-        """Return what a later process needs to know."""
+        """Return the state to store for a later process."""
         if self is NOTHING_COUNTED:
             return NO_LEDGER.jobs
         marks = [mark for mark in self.marks if now - mark[0] <= WINDOW][::_COARSE]
@@ -218,7 +216,7 @@ NOTHING_COUNTED: Final = Tally()
 
 @dataclass(frozen=True, slots=True)
 class Ledger:
-    """What is known of a member's jobs when a process takes over; the attributes are those of ``Flow``."""
+    """A member's job counts, stored for the next process that takes over; the attributes are those of ``Flow``."""
 
     started_at: float | None = None
     jobs: KeptTally = KeptTally()
@@ -258,13 +256,14 @@ class Outcomes:
 
 @dataclass(frozen=True, slots=True)
 class Backlog:
-    """Jobs that wait for a scale set. All numbers are lower bounds, and times are seconds.
+    """Jobs queued for a scale set. All numbers are lower bounds, and times are seconds.
 
     Attributes:
-        source: who has shown them: the cluster, as runners that it wants and lacks, or GitHub's list of queued jobs.
+        source: where they were seen: the cluster, as desired runners that are missing, or GitHub's list of queued jobs.
         waited: queue time of the oldest.
-        stalled_since: since when none has started and no pod has made progress; ``stalled_for`` is until the reading.
-        progressing: most of the missing runners are on their way: a node is being added or an image is being pulled.
+        stalled_since: since when no job has started and no pod has made progress; ``stalled_for`` is the time from then
+            until the reading.
+        progressing: most of the missing runners are making progress: a node is being added or an image is being pulled.
         requested: False if the listener works, has room, and asks for no runner for them.
         missing: those of them for which the cluster wants a runner. Only these are certainly not another member's.
         missing_since: since when none of these runners has started or made progress.
@@ -318,15 +317,15 @@ class Demand:
 
 @dataclass(frozen=True, slots=True)
 class Flow:
-    """What comes of a member's jobs.
+    """The flow of a member's jobs: queued, running and ended.
 
     Attributes:
-        waiting: jobs that wait for it; None where no source says so, which holds for every number here.
-        oldest: seconds for which the oldest of them has waited.
+        waiting: jobs queued for it; None if no source reports a value, as for every number here.
+        oldest: queue time of the oldest of them, in seconds.
         running: jobs that run.
         started_at: when a job was last seen to start.
         ended: jobs that started or ended within the last ``window`` seconds.
-        jobs: the count behind it.
+        jobs: the underlying counts.
         listed: jobs that started according to GitHub's lists of runners and jobs, which miss some.
         service: how the member serves its jobs; ``state`` is the coarser form that older clients read.
         limit: its ``maxRunners``; None if it has none, or that is unknown.
@@ -337,13 +336,13 @@ class Flow:
         failing: its newest jobs have all failed; see ``Outcomes``.
         shared: its runner group has other scale sets, so that ``listed`` counts their jobs too.
         from_listener: ``jobs`` is the listener's count, whose waits begin when a job is assigned.
-        backlog: the jobs that are known to wait for it. ``waiting`` also has those that GitHub may never offer.
+        backlog: the jobs that are known to be queued for it. ``waiting`` also has those that GitHub may never offer.
         queued: jobs that GitHub lists and that may be its own; ``queued_at`` as ``QueuedJobs.created``.
         demand: None if its cluster could not be read.
         installed_as: namespace and name of its AutoscalingRunnerSet; None likewise, or if there is none.
         held: jobs that have a runner and wait for their own pod. They are part of ``backlog``, not of ``running``.
         losses: the runners that it has lost with their job in the last hours; ``losing`` if that keeps happening.
-        blocked: since when each job has waited that only this member can take and is not assigned, oldest first.
+        blocked: when each unassigned job that only this member can take was queued, oldest first.
         needed: whether a job of the last day could go to this member, and not to every other one of its pool.
     """
 
@@ -377,7 +376,7 @@ class Flow:
     needed: bool = False
 
     def ledger(self, now: float) -> Ledger:
-        """Return what a later process needs to know; what GitHub lists is kept unless webhooks count the jobs."""
+        """Return the state to store for a later process, with GitHub's listed jobs unless webhooks count the jobs."""
         jobs = self.jobs.kept(now)
         return Ledger(
             self.started_at, jobs, KeptTally() if jobs.recent and not self.from_listener else self.listed.kept(now)
@@ -439,10 +438,10 @@ STEP = 5
 """Seconds to which starts are rounded up; polls are further apart."""
 
 USUAL_FROM = 3
-"""Entries from which the median counts as usual: an outage or two does not change it."""
+"""Entries needed before the median counts as usual: an outage or two does not change it."""
 
 SLOWEST_FROM = 12
-"""Entries, three days at least, from which the slowest start counts as the slowest to expect."""
+"""Entries (at least three days) needed before the slowest start counts as the slowest to expect."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -452,9 +451,9 @@ class StartTimes:
     Attributes:
         quarter: number of the newest entry, counted from the epoch.
         slowest: seconds, oldest first.
-        quickest: seconds of the quickest start that was ever seen; 0 if it is not known.
+        quickest: seconds of the quickest start that was ever seen; 0 if unknown.
         usual: median of the entries; None while there are too few.
-        longest: what nine of ten entries do not exceed; None while there are too few.
+        longest: 90th percentile of the entries; None while there are too few.
     """
 
     quarter: int = 0
@@ -499,15 +498,15 @@ SLOWEST: Final = 1200.0
 
 
 def usual_start(starts: Iterable[StartTimes]) -> int | None:
-    """Return the slowest usual start of several members, for one of their pool that has started too few runners."""
+    """Return the slowest usual start of these members, as a fallback for a pool member with too few starts."""
     return max((each.usual for each in starts if each.usual is not None), default=None)
 
 
 def member_thresholds(general: Thresholds, starts: StartTimes, in_pool: int | None) -> Thresholds:
     """Return the thresholds of one member; ``in_pool`` is ``usual_start`` of its pool.
 
-    On the first day, a runner that takes as long as the quickest one did is no sign of a fault either. But whether jobs
-    may wait as long is not known yet.
+    On the first day, a runner that takes as long as the quickest start so far is not a symptom either. ``queue_age`` is
+    not raised yet, because it is still unknown whether such queue times are normal.
     """
     usual = in_pool if starts.usual is None else starts.usual
     if not general.learn_starts:

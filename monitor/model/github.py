@@ -99,7 +99,7 @@ class RunnerCounts:
 
     @property
     def total(self) -> int:
-        """Number of listed runners, including dead ones."""
+        """Number of listed runners, including offline ones."""
         return self.online + self.offline
 
     @property
@@ -110,14 +110,14 @@ class RunnerCounts:
 
 @dataclass(frozen=True, slots=True)
 class QueuedJobs:
-    """Waiting jobs that a scale set may take, from the sentinel repositories and webhooks.
+    """Queued jobs that a scale set may take, from the sentinel repositories and webhooks.
 
     Attributes:
         label: the scale set's name.
         contested: label lists of jobs that scale sets of other pools may take too, as they have the same labels.
         own: number of the other jobs, the oldest since ``own_oldest_at``; only set if some are contested.
-        created: when they began to wait, oldest first; evenly chosen ones where there are many, () where unknown.
-        partial: more jobs may wait, as a limit was reached or a source is incomplete; ``count`` is a lower bound.
+        created: when they were queued, oldest first; an even sample if there are many, () if unknown.
+        partial: more jobs may be queued, as a limit was reached or a source is incomplete; ``count`` is a lower bound.
         reused: some are from an earlier reading, because the request budget is spent, and may have started since.
     """
 
@@ -133,7 +133,7 @@ class QueuedJobs:
     reused: bool = False
 
     def between(self, begin: float, end: float) -> "QueuedJobs":
-        """Return the jobs that began to wait after ``begin`` and no later than ``end``; all where that is unknown."""
+        """Return the jobs that were queued after ``begin`` and no later than ``end``; all if that is unknown."""
         if not self.created or (begin < self.created[0] and self.created[-1] <= end):
             return self
         found = tuple(at for at in self.created if begin < at <= end)
@@ -153,7 +153,7 @@ class QueuedJobs:
 
 @dataclass(frozen=True, slots=True)
 class JobKind:
-    """Waiting jobs with the same ``runs-on``.
+    """Queued jobs with the same ``runs-on``.
 
     Attributes:
         labels: case-folded; empty if it names only a runner group.
@@ -183,9 +183,9 @@ class JobFeed:
     Attributes:
         since: when the first delivery arrived; None before it.
         heard_at: when the newest one arrived; None before the first.
-        whole: whether deliveries have arrived for long enough, and recently, so that a label without a known job has
-            none.
-        waiting: number of waiting jobs for watched scale sets that were reported or confirmed recently.
+        whole: whether deliveries have arrived for long enough, and recently, to conclude that a label without a known
+            job has no queued jobs.
+        waiting: number of queued jobs for watched scale sets that were reported or confirmed recently.
         starts: by runner group, when its newest job started, by our clock.
         created: by runner group, when the newest job that started there was created, without canaries.
         ended: by runner group, its finished jobs; ``by_scale_set`` has the same by ``scale_set_key``.
@@ -232,7 +232,8 @@ class Job:
         created_at: when it was created; ``run_created_at`` when its run was.
         run_changed_at: when its run changed last, as it does when the job is approved; 0 if unknown.
         group: name of the runner group that runs it; empty while it has no runner.
-        begun: whether a job of its run has ever had a runner, be it this one; ``running`` is how many others run now.
+        begun: whether a job of its run has ever had a runner, including this job; ``running`` is how many others run
+            now.
         runner: name of its runner, which is also the name of ARC's EphemeralRunner and of its pod; empty without one.
         started_at: when a runner started it; None without one.
         conclusion: result of a completed job, such as ``failure``.
@@ -274,7 +275,7 @@ class RateBudget:
 
     @property
     def used_by(self) -> str:
-        """Who has used this hour's requests, as text."""
+        """The consumers of this hour's requests, as text."""
         used = self.limit - self.remaining
         if self.own is None:
             return f"{used} of {self.limit} requests used"
@@ -297,11 +298,11 @@ class ServiceGroup:
 class ServiceStatistics:
     """The Actions service's counters of one scale set; None for missing ones.
 
-    They can be outdated, and after incidents ``assigned`` has stayed too high for ever (ARC#4397), so they are never
-    sufficient for a verdict.
+    They can be outdated, and after incidents ``assigned`` has stayed too high indefinitely (ARC#4397), so they are
+    never sufficient for a verdict.
 
     Attributes:
-        available: waiting jobs that no scale set has acquired.
+        available: queued jobs that no scale set has acquired.
         acquired: jobs that the listener has acquired.
         assigned: jobs assigned to the scale set, including running ones.
         running: jobs that its runners are running.
@@ -336,7 +337,7 @@ class ServiceScaleSet:
 
 @dataclass(frozen=True, slots=True)
 class ScaleSetReading:
-    """The Actions service's answer about the scale set that a member needs.
+    """The Actions service's response for the scale set that a member needs.
 
     Attributes:
         group: the runner group that it should be in; ``name`` is its own name.
@@ -366,25 +367,25 @@ class GitHubObservation:
         runners_skipped: groups whose runners were left out of this poll to save requests.
         lists_read_at: by group name, when an access list was last read whole. Only for long lists, of which each check
             reads the length and the first page, and for lists that are older than ``freshness`` to save requests.
-        queue: waiting jobs by scale set, from the sentinel repositories and ``feed``; None if neither is complete. A
-            missing scale set is unknown; one without waiting jobs has a count of zero.
+        queue: queued jobs by scale set, from the sentinel repositories and ``feed``; None if neither is complete. A
+            missing scale set is unknown; one without queued jobs has a count of zero.
         variables: the Actions variables that serve as gates, by name; None if one could not be read.
         version: GHES version from ``/meta``; empty otherwise.
         skew: our clock minus GitHub's ``Date`` header, in seconds.
         service: signal of the Actions service; None if the connection does not use it.
         scale_sets: the readable scale sets; None if there are none or the service is not used.
         feed: jobs known from webhooks; None if webhooks are off.
-        runner_version_ends: until when GitHub accepts runner versions, by version; None if it has no answer. Versions
-            that it was not asked for are missing.
+        runner_version_ends: until when GitHub accepts runner versions, by version; None if it has no data. Versions
+            that were not looked up are missing.
         waits: by runner group, jobs of the sentinel repositories that were seen to have started since the last poll, by
-            how long they had waited, as in ``JobCounts.waits``; ``scale_set_waits`` has them by ``scale_set_key``.
+            queue time, as in ``JobCounts.waits``; ``scale_set_waits`` has them by ``scale_set_key``.
         unroutable: by scale set, queued jobs of the sentinel repositories that name it among their labels and match no
             scale set; ``contested`` has their label lists.
         overtaken: by runner group, when the newest job of the sentinel repositories that started there was created,
             without canaries; as ``JobFeed.created``.
         outcomes: by ``scale_set_key``, how many ended runs of the sentinel repositories had a job that succeeded there,
             and how many had only failed ones. Runs are only counted while a member is in doubt.
-        kinds: the waiting jobs that are restricted or untried.
+        kinds: the queued jobs that are restricted or untried.
         member_queues: by member name, the jobs that it can take; only for the pools of restricted jobs.
     """
 
@@ -452,7 +453,7 @@ FurtherLabels = Mapping[str, frozenset[str] | None]
 class Need(IntEnum):
     """How much GitHub's list of a member's runners is needed.
 
-    ``LOW``: its cluster answers and shows no problem. ``DOUBT``: it has a problem, is an overflow, or a switch
+    ``LOW``: its cluster is reachable and shows no problem. ``DOUBT``: it has a problem, is an overflow, or a switch
     waits for a job there.
     ``URGENT``: a failover depends on it, because its cluster is unreachable, or it is failing while its gate is open.
     """

@@ -126,10 +126,10 @@ class Approval:
 
 @dataclass(frozen=True, slots=True)
 class RunAhead:
-    """A run that has what a job waits for: the only place in its concurrency group.
+    """The run that holds the concurrency group that a job is waiting for.
 
     Attributes:
-        job: name of the run's job that has it; empty if the whole run does.
+        job: name of the run's job that holds it; empty if the whole run does.
     """
 
     run_id: int
@@ -185,11 +185,12 @@ class Fault:
 
 @dataclass(frozen=True, slots=True)
 class MemberRecord:
-    """What the daemon knows about a member, and a single poll of its cluster can't show.
+    """The daemon's state for a member, which a single poll of its cluster can't show.
 
     Attributes:
         parked: the daemon has moved its scale set to a runner group that serves no job. ARC does not notice.
-        closed_at: when a switch last closed its gate, and ``opened_at`` opened it; None if none did in the last day.
+        closed_at: when a switch last closed its gate, and ``opened_at`` when one last opened it; None if none did in
+            the last day.
         stranded: ids of the jobs that the daemon has found stranded on it.
         failed, lost, kept_up, assigned_at: as in ``assess.stranding.Holding``.
     """
@@ -207,7 +208,7 @@ class MemberRecord:
 
 @dataclass(frozen=True, slots=True)
 class InstalledScaleSet:
-    """A scale set in a cluster, with what matters for a waiting job.
+    """A scale set in a cluster, with the details that matter for a queued job.
 
     Attributes:
         kubectl: the command ``kubectl`` with the options for this cluster.
@@ -218,7 +219,7 @@ class InstalledScaleSet:
         runner_set: name of its EphemeralRunnerSet; empty if it has none.
         troubles: why runners do not run.
         member: name of its configured member, ``pool@cluster``; empty if it has none.
-        silent: its cluster does not respond. If it can't be read, ``scale_set`` has only what the configuration says.
+        silent: its cluster does not respond. If it can't be read, ``scale_set`` has only the configured values.
     """
 
     cluster: str
@@ -308,7 +309,7 @@ class JobPlace:
         facts: details, one line each.
         following: what happens next without intervention.
         step: the one thing to do: a command, or a sentence, which may introduce a command; () if there is nothing.
-        stuck: whether no observation gives a reason to expect that it goes on by itself soon.
+        stuck: whether there is no sign that it will proceed soon without intervention.
         options: the scale sets that could take it, and why others can't.
         unknown: what could not be found out.
         cluster, scale_set: where the job is, or should run; empty if unknown. ``member`` is that place's member.

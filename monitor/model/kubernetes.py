@@ -69,7 +69,7 @@ class ExitCause(StrEnum):
     NO_QUEUE = "no-queue"
     NETWORK = "network"
     GITHUB_PROXY = "github-proxy"
-    """The proxy on its way to GitHub refuses its requests or does not answer."""
+    """The proxy between the listener and GitHub refuses its requests or is unreachable."""
     RUNNER_SET_PATCH = "runner-set-patch"
     API_PROXY = "proxy"
     """A proxy also gets its requests to its own cluster's API, and does not forward them."""
@@ -273,7 +273,7 @@ NO_POD = "NoPod"
 """Reason of a pending EphemeralRunner without a pod.
 
 The cluster refuses the pod, since a ResourceQuota is used up (ARC tries again every 30 s since 0.13.1) or an admission
-webhook fails; or GitHub refuses to register the runner. Only the controller's log says which.
+webhook fails; or GitHub refuses to register the runner. Only the controller's log shows which.
 """
 
 NO_ROOM = "Unschedulable"
@@ -344,7 +344,7 @@ class ListenerGauges:
         assigned: jobs that GitHub has assigned to the scale set (``gha_assigned_jobs``), including running ones.
         running: running jobs (``gha_running_jobs``).
         registered: runners registered at GitHub (``gha_registered_runners``); ``busy`` and ``idle`` are parts of them.
-        jobs: what it has counted since it started (``gha_started_jobs_total`` and the like); it starts again often.
+        jobs: what it has counted since it started (``gha_started_jobs_total`` and the like); it restarts often.
     """
 
     listener: str
@@ -432,7 +432,7 @@ class ClusterObservation:
 def owners_of(runner_set: str) -> tuple[str, ...]:
     """Return the possible names of an EphemeralRunnerSet's AutoscalingRunnerSet, case-folded, the likeliest one first.
 
-    Up to ARC 0.14.2 its name has five random characters more (``generateName``); since 0.15.0 both names are equal.
+    Up to ARC 0.14.2 its name has five extra random characters (``generateName``); since 0.15.0 both names are equal.
     """
     name = runner_set.casefold()
     owner, _, suffix = name.rpartition("-")

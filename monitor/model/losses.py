@@ -16,7 +16,7 @@ class LossCause(StrEnum):
 
     @property
     def taken_away(self) -> bool:
-        """Whether the cluster took the runner away. A job that exceeds its own limits would do so again."""
+        """Whether the cluster removed the runner. A job that exceeds its own limits would do so again."""
         return self not in {LossCause.OUT_OF_MEMORY, LossCause.OUT_OF_DISK}
 
 

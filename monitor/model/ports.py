@@ -36,7 +36,7 @@ class Clock(Protocol):
         """
 
     def steady(self) -> float:
-        """Return seconds since any moment, by a clock that is never set."""
+        """Return seconds since an arbitrary point, by a monotonic clock."""
 
     async def sleep(self, seconds: float) -> None:
         """Sleep."""
@@ -82,7 +82,7 @@ class GitHubProbe(Protocol):
 
         Args:
             labels: known labels of scale sets in addition to their names.
-            runner_versions: versions whose end at GitHub should be known.
+            runner_versions: versions whose end-of-life date should be read from GitHub.
             needs: where GitHub's runner lists are needed; None for everywhere.
         """
 
@@ -121,29 +121,29 @@ class Call:
 
 
 class Gate(Protocol):
-    """A gate strategy: reads, opens and shuts gates of one kind.
+    """A gate strategy: reads, opens and closes gates of one kind.
 
     Only ``read`` and ``send`` do IO, everything else is pure. For changes that GitHub allows but a switch must not make
     (an empty variable, a parking group that serves repositories), the methods raise ``Refused``.
     """
 
     def state(self, image: GateImage, access: Access, canary: frozenset[str]) -> GateState:
-        """Return whether the gate is open, shut or partly open for ``access``."""
+        """Return whether the gate is open, closed or partly open for ``access``."""
 
     def open_calls(self, image: GateImage, access: Access) -> tuple[Call, ...]:
         """Return the requests that open it to ``access`` without removing other access; () if it is open already."""
 
     def shut_calls(self, image: GateImage, access: Access, canary: frozenset[str]) -> tuple[Call, ...]:
-        """Return the requests that shut it to ``access`` and change nothing else; () if it is shut already."""
+        """Return the requests that close it to ``access`` and change nothing else; () if it is closed already."""
 
     def restore_calls(self, image: GateImage, before: GateImage, access: Access | None = None) -> tuple[Call, ...]:
         """Return the requests that restore it to ``before``; () if it is there already.
 
-        With ``access``, only what a switch of that access changes is restored, and later changes by others are kept.
+        With ``access``, only what a switch of that access changes is restored, and later external changes are kept.
         """
 
     def edits(self, before: GateImage, after: GateImage, access: Access) -> tuple[str, ...]:
-        """Describe changes by others between two readings, around a write to ``access``; each in a few words."""
+        """Describe external changes between two readings, around a write to ``access``; each in a few words."""
 
     async def read(self, gate: GateRef) -> GateImage:
         """Read the complete gate without any cache; raise a MonitorError if that fails."""
@@ -162,7 +162,7 @@ class Jobs(Protocol):
         """Read the runs that may have a stranded job; raise a MonitorError if no repository can be read."""
 
     async def recently_pushed(self, connection: str, owner: str) -> list[str]:
-        """Return an organisation's repositories, those that were pushed to last first; [] if they can't be read."""
+        """Return an organisation's repositories, most recently pushed first; [] if they can't be read."""
 
     async def run(self, connection: str, repository: str, run_id: int, *, cached: bool = False) -> RunJobs:
         """Return a run and its jobs; raise a MonitorError on failure. Only with ``cached`` are ETags used."""

@@ -43,7 +43,7 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
 
     Attributes:
         seconds: for how long the pool was watched.
-        waits: started jobs by the bound of ``WAITS`` within which they started.
+        waits: started jobs by queue time, in the buckets of ``WAITS``.
         on_time: those of them that met the objective as it was configured then.
         estimated: those of them whose queue time was inferred from the queue, not reported by GitHub.
         queued: the most jobs that were queued at once, a lower bound; ``oldest`` is the longest wait among them.
@@ -51,7 +51,7 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
         limit: the highest sum of ``maxRunners`` of the open members.
         waiting: like ``waits``, the jobs that were still queued at the end, and had already missed the objective.
         unseen: seconds in which GitHub's queue, the source of its queue times, could not be read, or in which it
-            called jobs started that waited for their pod.
+            reported jobs as started while they were still waiting for their pod.
         lost: jobs that lost their runner, by cause.
     """
 
@@ -93,7 +93,7 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
 
     @property
     def approximate(self) -> bool:
-        """Whether some queue times are estimated, or jobs were out of sight for minutes."""
+        """Whether some queue times are estimated, or there was no data on jobs for minutes."""
         return self.estimated > 0 or self.unseen >= 120
 
     @property
@@ -107,12 +107,12 @@ class Sample(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False)
         return self.started + sum(self.waiting)
 
     def started_within(self, share: float) -> int | None:
-        """Return the seconds within which this share of the jobs started; None without jobs."""
+        """Return this quantile of the queue time in seconds; None without jobs."""
         if not (jobs := self.jobs):
             return None
         counts = accumulate(add_waits(self.waits, self.waiting))
         index = next(index for index, begun in enumerate(counts) if begun >= share * jobs)
-        # The upper buckets are wide, so the longest wait that was seen says more than their bounds.
+        # The upper buckets are wide, so the longest wait that was seen is more precise than their bounds.
         if WAITS[index] > _PRECISE_UP_TO and WAITS[index - 1] < self.oldest < WAITS[index]:
             return self.oldest
         return max(self.oldest, WAITS[-2]) if WAITS[index] == WAITS[-1] else WAITS[index]
@@ -272,7 +272,7 @@ class JobIncident:
 
 @dataclass(frozen=True, slots=True)
 class Chore:
-    """One line of the checklist: everything of one kind that needs doing while no job waits for it.
+    """One line of the checklist: all tasks of one kind that need doing but do not delay any job.
 
     Attributes:
         subjects: names of the pools, clusters or members (``pool@cluster``) that have it.
@@ -289,12 +289,12 @@ class Chore:
 
 
 class UnfinishedJob(NamedTuple):
-    """A job that waits for a runner, or has lost it.
+    """A job that is queued or has lost its runner.
 
     Attributes:
         state: ``QUEUED``, ``STRANDED`` or ``LOST``.
         since: when its first attempt was queued, at the latest.
-        found: what the search for stranded jobs knows of it; None for a job without a name.
+        found: its entry from the search for stranded jobs; None for a job without a name.
     """
 
     member: str
@@ -321,9 +321,9 @@ class PoolJobs:
         service: the state of its active members, a value of ``service.Service``.
         waiting: the queued and the stranded jobs, oldest first. There may be more.
         queue_known: whether a source would show a queued job.
-        held_up: names of the members whose jobs wait for too long, are stranded or fail; the open ones first.
+        held_up: names of the members whose jobs are queued for too long, are stranded or fail; the open ones first.
         searched: whether the search for stranded jobs has covered everything, so that their number is exact.
-        searching: names of the closed members of which it is too early to say whether they have stranded jobs.
+        searching: names of the closed members that may still turn out to have stranded jobs.
         limit: the sum of ``maxRunners`` of the open members; None if one has no limit.
     """
 
@@ -339,12 +339,12 @@ class PoolJobs:
 
     @property
     def queued(self) -> int | None:
-        """Number of waiting jobs, a lower bound."""
+        """Number of queued jobs, a lower bound."""
         return len(self.waiting) if self.waiting or self.queue_known else None
 
     @property
     def stranded(self) -> list[UnfinishedJob]:
-        """The waiting jobs that won't start where they are."""
+        """The queued jobs that won't start where they are."""
         return [job for job in self.waiting if job.state is JobState.STRANDED]
 
     @property
@@ -358,7 +358,7 @@ class PoolJobs:
         return now - self.waiting[0].since if self.waiting else None
 
     def older_than(self, seconds: float, now: float) -> list[UnfinishedJob]:
-        """Return the jobs that have waited for more than so many seconds."""
+        """Return the jobs that have been queued for more than this many seconds."""
         return [job for job in self.waiting if now - job.since > seconds]
 
 

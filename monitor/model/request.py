@@ -86,7 +86,7 @@ OUTDATED = "outdated"
 
 
 def digest(plan: str) -> str:
-    """Return what identifies the answer to a dry run."""
+    """Return a hash that identifies the plan from a dry run."""
     return hashlib.sha256(plan.encode()).hexdigest()[:32]
 
 
@@ -97,7 +97,7 @@ def without_line_breaks(request: Request) -> Request:
 
 
 def with_times_moved(request: Request, seconds: float) -> Request:
-    """Return the request with the times among its arguments moved; invalid ones are left, and refused later."""
+    """Return the request with its time arguments shifted; invalid ones are left unchanged and refused later."""
     times = {name: text for name in ("at", "until", "began") if (text := request.arguments.get(name))}
     try:
         moved = {name: str(float(text) + seconds) for name, text in times.items()}

@@ -42,10 +42,10 @@ class RescuedRun:
         members: names of the members that they are stranded on.
         ended: whether the run had ended already, so that it needs no cancellation.
         singly: whether only the first of ``jobs`` is re-run, because re-running failed jobs would repeat a started one.
-        examined: whether its turn has come; it then counts as a try, whatever the result.
+        examined: whether it has been processed; it then counts as an attempt, whatever the result.
         sent: whether a request that changes the run may have reached GitHub; ``since`` is when the first was sent.
         tag: whether it is for the push of a tag.
-        superseded: whether a newer run has replaced it, so that it is only cancelled and is owed nothing.
+        superseded: whether a newer run has replaced it, so that it is only cancelled and needs no re-run.
         writes: how many cancellations, or in RERUNNING re-runs, were sent; ``retry_at`` is when the next may follow.
         accepted: whether GitHub has accepted the last one.
         error: GitHub's response to the last request that failed.
@@ -162,7 +162,7 @@ _DETAILS = (
 
 @dataclass(frozen=True, slots=True)
 class OwedRun:
-    """A run that is owed a re-run, and the id of the request that follows it."""
+    """A run that still needs its re-run, and the id of the request that tracks it."""
 
     request: str
     run: RescuedRun

@@ -60,7 +60,7 @@ _MARGIN = timedelta(days=14).total_seconds()
 
 
 RunnerVersions = Mapping[str, float]
-"""Runner versions, each with the time of its newest refused runner, 0 if none; GitHub's older answers are outdated."""
+"""Runner versions, each with the time of its newest refused runner, 0 if none; responses from before it are stale."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,8 +70,8 @@ class VersionEnd:
     Attributes:
         registration_at: from then on, runners of this version can't register.
         runtime_at: from then on, they get no jobs.
-        estimated: GitHub gave no answer; the date follows from the dates of the releases.
-        answered_at: when GitHub gave the answer.
+        estimated: GitHub returned no data; the date is derived from the release dates.
+        answered_at: when GitHub responded.
     """
 
     registration_at: float | None = None
@@ -86,7 +86,7 @@ class VersionEnd:
 
     @property
     def day(self) -> str:
-        """The earlier date, for people; empty if there is none."""
+        """The earlier date, for display; empty if there is none."""
         return "" if self.at is None else f"{'about ' if self.estimated else ''}{day(self.at)}"
 
     def passed(self, now: float) -> bool:

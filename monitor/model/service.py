@@ -1,4 +1,4 @@
-"""The service state of a scale set, and the response that it calls for."""
+"""The service state of a scale set, and the response that it requires."""
 
 from dataclasses import dataclass
 from enum import StrEnum
@@ -22,13 +22,13 @@ KEEPS_UP = frozenset({Service.IDLE, Service.SERVING})
 
 @dataclass(frozen=True, slots=True)
 class Relief:
-    """What the response table asks for, for a member that does not keep up.
+    """The response table's actions for a member that does not keep up.
 
     Attributes:
         overflow: a standby should be open next to it; the pool's ``overflow`` setting is applied already.
         shed: its gate should be closed for a while if another open member keeps up, as more jobs would only wait.
         reason: what was seen, as a sentence without its full stop.
-        failover: it should be left, if a finding says that a switch helps.
+        failover: the pool should fail over from it, if a finding shows that a switch helps.
         outperformed_by: the open clusters that have started a job since it fell behind, and don't fail their jobs.
         passed_over: the open clusters that can't start one, because GitHub gives all new jobs to this member.
     """

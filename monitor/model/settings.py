@@ -80,9 +80,9 @@ WRITE_SPACING = 1.0
 """Seconds between the start of two writes; the second one also waits for the first one's response.
 
 GitHub's advice is to write one at a time and to wait for at least a second; its limits (80 content-creating requests a
-minute, 900 points a minute of which a write costs 5) allow 1.3 and 3 a second. It also names 500 content-creating
-requests an hour, and not whether changes of runner groups are such. If they are, it refuses the rest for a while, so
-switches that still have to open a gate come first (``decide.pace.in_order``).
+minute, 900 points a minute of which a write costs 5) allow 1.3 and 3 a second. It also documents a limit of 500
+content-creating requests an hour, but not whether changes to runner groups count. If they do, it refuses the rest for a
+while, so switches that still have to open a gate come first (``decide.pace.in_order``).
 """
 
 
@@ -93,12 +93,12 @@ class GitHubAccess:
     Exactly one of ``token_file``, ``token_env``, ``app`` is set.
 
     Attributes:
-        sentinel_repositories: names (without owner) of repositories whose waiting jobs are watched; full names for an
+        sentinel_repositories: names (without owner) of repositories whose queued jobs are watched; full names for an
             enterprise.
         ca_file: PEM bundle for a GHES with its own authority; empty for the system's.
         actions_service: read scale sets from the Actions service too; that needs write permission.
         variables: gates of its pools are Actions variables, which need their own permissions.
-        webhook: receive ``workflow_job`` webhooks for it; jobs that wait for long are read by their id.
+        webhook: receive ``workflow_job`` webhooks for it; jobs with a long queue time are read by their id.
         runs: workflow runs may be started or cancelled: stranded ones, and canary workflows.
         write_spacing: seconds between two writes. No setting changes it; the demo has a shorter one.
     """
@@ -160,7 +160,7 @@ class AlertmanagerAccess:
         labels: added to every alert, for all receivers.
         page_url: public address of our status page; empty for no links.
         grafana_url: public address of the Grafana with our dashboards; empty for no links.
-        incidents: push one alert for each incident instead of one for each fault.
+        incidents: push one alert for each incident instead of one for each problem.
     """
 
     urls: tuple[str, ...] = ()
@@ -175,7 +175,7 @@ class AlertmanagerAccess:
 
 @dataclass(frozen=True, slots=True)
 class SlackBot:
-    """A bot of Slack, whose token is a secret in a file, and the channel that it writes to."""
+    """A Slack bot, whose token is a secret in a file, and the channel that it writes to."""
 
     token_file: str
     channel: str
@@ -183,7 +183,7 @@ class SlackBot:
 
 @dataclass(frozen=True, slots=True)
 class SlackAccess:
-    """An incoming webhook of Slack; its URL is a secret in a file. Alerts below ``severity`` are not sent.
+    """A Slack incoming webhook; its URL is a secret in a file. Alerts below ``severity`` are not sent.
 
     Attributes:
         bot: keeps one message for each incident up to date; None to send new messages through the webhook.
@@ -196,7 +196,7 @@ class SlackAccess:
 
 @dataclass(frozen=True, slots=True)
 class PagerDutyAccess:
-    """An integration of PagerDuty's Events API v2; its key is a secret in a file."""
+    """A PagerDuty Events API v2 integration; its key is a secret in a file."""
 
     key_file: str
     url: str = "https://events.pagerduty.com"

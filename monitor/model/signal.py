@@ -27,9 +27,9 @@ class Path(StrEnum):
 class Answer(StrEnum):
     """Result of a probe.
 
-    ``BAD`` is evidence of a fault: the server responded with an error. ``UNREACHABLE`` is a refused or timed-out
-    connection. ``UNKNOWN`` says nothing about the server: 401 and 403, name resolution or TLS errors on our side, 429,
-    outdated data, an unreadable response. It never counts as bad.
+    ``BAD`` is evidence of a problem: the server responded with an error. ``UNREACHABLE`` is a refused or timed-out
+    connection. ``UNKNOWN`` is no evidence of the server's state: 401 and 403, name resolution or TLS errors on our
+    side, 429, outdated data, an unreadable response. It never counts as bad.
     """
 
     OK = "ok"
@@ -39,7 +39,7 @@ class Answer(StrEnum):
 
 
 class UnknownCause(StrEnum):
-    """Why an answer is UNKNOWN, for rules that detect our own faults."""
+    """Why an answer is UNKNOWN, for rules that detect problems on our side."""
 
     NONE = ""
     UNAUTHORISED = "unauthorised"

@@ -110,7 +110,7 @@ class Notice:
 
 
 class Availability(StrEnum):
-    """How a pool is served by the clusters that should: ``down`` by none, ``impaired`` not by all or not well."""
+    """Whether a pool's active clusters run its jobs: ``down`` if none do, ``impaired`` if they do only in part."""
 
     SERVES = "serves"
     IMPAIRED = "impaired"
@@ -120,7 +120,7 @@ class Availability(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Stretch:
-    """A time in which a pool was served in one way, by the same clusters; it ends where the next one begins."""
+    """A period in which a pool had the same availability and clusters; it ends where the next one begins."""
 
     since: float
     state: Availability
@@ -128,9 +128,9 @@ class Stretch:
 
 
 class TakeoverOutcome(StrEnum):
-    """Who runs a pool's jobs once the clusters that run them now have failed.
+    """What happens to a pool's jobs if the clusters that run them now fail.
 
-    ``manual`` and ``alone`` are as an operator has chosen; ``none`` is a fault.
+    ``manual`` and ``alone`` are the operator's choice; ``none`` is a problem.
     """
 
     AUTOMATIC = "automatic"
@@ -150,9 +150,9 @@ class Takeover:
         fails: name of the region or cluster.
         target: clusters that get the jobs, by themselves or by the command in ``remedy``; empty if there are none.
         after: seconds until then; None if that depends on an operator.
-        what: the answer as the end of a sentence.
-        remedy: the command or change that alters the answer, as a sentence; empty if it needs none.
-        barred: whether this is less than the pool's mode promises, until an operator alters it.
+        what: the outcome as the end of a sentence.
+        remedy: the command or change that alters the outcome, as a sentence; empty if it needs none.
+        barred: whether this is less than the pool's mode promises, until an operator fixes it.
         failover_after: seconds until the automatic failover, which follows an overflow; None if there is none.
         command: the one in ``remedy``, without ``arc-monitor``; empty if there is none.
     """
@@ -193,9 +193,9 @@ class Status:
         leased_at: when the lease was last renewed, or seen to be held by another process; None if it was never read.
         recorded: None if recording is off.
         grafana_url: the Grafana that has our dashboards; empty where none is configured.
-        sentences: of each finding, by code and subject, the sentence that it had when it was first made.
-        last_day: by pool how it was served in the last 24 hours, oldest first.
-        takeovers: by pool what happens if the region that serves it fails now; without pools whose region has failed
+        sentences: each finding's sentence when it was first raised, by code and subject.
+        last_day: by pool, its availability in the last 24 hours, oldest first.
+        takeovers: by pool, what happens if its active region fails now; without pools whose region has failed
             or that are switching, and without those that are unknown yet.
         config_parts: digests of the configuration's parts, with which other replicas compare theirs.
         records: incidents, the checklist, and the recent past of each pool.

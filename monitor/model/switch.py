@@ -61,7 +61,7 @@ class StrandedJob:
 
     @property
     def command(self) -> str:
-        """Shell command that makes it run elsewhere, or only ends its run if a re-run would be wrong."""
+        """Shell command that makes it run elsewhere, or only cancels its run if a re-run would be wrong."""
         ended = self.status == "completed"
         if self.superseded or self.cancel_only:
             return (view_line if ended else cancel_line)(self.place, self.run_id)
@@ -188,9 +188,9 @@ _ROUTINE_KINDS = frozenset(routine.kind for routine in Routine)
 class Course(StrEnum):
     """Order in which a switch changes its gates; it follows from its kind and the pools' ``order``.
 
-    MAKE_BEFORE_BREAK and FENCE_FIRST open some gates and shut others. SHUT_ONLY opens none (drain, a failed member of
-    an active/active pool), OPEN_ONLY shuts none (resume). VISIT opens a gate, waits for a job to start there, and shuts
-    it again (drill).
+    MAKE_BEFORE_BREAK and FENCE_FIRST open some gates and close others. SHUT_ONLY opens none (drain, a failed member of
+    an active/active pool), OPEN_ONLY closes none (resume). VISIT opens a gate, waits for a job to start there, and
+    closes it again (drill).
     """
 
     MAKE_BEFORE_BREAK = "make-before-break"
@@ -302,7 +302,7 @@ class GateImage:
 
 @dataclass(frozen=True, slots=True)
 class Access:
-    """Repositories that a pool serves, copied from the gate that shuts to the gate that opens.
+    """Repositories that a pool serves, copied from the gate that closes to the gate that opens.
 
     It is empty for gates without a list (see ``GateRef.carries_access``).
     """
@@ -348,8 +348,8 @@ class Intent:
 
     Attributes:
         id: unique; sorts by time.
-        epochs: the new epoch of each pool that moves.
-        source: clusters to shut and fence.
+        epochs: the new epoch of each pool that is switched.
+        source: clusters to close and fence.
         target: clusters to open.
         automatic: started by the policy; False if an operator requested it.
         by: the requester (``arc-monitor`` for automatic switches).
@@ -360,7 +360,7 @@ class Intent:
         outcome: None while it is running.
         undoes: id of the intent that this one reverses; empty otherwise.
         course: order in which it changes its gates.
-        goal: exact states for gates to reach; the others are opened or shut for ``access``.
+        goal: exact states for gates to reach; the others are opened or closed for ``access``.
         after: every gate as it was read back after its step.
         states: each pool's previous desired state.
         until: when its fences expire, or when the daemon may reverse an operator's overflow or its end; else None.
@@ -440,19 +440,19 @@ DAEMON = "arc-monitor"
 """The requester of automatic switches."""
 
 FORCED = "Forced"
-"""Code of a failover for which an operator's judgement is the reason."""
+"""Code of a failover that an operator has forced."""
 
 
 @dataclass(frozen=True, slots=True)
 class Fence:
-    """A member that a switch has shut, and that is not active again until an operator or the policy lifts the fence.
+    """A member that a switch has closed. It is not active again until an operator or the policy lifts the fence.
 
     Attributes:
-        kind: of the switch that shut it.
+        kind: of the switch that closed it.
         by: the requester of the switch.
         until: when the fence expires, for a drain with an end; None if it does not.
         code: of the finding that led to the switch; empty if there was none.
-        failed_return: whether the pool had moved there shortly before, so that only an operator may try that again.
+        failed_return: whether the pool had switched to it shortly before, so that only an operator may try that again.
         reimposed_at: when the gate was last closed again after another process had opened it; 0.0 if never.
     """
 
@@ -492,14 +492,14 @@ class PoolState:
     Attributes:
         epoch: incremented with every change of the desired state; starts at 0.
         open: clusters whose gates should be open.
-        fences: clusters kept shut.
+        fences: clusters that a switch has closed and fenced.
         intent: id of the running intent; empty if there is none.
-        reverts: how often others have opened a fence since the last switch.
+        reverts: how often a fenced gate was opened outside arc-monitor since the last switch.
         drilled_at: when the last drill ended, whatever its result; None before the first.
         drill_passed_at: when the last successful drill ended; None before the first.
         unanswered: requests that restore a fence and may still take effect, even after the fence is gone.
         switched_at: when the last switch ended; None before the first, and in older stores. A reading of the gates from
-            before that says nothing about the desired state.
+            before then can't be compared with the desired state.
         overflow: those of ``open`` that are standbys, open next to the active member for as long as it needs them.
         shed: active clusters that are not in ``open`` while they work off their backlog. They are not fenced.
         suspended: the fences of members in ``overflow``. Each applies again when its overflow ends.
@@ -522,7 +522,7 @@ class PoolState:
 
     @property
     def active(self) -> tuple[str, ...]:
-        """The clusters that serve the pool when there is no overflow and no load is shed."""
+        """The pool's active clusters when there is no overflow and no load is shed."""
         if not self.overflow and not self.shed:
             return self.open
         return tuple(sorted({*self.open, *self.shed} - {*self.overflow}))
@@ -568,7 +568,7 @@ class PoolState:
 
 
 class IncidentEvent(StrEnum):
-    """What a history entry of an incident says. CHANGED: another cause; EASED: the jobs run; WAITS: a relapse."""
+    """Kind of an incident's history entry. CHANGED: another cause; EASED: jobs are running; WAITS: a relapse."""
 
     BEGAN = "incident began"
     CHANGED = "incident changed"

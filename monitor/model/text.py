@@ -38,7 +38,7 @@ def count(number: int, noun: str, plural: str = "") -> str:
 
 
 def isolated(name: str) -> str:
-    """Return a name that can stand beside others.
+    """Return a name that is safe to display in a list.
 
     Right-to-left letters would reverse the order of a list. Names with such letters get Unicode's isolating marks.
     """

@@ -92,7 +92,7 @@ class Trait(Flag):
     """Properties of a cause that matter when findings are compared.
 
     SYMPTOM: many causes lead to it, slow nodes too. LOCAL: its cause is in one member, even if several have it.
-    MAYBE_GITHUB: it leaves open whether the cluster or GitHub is at fault. COMMON: a pool's finding that also explains
+    MAYBE_GITHUB: it leaves open whether the cluster or GitHub is the cause. COMMON: a pool's finding that also explains
     those of its members. TOTAL_LOSS: nothing works any more, which two sources have confirmed.
     """
 
@@ -115,7 +115,7 @@ class Evidence:
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """One named fault (or normal state) that the evidence supports.
+    """One named problem (or normal state) that the evidence supports.
 
     Attributes:
         code: the rule's stable name, such as ``DuplicateScaleSet``.
@@ -123,12 +123,12 @@ class Finding:
         health: the subject's health according to this finding alone.
         reaction: the requested reaction.
         severity: its urgency.
-        sentence: the fault and its cause in one sentence.
+        sentence: the problem and its cause in one sentence.
         evidence: never empty.
         would_change: the observation that would disprove it.
         hints: exact commands or steps for the operator, in order.
-        since: when the fault began, as far as known.
-        impact: whether the evidence includes user impact (jobs wait or are stuck) or total loss.
+        since: when the problem began, as far as known.
+        impact: whether the evidence includes user impact (jobs are queued or stuck) or total loss.
         traits: of its rule; ``family`` likewise.
         cause: a few words for the first line of a notification; empty if the rule's title names the cause.
     """
@@ -284,14 +284,14 @@ class Assessment:
         drift: differences between a cluster's actual and expected objects, by cluster; they do not affect verdicts.
         quiet_until: no switch may start before this time (after a start, a change of leader, or missing observations).
         labels: labels of a member's scale set in addition to its name, by member name; None if unknown.
-        flows: what comes of each member's jobs, by member name.
-        starts: how long its runners took to start, by member name; without members that none was seen to start in.
+        flows: the flow of each member's jobs, by member name.
+        starts: how long its runners took to start, by member name; without members in which no start was seen.
         runner_versions: versions of the members' runners, as far as they are known.
         gone: members behind a gate that moves scale sets, whose scale set is not at GitHub: no job reaches them.
-        thresholds: by member name, those that follow from it where they differ from the configured ones.
+        thresholds: by member name, the thresholds learned from ``starts``, if they differ from the configured ones.
         unmanaged: scale sets of no pool by connection and case-folded name of their runner group.
-        hosted: verdicts of the pools' last resorts by name: GitHub-hosted runners are as well as GitHub is.
-        relief: what the response table asks for, by member name; without members that need nothing.
+        hosted: verdicts of the pools' last resorts by name: GitHub-hosted runners are as healthy as GitHub.
+        relief: the response table's actions, by member name; without members that need nothing.
     """
 
     at: float
@@ -419,7 +419,7 @@ class Block:
 
 
 FAILBACK = "Failback"
-"""Code of a decision that no finding has led to: a former member can serve again."""
+"""Code of a decision without a finding: the former member can become active again."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -431,23 +431,23 @@ class Decision:
         kind: what will happen.
         code: code of the finding behind it, or ``Steady``.
         sentence: the decision in one sentence.
-        source: clusters to shut; empty unless a switch is wanted.
-        target: clusters to open; empty if a failed member of an active/active pool is only shut.
-        scope: all other pools that share the gates and would move too.
+        source: clusters to close; empty unless a switch is wanted.
+        target: clusters to open; empty if a failed member of an active/active pool is only closed.
+        scope: all other pools that share the gates and would switch too.
         blocks: conditions that block a wanted switch; empty if it starts.
         evidence: of the finding.
         hints: exact commands for the operator.
         at: time of the decision.
         proposal: id of the proposal that waits for ``approve``; empty otherwise.
         returns: id of the switch that a failback reverses; empty otherwise.
-        undoes: id of the recent switch that a failover takes back, as its target failed; empty otherwise.
+        undoes: id of the recent switch that a failover reverses, as its target failed; empty otherwise.
         loses: members of other pools that would get no more jobs, in all clusters; ``gets`` would get some.
         cut_off: those of ``loses`` whose pool has no other open gate afterwards.
         advice: what an operator can do now so that jobs run again, and ``command`` does it. Both are empty if nothing
             is known to help, or if the switch begins by itself within minutes.
         relief: the routine switch that the pool needs meanwhile, with a ``Routine`` as its code; None if there is none.
-        unused: a cluster that stays closed although jobs wait and it looks usable; ``opens_with`` is the command that
-            opens it, without ``arc-monitor``. Both are empty if there is none.
+        unused: a cluster that stays closed although jobs are queued and it looks usable; ``opens_with`` is the command
+            that opens it, without ``arc-monitor``. Both are empty if there is none.
         reason: why a switch is wanted, as its record states it; empty if none is.
     """
 
@@ -487,7 +487,7 @@ class Decision:
 
     @property
     def back(self) -> bool:
-        """Whether the wanted switch only moves jobs back, so that none waits for it."""
+        """Whether the wanted switch is only a failback, so that no job depends on it."""
         return self.code == FAILBACK
 
     @property
@@ -507,5 +507,5 @@ class Decision:
 
     @property
     def needs_operator(self) -> bool:
-        """Whether jobs would wait for more than minutes for this switch unless an operator acts."""
+        """Whether jobs would stay queued for more than a few minutes unless an operator acts."""
         return self.wanted and not self.back and (bool(self.proposal) or bool(self.lasting))

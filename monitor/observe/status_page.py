@@ -52,9 +52,9 @@ class StatusPageProbe:
     """Implements ``ports.StatusProbe``.
 
     The signal is OK if the page was read completely; GitHub's state is in the components and incidents. An unreadable
-    page says nothing about GitHub, so it is always UNKNOWN, never BAD or UNREACHABLE. The signal is also UNKNOWN if a
-    watched component is missing or has an unknown state, unless the page reports trouble with another one. Incidents
-    are declared late, often a quarter of an hour after users see failures, so a green page proves little.
+    page is no evidence of GitHub's state, so it is always UNKNOWN, never BAD or UNREACHABLE. The signal is also UNKNOWN
+    if a watched component is missing or has an unknown state, unless the page reports trouble with another one.
+    Incidents are declared late, often a quarter of an hour after users see failures, so a green page proves little.
     """
 
     def __init__(self, access: StatusPageAccess, http: HttpClient, clock: Clock) -> None:

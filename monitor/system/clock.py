@@ -21,9 +21,9 @@ def wall_offset() -> float:
 class SystemClock:
     """Wall time that never runs backwards. Implements ``ports.Clock``.
 
-    A wall clock that was set ahead is followed at the next ``jump``. One that was set back is not: what was observed
-    would lie in the future, and every newer observation would be taken for an old one. ``now`` goes on a little slower
-    until the wall clock has caught up.
+    A forward step of the wall clock is applied at the next ``jump``. A backward step is not: existing observations
+    would be in the future, and every newer observation would look older. Instead, ``now`` runs slightly slower until
+    the wall clock has caught up.
     """
 
     def __init__(self) -> None:
@@ -39,7 +39,7 @@ class SystemClock:
     def jump(self) -> float:
         """Return the seconds by which the wall clock was set since the last call.
 
-        Half a second of slow drift is followed silently: that is NTP at work.
+        Half a second of slow drift is applied silently, because NTP causes it.
         """
         self._held, self._since = self.now(), time.monotonic()
         offset = time.time() - self._since
@@ -71,13 +71,13 @@ class Response(Protocol):
 class ServerTime:
     """Our clock, corrected by a server's responses.
 
-    GitHub refuses a JWT that was issued in its future, so token times use this clock. How old an object of a cluster is
-    can only be derived from the clock that wrote its timestamps.
+    GitHub refuses a JWT that was issued in its future, so token times use this clock. The age of a cluster's object can
+    only be derived from the clock that wrote its timestamps.
     """
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
-        self._epoch: tuple[float, float] | None = None  # readings of our steady clock between which the server's was 0
+        self._epoch: tuple[float, float] | None = None  # range of our steady clock at the server's time 0
         self._newest = "", 0.0
 
     @property
@@ -115,7 +115,7 @@ class ServerTime:
 
 
 def by_our_clock(timestamp: datetime, skew: float | None) -> float:
-    """Return a server's timestamp in our clock's time, in whole seconds: see ``model.timestamps``.
+    """Return a server's timestamp in our clock's time, in whole seconds: see ``model.signal``.
 
     Args:
         timestamp: the server's timestamp.

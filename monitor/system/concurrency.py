@@ -13,7 +13,7 @@ T = TypeVar("T")
 async def gather_all(parts: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     """Return all results in order. If a part fails, the others are cancelled and its error is raised."""
     waiting = tuple(parts)
-    if len(waiting) <= 1:  # which needs no task of its own
+    if len(waiting) <= 1:  # a single part needs no task of its own
         return [await part for part in waiting]
     try:
         async with asyncio.TaskGroup() as group:
@@ -41,7 +41,7 @@ def start_thread(function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) ->
 async def run_in_thread(function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
     """Call a function that may hang in a thread of its own, and return its result.
 
-    Reading from a dead network drive never ends. In an executor it would block other calls, and the exit of the
-    interpreter.
+    A read from an unreachable network drive can hang forever. In an executor it would block other calls, and the exit
+    of the interpreter.
     """
     return await asyncio.wrap_future(start_thread(function, *args, **kwargs))

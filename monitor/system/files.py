@@ -1,4 +1,4 @@
-"""Read files that others change at run time: mounted Secrets that are renewed, and the kill switch.
+"""Read files that other processes change at run time: mounted Secrets that are renewed, and the kill switch.
 
 While the kill switch's file exists, arc-monitor changes nothing. It needs neither GitHub, store nor clusters.
 """
@@ -49,14 +49,14 @@ def _read(path: str | Path) -> bytes:
 
 
 READ_TIMEOUT: Final = 1.0
-"""Seconds that a disk may take for a small file; the event loop is blocked so long, once per hanging file."""
+"""Seconds that a disk may take for a small file; the event loop is blocked for this long, once per hanging file."""
 
 _hanging: dict[str, Future[Any]] = {}
 """Reads that have not returned yet, by path."""
 
 
 def read_promptly(read: Callable[[str], T], path: str) -> T:
-    """Return ``read(path)``, which may never return on a dead network drive or a named pipe.
+    """Return ``read(path)``, which may never return on an unreachable network drive or a named pipe.
 
     While it hangs, every other read of the path fails at once.
 

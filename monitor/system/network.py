@@ -1,8 +1,8 @@
 """Resolve host names, and find the proxy for an address.
 
-asyncio resolves names in its default thread pool. With dead name servers each lookup hangs for up to half a minute,
-so the lookups of one region would fill the pool, and every cycle and all other clusters would wait. Lookups therefore
-have threads of their own.
+asyncio resolves names in its default thread pool. With unreachable name servers each lookup hangs for up to half a
+minute, so the lookups of one region would fill the pool, and every cycle and all other clusters would wait. Lookups
+therefore have threads of their own.
 
 Proxies come from the environment (``HTTPS_PROXY``, ``NO_PROXY`` and others), read as by kubectl and ARC.
 """
@@ -18,7 +18,7 @@ from urllib.request import getproxies_environment, proxy_bypass
 from monitor.system.concurrency import start_thread
 
 LOOKUP_TIMEOUT: Final = 2.0
-"""Seconds that a lookup may take before the previous answer for the name is used."""
+"""Seconds that a lookup may take before the previous result for the name is used."""
 
 _MOST: Final = 4096
 """Most names that are remembered."""
@@ -38,9 +38,9 @@ async def resolve(
     proto: int = 0,
     flags: int = 0,
 ) -> Addresses:
-    """Return what ``socket.getaddrinfo`` does, or its previous answer while the name servers do not respond.
+    """Return the result of ``socket.getaddrinfo``, or its previous result while the name servers do not respond.
 
-    A name is looked up once at a time, so dead name servers occupy at most one thread for each name.
+    A name is looked up once at a time, so unreachable name servers occupy at most one thread for each name.
 
     Raises:
         OSError: the name can't be resolved.
@@ -65,7 +65,7 @@ async def resolve(
 
 
 def isolate_lookups() -> None:
-    """Let the running event loop resolve names with ``resolve``, whatever library asks it."""
+    """Let the running event loop resolve names with ``resolve``, for every library that uses the loop."""
     loop = asyncio.get_running_loop()
     if "getaddrinfo" not in vars(loop):
         vars(loop)["getaddrinfo"] = resolve

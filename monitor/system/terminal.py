@@ -53,7 +53,7 @@ def page(lines: Iterable[Line], width: int | None) -> Text:
 
 
 def _broken(text: str, lead: int, line: Line, width: int | None) -> str:
-    """Return the wrapped text, for a lead of so many columns."""
+    """Return the wrapped text, for a lead of this many columns."""
     if width is None or line.whole or width < NARROWEST:
         return text
     later = " " * (lead if lead <= DEEPEST else line.indent + 2)

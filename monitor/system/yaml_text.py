@@ -34,14 +34,14 @@ _PLAIN: Any = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
 _BLANKS = r"\u00a0\u00ad\u2000-\u200b\u200e\u200f\u2028-\u202f\u205f-\u206f\u3000\ufeff"
 _QUOTES = r"\u00ab\u00bb\u2018-\u201f"
 _MARKS = r"\u2010-\u2015\u2022\u2212"
-"""Dashes, a bullet and a minus sign, which word processors make of the hyphen before a list item."""
+"""Dashes, a bullet and a minus sign, which word processors substitute for the hyphen before a list item."""
 _ODD_IN_VALUE = re.compile(rf"[\t{_BLANKS}]|^[{_QUOTES}{_MARKS}]|[{_QUOTES}]$")
 _ODD_IN_LINE = re.compile(rf"^ *\t|[{_BLANKS}\uff0c\uff1a]|^ *[{_MARKS}]|(?<![^\s\[{{:,])[{_QUOTES}]")
 _MISTAKES = (
     (re.compile(r"^ *-[^\s-]"), "missing space after the '-' of a list item"),
     (re.compile(r"^ *[\w-]+ *=(?!=)"), "found '=' after a key; use 'key: value'"),
 )
-"""Lines that YAML takes for text, so that it complains about a later one."""
+"""Lines that YAML parses as plain text, so that it reports the error on a later line."""
 _LINE_BREAK = re.compile(r"\r\n|[\r\n\x85\u2028\u2029]")
 
 

@@ -31,7 +31,7 @@ from monitor.system.log import clean
 PART: Final = "repositories"
 
 LONG_EVERY: Final = 600.0
-"""Least seconds between two whole readings of a long list whose length and first page are unchanged."""
+"""Minimum seconds between two full reads of a long list whose length and first page are unchanged."""
 
 REUSED_FOR: Final = 15.0
 """Seconds for which a switch reuses its own reading of a long list whose length and both ends are unchanged."""
@@ -47,7 +47,7 @@ def pager(client: GitHubClient, group_path: str, *, enterprise: bool, fresh: boo
 
 
 async def read_fresh(pages: Pager[Any], group_id: int, clock: Clock) -> WholeList:
-    """Return a complete list past every cache, for a switch.
+    """Return a complete list for a switch, bypassing every cache.
 
     Raises:
         MonitorError: it can't be read completely, or it changed while it was read.
@@ -84,8 +84,8 @@ async def sees_whole(client: GitHubClient, private: frozenset[int]) -> bool:
     """Return whether the credentials get every entry of an organisation's access lists.
 
     GitHub filters an organisation's repositories for credentials that are limited to selected ones
-    (hub4j/github-api#628), and does not say whether it filters access lists. So such credentials count as seeing only
-    a part, until one list has shown a private repository that they have no access to.
+    (hub4j/github-api#628), and does not document whether it filters access lists. So such credentials count as seeing
+    only a part, until one list has shown a private repository that they have no access to.
 
     Args:
         client: client of the connection.
@@ -129,7 +129,7 @@ class _Watched:
         checked_at: when its first page was read; ``mutations`` is the number of writes sent before, ``writes`` of
             those to this group.
         cost: counted requests of that check, unless it was the first one.
-        pages: by number, those read so far of a long list; empty unless a reading is in progress.
+        pages: the pages of a long list that were read so far, by number; empty unless a reading is in progress.
     """
 
     short: WholeList | None = None
@@ -231,7 +231,7 @@ class AccessListReader:
                 await self._read_more(group, pages, count, part)
         known = self._known(group.id)
         if known is not None and len(known.private) > MOST_SELECTED:
-            # A switch that is resumed may read only a short list, which proves nothing.
+            # Check now: a resumed switch may read only a short list, which can't prove unfiltered access.
             with suppress(Transient):
                 await sees_whole(self._client, known.private)
 

@@ -87,7 +87,7 @@ class Registration:
 
         Raises:
             Unauthorised: the credentials may not register runners.
-            Permanent: the URL that GitHub names can't be used.
+            Permanent: the URL that GitHub returns can't be used.
             MonitorError: as ``GitHubClient.get``.
         """
         async with self._lock:
@@ -245,7 +245,7 @@ class ActionsService:
         """Return the runner group with this name; None if there is none.
 
         Raises:
-            Unauthorised: 401 (after one try with a new token), 403, or a 404 of something else than a scale set.
+            Unauthorised: 401 (after one try with a new token), 403, or a 404 for anything other than a scale set.
             Transient: rate limit, 5xx, or an unreadable response; ``Unreachable`` if there is no response.
             Permanent: the connection does not use the service, or any other 4xx.
         """
@@ -265,7 +265,7 @@ class ActionsService:
         return named[0]
 
     async def scale_set(self, scale_set_id: int, *, fresh: bool = False) -> ServiceScaleSet | None:
-        """Return the scale set with this id; None if the service says that it does not exist. Raises as ``group``."""
+        """Return the scale set with this id; None if the service reports it as missing. Raises as ``group``."""
         what = f"scale set {scale_set_id}"
         answer = await self._get(what, f"{_SCALE_SETS}/{scale_set_id}", {}, fresh=fresh, gone=_GONE)
         if answer.status == 404:
@@ -290,7 +290,7 @@ class ActionsService:
         return fits[0].value()
 
     async def deleted(self, group_id: int, name: str) -> bool | None:
-        """Return whether the scale set that was last found here no longer exists, in whatever group.
+        """Return whether the scale set that was last found here no longer exists in any group.
 
         None if none was found here since the start. Raises as ``group``.
         """

@@ -46,7 +46,7 @@ def needed(access: GitHubAccess, *, switching: bool) -> dict[str, str]:
     """Return the least permissions, with their level, that an installation or a fine-grained token needs.
 
     Args:
-        access: the connection, with what was asked of it.
+        access: the connection, with its configured features.
         switching: whether its gates will be changed, by a mode or by a command.
     """
     given = {_runners(access): "read"}
@@ -90,7 +90,7 @@ def writing(access: GitHubAccess) -> dict[str, str] | None:
 
 
 def _choices(access: GitHubAccess, permissions: Callable[[GitHubAccess], _Asked]) -> tuple[_Asked, ...]:
-    """Return the permissions to request, then those without runs: a missing right to runs must not stop a switch."""
+    """Return the permissions to request, then those without runs: lacking access to runs must not stop a switch."""
     wanted, least = permissions(access), permissions(replace(access, runs=False))
     return (wanted,) if wanted == least else (wanted, least)
 
@@ -130,7 +130,7 @@ class Credentials(Protocol):
         """Return a valid token.
 
         Raises:
-            Unauthorised: there is no usable token; the text says how to fix that.
+            Unauthorised: there is no usable token; the message explains the fix.
             Transient: GitHub can't issue one now.
         """
 
@@ -212,10 +212,10 @@ class GhToken:
             return None
         environment = dict(os.environ)
         if environment.get("GH_HOST", "").partition(":")[0].lower() != url.host:
-            # gh prints these for every server that is not github.com, whichever they belong to.
+            # gh prints these tokens for any server other than github.com, even if they belong to another server.
             for name in _FOR_ANY_SERVER:
                 environment.pop(name, None)
-        # It prints the token to the pipe alone; without one it ends with status 1.
+        # gh prints the token only to the pipe, and exits with status 1 if it has none.
         process = await asyncio.create_subprocess_exec(
             program,
             "auth",
@@ -264,7 +264,7 @@ class _Minted(msgspec.Struct):
 
 
 class AppCredentials:
-    """A GitHub App: its private key signs a JWT, which buys an installation token for an hour, shared by all callers.
+    """A GitHub App: its private key signs a JWT to get a one-hour installation token, shared by all callers.
 
     Key files are read for every new token, so a key can be replaced while the daemon runs. Several key files are tried
     in order, starting with the one that GitHub accepted last.

@@ -1,6 +1,6 @@
 """Shares of GitHub's hourly limit. An unchanged response (304) is free, so only counted requests use up a share.
 
-In order of priority: switches, the short reads that a switch depends on, the runners of clusters that do not answer,
+In order of priority: switches, the short reads that a switch depends on, the runners of unreachable clusters,
 and everything else. The first two are never held back.
 """
 
@@ -14,7 +14,7 @@ from monitor.model.github import RateBudget
 HOUR: Final = 3600.0
 
 RESERVE: Final = 200
-"""Least requests of the hourly limit that monitoring leaves for switches; at most a tenth of the limit."""
+"""Minimum number of hourly requests that monitoring leaves for switches; at most a tenth of the limit."""
 
 READS_PER_SWITCH: Final = 4
 """How often a switch reads a long access list whole."""
@@ -22,7 +22,7 @@ READS_PER_SWITCH: Final = 4
 
 @dataclass(frozen=True, slots=True)
 class Share:
-    """A part of the hourly limit, and the most unused requests that are saved for a busy moment."""
+    """A part of the hourly limit, and the maximum number of unused requests that are saved for a burst."""
 
     fraction: float
     saved: int
@@ -34,7 +34,7 @@ ACCESS_LISTS: Final = Share(0.1, 100)
 LONG_ACCESS_LISTS: Final = Share(0.05, 100)
 
 MONITORING: Final = 0.4
-"""Fraction of the hourly limit for all monitoring together; the sentinel repositories get what the rest leaves."""
+"""Fraction of the hourly limit for all monitoring together; the sentinel repositories get the unused part."""
 
 SENTINELS_AT_LEAST: Final = 0.1
 """Fraction of the hourly limit that the sentinel repositories get, however much the rest of monitoring uses."""
@@ -51,7 +51,7 @@ class Reserved(Transient):
 
 @dataclass(slots=True)
 class Meter:
-    """Counts the requests of one reading that GitHub counted.
+    """Counts the requests of one reading that count against the hourly limit.
 
     Attributes:
         essential: a switch depends on the reading, so it may use the reserve.

@@ -1,7 +1,7 @@
 """Client for GitHub's REST API. It keeps to the request budget and never returns a partial list.
 
 Requests use one of two lanes. The monitor lane reads; it pauses while GitHub is rate limiting, and only its essential
-reads use the reserve for switches. The control lane reads past every cache and writes; it pauses only when the hourly
+reads use the reserve for switches. The control lane writes, and reads without any cache; it pauses only when the hourly
 limit is used up or GitHub asks it to wait, so a switch works even if monitoring has used up its share.
 """
 
@@ -189,7 +189,7 @@ class GitHubClient:
             params: query parameters.
             fresh: skip the cache and use the control lane; a write must be based on such a read.
             shape: msgspec type to decode to; other fields are dropped.
-            meter: counts the request, and says whether it is essential.
+            meter: counts the request, and marks whether it is essential.
 
         Raises:
             Unauthorised: 401 (after one retry with a new token), 403, 404.
@@ -329,7 +329,7 @@ class GitHubClient:
         return await self._credentials.selection() if isinstance(self._credentials, AppCredentials) else None
 
     async def identity(self) -> str:
-        """Return a text that changes when the credentials are replaced, and is no secret. Raises as ``look``."""
+        """Return a text that changes when the credentials are replaced, and is not secret. Raises as ``look``."""
         if isinstance(self._credentials, AppCredentials):
             return repr(self._credentials)
         return hashlib.sha256((await self._credentials.token(Rights.READ)).encode()).hexdigest()
@@ -446,7 +446,7 @@ class GitHubClient:
         reset = number(headers.get("x-ratelimit-reset"))
         if not of_core(response) or limit is None or remaining is None or reset is None:
             return
-        # The response at hand is not judged yet.
+        # The counters don't classify the current response yet.
         free = response.status == 304 or exhausted(response)
         counted = self._counters.counted - free
         if self._budget is not None and reset > self._budget.reset_at + 1:
@@ -482,7 +482,7 @@ class GitHubClient:
         raise error
 
     def _next_back_off(self) -> float:
-        """Return the seconds to wait if GitHub names no time; doubled after each rate limit.
+        """Return the seconds to wait if GitHub specifies no delay; doubled after each rate limit.
 
         Concurrent requests that are refused together count once.
         """

@@ -10,7 +10,7 @@ MOST_REMEMBERED = 10_000
 
 
 class FirstAttempts:
-    """Remembers since when jobs have been queued. A job's key is its run and its name, which all attempts share."""
+    """Tracks when jobs were first queued. A job's key is its run and its name, which all attempts share."""
 
     def __init__(self) -> None:
         self._queued: OrderedDict[Hashable, tuple[float, float]] = OrderedDict()

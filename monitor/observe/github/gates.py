@@ -1,4 +1,4 @@
-"""Read what serves as gates: runner groups with their access and runners, and Actions variables.
+"""Read the objects that act as gates: runner groups with their access and runners, and Actions variables.
 
 An organisation's groups list repositories, an enterprise's list organisations; otherwise they are alike. A repository
 has no groups of its own: its scale sets are in the organisation's group ``default``, which its API does not show. A
@@ -154,7 +154,7 @@ class VariableReader:
         """Return every variable that serves as a gate, by name.
 
         Raises:
-            MonitorError: one can't be read. GitHub gives the same answer for a missing variable and a missing
+            MonitorError: one can't be read. GitHub returns the same response for a missing variable and a missing
                 permission.
         """
         replies = await gather_all(

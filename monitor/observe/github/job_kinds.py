@@ -1,4 +1,4 @@
-"""Sort waiting jobs by their ``runs-on``, to find those that not every member of their pool can take.
+"""Group queued jobs by their ``runs-on``, to find those that not every member of their pool can take.
 
 GitHub's API shows a job's labels, but not a runner group in its ``runs-on``. A job without labels names only a group,
 which is taken to be the one in which the same job of that repository ran last.
@@ -16,7 +16,7 @@ MOST_KINDS = 100
 
 
 class JobKinds:
-    """The waiting jobs of one poll by kind.
+    """The queued jobs of one poll by kind.
 
     Attributes:
         kinds: as ``GitHubObservation.kinds``; ``member_queues`` likewise.
@@ -43,7 +43,7 @@ class JobKinds:
         self.member_queues = {member.name: self._queue(member) for pool in affected for member in pool.members}
 
     def _members_for(self, labels: frozenset[str], group: str) -> list[Member]:
-        """Return the members that can take a job. One whose labels are unknown is like the others of its pool."""
+        """Return the members that can take a job. A member with unknown labels is treated like the rest of its pool."""
         if not labels:
             members = (member for pool in self._pools.values() for member in pool.members)
             return [member for member in members if group and member.gate.group.casefold() == group]
@@ -60,7 +60,7 @@ class JobKinds:
         return own is None or _further(member, labels) <= own
 
     def _kind(self, labels: frozenset[str], group: str) -> JobKind | None:
-        """Return the jobs with this ``runs-on``; None if there is nothing special about them."""
+        """Return the jobs with this ``runs-on``; None unless they are restricted or untried."""
         takers = self._takers[labels, group]
         if not takers and (labels or group):
             return None  # they are for other runners
@@ -84,7 +84,7 @@ class JobKinds:
         return len(takers) < len(pool.members)
 
     def _queue(self, member: Member) -> QueuedJobs:
-        """Return the jobs that a member can take. One without labels counts only if no other pool may take it."""
+        """Return the jobs that a member can take. A job without labels counts only if no other pool may take it."""
         jobs = [
             job
             for (labels, group), takers in self._takers.items()

@@ -1,6 +1,7 @@
-"""Read one job from GitHub: its run, what it waits for, and which runner groups let it in.
+"""Read one job from GitHub: its run, what it waits for, and which runner groups allow it.
 
-Only what the job's status calls for is read, in 2 to 20 requests. What the token may not read is named as unknown.
+Only the data relevant to the job's status is read, in 2 to 20 requests. Anything that the token can't read is listed as
+unknown.
 """
 
 from collections.abc import Iterable
@@ -39,7 +40,7 @@ ALIKE = 3
 """Runs per search whose jobs show where similar jobs ran, and how long they were queued."""
 
 SEARCH_AFTER = 60.0
-"""Seconds in the queue from which the jobs that were queued before and after a job are read too."""
+"""Queue time in seconds after which the jobs that were queued before and after a job are read too."""
 
 MOST_JOBS = 500
 """Most jobs of a run that are listed. A job that is named in the address is found anyway."""
@@ -87,7 +88,7 @@ class _Run(RunEntry, frozen=True, kw_only=True):
         )
 
     def _workflow(self) -> WorkflowFile | None:
-        if f"/{FOLDER}/" in self.path:  # a required workflow, which another repository has
+        if f"/{FOLDER}/" in self.path:  # a required workflow from another repository
             return _Called(self.path).value()
         if not self.path:
             return None
@@ -178,7 +179,7 @@ class JobReader:
         self._clock = clock
 
     async def read(self, address: JobAddress) -> JobReading:
-        """Return a job; for a run, the one of its jobs that has got least far.
+        """Return a job; for a run, its least advanced job.
 
         Raises:
             Unauthorised: there is no such run or job, or the token may not read it.
@@ -218,7 +219,7 @@ class JobReader:
         return reply.data.status != job.status
 
     async def groups(self, reading: JobReading, names: Iterable[str]) -> JobReading:
-        """Return the reading with the owner's runner groups, and who may use those with these names.
+        """Return the reading with the owner's runner groups, and the access lists of the groups in ``names``.
 
         They stay unknown with access to a single repository, which does not include them.
         """
@@ -244,7 +245,7 @@ class JobReader:
         return replace(reading, groups=tuple(groups))
 
     async def _online(self, runner: str) -> bool | None:
-        """Return whether a runner is online; None if the owner's list lacks it, as it lacks an enterprise's runners."""
+        """Return whether a runner is online; None if it is not in the owner's list, which omits enterprise runners."""
         try:
             reply = await self._client.get(f"{self._url.path}/actions/runners", {"name": runner}, shape=_Runners)
         except MonitorError:
@@ -321,7 +322,7 @@ class JobReader:
 
 
 def _progress(job: Job) -> tuple[int, float]:
-    """Sort the jobs of a run: those that wait come first, then running, failed and other ones."""
+    """Return the sort key for a run's jobs: not started first, then running, failed and all others."""
     rank = {"queued": 0, "pending": 1, "waiting": 1, "requested": 1, "in_progress": 2}.get(job.status, 4)
     return (3 if rank == 4 and job.conclusion == "failure" else rank), job.created_at
 

@@ -1,4 +1,4 @@
-"""What one connection knows about access lists. Its polls and its switches share it, so neither repeats a long read."""
+"""Cache of one connection's access lists. Polls and switches share it, so neither repeats a long read."""
 
 import math
 import re
@@ -19,7 +19,7 @@ class WholeList:
         private: ids of the private and internal repositories.
         ends: ids on the first and on the last page of a long list.
         at: when the reading ended.
-        fresh: whether it was read for a switch: at once and past every cache.
+        fresh: whether it was read for a switch: in one pass and bypassing every cache.
     """
 
     entries: tuple[Repository, ...]

@@ -1,8 +1,8 @@
 """Poll one GitHub connection.
 
-Scale sets come from the Actions service. The end of each runner version comes from the REST API
-(``.../actions/runners/deprecations/{version}``), which github.com and ghe.com have had since September 2026 and
-GitHub Enterprise Server has not.
+Scale sets come from the Actions service. The end-of-life date of each runner version comes from the REST API
+(``.../actions/runners/deprecations/{version}``), which github.com and ghe.com have had since September 2026 and GitHub
+Enterprise Server lacks.
 """
 
 import asyncio
@@ -158,11 +158,11 @@ class ScaleSetReader:
 
 
 EVERY = 86400.0
-"""Seconds between two requests for the same version, also if GitHub has no answer for it (404)."""
+"""Seconds between two requests for the same version, even if GitHub has no data for it (404)."""
 AGAIN = 60.0
-"""Seconds before a request is repeated that failed for another reason, or whose answer is older than a refusal."""
+"""Seconds before a retry after any other error, or if a runner was refused after GitHub's last response."""
 MOST = 20
-"""Versions that are asked for, oldest first, as those end first."""
+"""Maximum number of versions to look up; the oldest are chosen, because they expire first."""
 
 
 class _Deprecation(msgspec.Struct, frozen=True):
@@ -174,7 +174,7 @@ class _Deprecation(msgspec.Struct, frozen=True):
 
 
 class VersionEndReader:
-    """Reads the ends of runner versions, each once a day, and remembers them."""
+    """Reads and caches the end-of-life dates of runner versions, each once a day."""
 
     def __init__(self, client: GitHubClient, url: GitHubUrl, clock: Clock) -> None:
         self._client = client
@@ -186,7 +186,7 @@ class VersionEndReader:
         self._answered: dict[str, float] = {}
 
     async def read(self, versions: RunnerVersions) -> None:
-        """Update ``ends`` to these versions; errors leave a known end as it is."""
+        """Update ``ends`` to these versions; a known date is kept after an error."""
         wanted = sorted(filter(is_version, versions), key=version_key)[:MOST]
         self.ends = {version: end for version, end in self.ends.items() if version in wanted}
         self._asked = {version: at for version, at in self._asked.items() if version in wanted}
@@ -364,7 +364,7 @@ class RestProbe:
         )
 
     async def complete(self, labels: FurtherLabels | None = None) -> GitHubObservation:
-        """Poll once and finish reading long access lists, for commands that look only once."""
+        """Poll once and finish reading long access lists, for commands that poll only once."""
         seen = await self.poll(labels)
         for _ in range(_POLLS_FOR_LISTS):
             if not any(gap.part == ACCESS_LISTS and gap.cause is UnknownCause.STALE for gap in seen.gaps):
@@ -434,7 +434,7 @@ class RestProbe:
         return self._jobs.value(self._names) if self._jobs is not None else None
 
     async def _queue(self, part: Part, *, outcomes: bool) -> dict[str, QueuedJobs] | None:
-        """Return waiting jobs by scale set, from the sentinel repositories and from webhooks."""
+        """Return queued jobs by scale set, from the sentinel repositories and from webhooks."""
         polled = None
         if self._sentinels:
             polled = await part.read("queue", lambda: self._queues.read(self._routing, outcomes=outcomes))
@@ -459,7 +459,7 @@ class RestProbe:
         return self._by_scale_set(waiting, f"webhook data is incomplete ({why})", part)
 
     def _unwatched(self) -> frozenset[str]:
-        """Return the scale sets that only other repositories use, so that their waiting jobs are unknown.
+        """Return the scale sets that only other repositories use, so that their queued jobs are unknown.
 
         Their runners were busy in several polls, and no job of the sentinel repositories has ever asked for them.
         """
@@ -471,10 +471,10 @@ class RestProbe:
     def _by_scale_set(
         self, waiting: Iterable[WaitingJob], unread: str, part: Part, unwatched: frozenset[str] = frozenset()
     ) -> dict[str, QueuedJobs] | None:
-        """Return waiting jobs by scale set.
+        """Return queued jobs by scale set.
 
-        A scale set without jobs is missing if more may wait (``unread`` says why), if its labels were not read, or if
-        it is one of ``unwatched``.
+        A scale set without jobs is missing if more may be queued (``unread`` is the reason), if its labels were not
+        read, or if it is one of ``unwatched``.
         """
         queue = queue_of(waiting, self._routing, whole=not unread)
         unknown = [name for name in sorted(unwatched) if name in queue and not queue[name].count]
@@ -511,7 +511,7 @@ def _with_lists(groups: list[RunnerGroup], lists: Mapping[int, tuple[Repository,
 
 
 def _unread(polled: Waiting) -> str:
-    """Return why more jobs may wait in the sentinel repositories; empty if all were read."""
+    """Return why more jobs may be queued in the sentinel repositories; empty if all were read."""
     return f"{count(polled.unopened, 'active run')} in sentinel repositories not checked" if polled.unopened else ""
 
 

@@ -1,6 +1,6 @@
-"""Waiting jobs of the sentinel repositories, and the request budget for reading them.
+"""Queued jobs of the sentinel repositories, and the request budget for reading them.
 
-GitHub has no list of waiting jobs for an organisation or a label, only a repository's runs and each run's jobs. In a
+GitHub has no list of queued jobs for an organisation or a label, only a repository's runs and each run's jobs. In a
 busy repository this takes most of the requests, so it has a budget of its own and is reduced first.
 
 A run has the status of its least advanced job, so any unfinished run may have a queued one. Those that wait for an
@@ -36,7 +36,7 @@ SAVED = 300.0
 """Most unused requests that are saved for later, enough to read some busy minutes at every poll."""
 
 _MARGIN = 1.25
-"""Factor on the requests that other readers have used so far in the hour, reserved for them."""
+"""Safety factor applied to the requests that other readers have used this hour, to estimate their reserve."""
 
 _SETTLED = 600.0
 """Seconds of the hour before that estimate is reliable; other readers always keep half of what is left."""
@@ -120,12 +120,12 @@ ENDED_RUNS_PER_POLL = 10
 PROMPT = 60.0
 """A job that is read as queued within this many seconds of its creation has probably been queued since then.
 
-Otherwise an approval may have taken the time. GitHub does not say when a job was queued, but its run has changed at
-that time, if only from ``waiting`` to ``queued``. So the job has waited since the last change of its run.
+Otherwise an approval may have taken the time. GitHub does not report when a job was queued, but its run changes at that
+time, if only from ``waiting`` to ``queued``. So queue time is counted from the run's last change.
 """
 
 HELD_FOR = 180.0
-"""Seconds for which the last result is reused if there is no budget; after that, waiting jobs are unknown."""
+"""Seconds for which the last result is reused if there is no budget; after that, queued jobs are unknown."""
 
 QUEUED_AT_MOST = 86400.0
 """Seconds after which a queued job is ignored: GitHub cancels it then, though it may list it as queued for weeks."""
@@ -146,7 +146,7 @@ class WaitingJob:
     """A job that waits for a runner; the oldest sorts first.
 
     Attributes:
-        created_at: since when it waits: its creation, or the first reading or delivery that called it queued.
+        created_at: when it was queued: its creation, or the first reading or delivery that reported it as queued.
         labels: what its ``runs-on`` asks for.
         group: for a job without labels, the case-folded runner group in which it ran last; else empty.
         reused: it is from an earlier reading, and may have started since.
@@ -168,7 +168,7 @@ class JobStarts:
         self._groups: dict[tuple[str, str], str] = {}
 
     def add(self, group: str, labels: Iterable[str], job: tuple[str, str] | None = None) -> None:
-        """Take in a job that has a runner in a group; ``job`` has its repository and its name."""
+        """Record a job that has a runner in a group; ``job`` has its repository and its name."""
         group, labels = group.casefold(), folded(labels)
         if job and not labels and (len(self._groups) < _MOST_REMEMBERED or job in self._groups):
             self._groups[job] = group
@@ -176,7 +176,7 @@ class JobStarts:
             self._labels.update((group, label) for label in labels)
 
     def has_run(self, group: str, labels: frozenset[str]) -> bool:
-        """Return whether each of these labels was seen on a job in the group. A full memory proves nothing missing."""
+        """Return whether each of these labels was seen on a job in the group; True if the label cache is full."""
         full = len(self._labels) >= _MOST_REMEMBERED
         return full or all((group.casefold(), label) in self._labels for label in labels)
 
@@ -206,7 +206,7 @@ class Waiting:
 
 @dataclass(frozen=True, slots=True)
 class _Opened:
-    """A run's jobs as they were last read: since when each waits that a watched scale set may take, and which run."""
+    """A run's jobs as last read: when each job for a watched scale set was queued, and which jobs have started."""
 
     at: float
     since: Mapping[int, float]
@@ -234,9 +234,9 @@ _NOT_OPENED: Final = _Opened(0.0, {})
 
 
 class QueueReader:
-    """Reads the waiting jobs of some repositories.
+    """Reads the queued jobs of some repositories.
 
-    Runs with a waiting job are read first, then unread ones, then the rest in turn. Of queued runs the oldest come
+    Runs with a queued job are read first, then unread ones, then the rest in turn. Of queued runs the oldest come
     first, as their jobs have waited longest; of runs in progress the newest, as their jobs are still being assigned.
 
     Args:
@@ -244,7 +244,7 @@ class QueueReader:
         repositories: full names.
         clock: current time.
         canaries: folded names of repositories whose jobs may run behind a closed gate.
-        starts: is told where each job has started.
+        starts: records the runner group in which each job started.
 
     Attributes:
         overtaken: as in ``GitHubObservation``; ``outcomes`` likewise.
@@ -283,7 +283,7 @@ class QueueReader:
         return frozenset[str]().union(*(one.fit | one.unread for one in found))
 
     def started(self) -> dict[str, tuple[int, ...]]:
-        """Return, by runner group, how long the jobs had waited that were found to have started since the last call."""
+        """Return, by runner group, the queue times of the jobs that were seen to start since the last call."""
         found, self._started = self._started, {}
         return {group: jobs.waits for group, jobs in found.items()}
 
@@ -293,7 +293,7 @@ class QueueReader:
         return {key: jobs.waits for key, jobs in found.items()}
 
     async def read(self, routing: JobRouting, *, outcomes: bool = False) -> Waiting:
-        """Read waiting jobs if the budget allows as many requests as last time; otherwise return the last result.
+        """Read queued jobs if the budget allows as many requests as last time; otherwise return the last result.
 
         After ``HELD_FOR`` seconds, as many runs are read as the budget allows. Jobs that can't go to any scale set of
         ``routing`` are left out. With ``outcomes``, the runs that have just ended are read too, if requests are left.
@@ -333,7 +333,7 @@ class QueueReader:
                 self._asked.update(folded(one.labels) for one in jobs)
             # In a held run, a job may have been queued without a change of the run.
             since = min(now, changed.get(path, now))
-            # Unless another job has started, nothing but the release of a held one explains a change of the run.
+            # Unless another job has started, a change of the run can only mean that a held job was released.
             exact = changed.get(path, math.inf) < math.inf and not any(one.runner_group_name for one in jobs)
             last = self._opened.get(path, _NOT_OPENED)
             wanted = (self._wanted(path, one, last.since, now, since, exact=exact) for one in jobs)
@@ -355,7 +355,7 @@ class QueueReader:
         try:
             jobs = await self._jobs(run)
         except MonitorError:
-            return  # it may have been deleted, and the waiting jobs are known without it
+            return  # it may have been deleted, and the queued jobs are known without it
         ends: dict[str, set[str | None]] = defaultdict(set)
         for job in jobs:
             if job.runner_group_name and (key := self._routing.ran_on(job.labels, job.runner_group_name)):
@@ -387,7 +387,7 @@ class QueueReader:
         return opened is not None and now - opened.at <= (0 if opened.since else trusted)
 
     def _turn(self, path: str) -> float:
-        """Return when it is a run's turn to be read; the lowest comes first."""
+        """Return a run's position in the read order; the lowest is read first."""
         opened = self._opened.get(path)
         if opened is None:
             return 0.0
@@ -410,7 +410,7 @@ class QueueReader:
         last = math.ceil(min(page.total_count, _LISTED_AT_MOST) / PER_PAGE)
         if last > 1:
             runs = runs + (await self._read(path, {**params, "page": last}, RunPage)).workflow_runs
-        # Filtered lists lag, and a run that has ended may keep a queued job for ever.
+        # Filtered lists lag, and a run that has ended may keep a queued job forever.
         unfinished = [run for run in runs if run.status != "completed"]
         total = page.total_count - (len(runs) - len(unfinished))
         runs = sorted(unfinished, key=lambda run: run.created_at, reverse=status == "in_progress")
@@ -437,7 +437,7 @@ class QueueReader:
         return reply.data
 
     def _begun(self, run: str, job: JobEntry, last: _Opened, now: float) -> bool:
-        """Return whether a runner has taken the job, and count it if that is news."""
+        """Return whether a runner has taken the job, and count the start if it is new."""
         if job.status == "queued" or not job.runner_group_name or job.created_at is None or job.started_at is None:
             return False
         if is_copy(job.created_at, job.started_at):
@@ -447,7 +447,7 @@ class QueueReader:
         started = by_our_clock(job.started_at, self._client.skew)
         created = by_our_clock(job.created_at, self._client.skew)
         since = last.since.get(job.id)
-        # One that had waited for longer without being seen was held back, by an approval for example.
+        # A job that took longer to start and was never seen queued was held, for example by an approval.
         if since is None and started - created < PROMPT:
             since = created
         if job.id not in last.begun and now - started < HELD_FOR and since is not None:
@@ -466,7 +466,7 @@ class QueueReader:
         Args:
             run: path of its run.
             job: a job as GitHub lists it.
-            before: since when the run's jobs waited at its last reading.
+            before: when the run's jobs were queued, as of its last reading.
             now: time of this reading.
             since: when a job of the run may have been queued last.
             exact: whether one was queued then, so that this time also holds for a job that was created just before.
@@ -490,12 +490,12 @@ def _runs_path(run: str) -> str:
 
 
 def oldest_first(waiting: Iterable[WaitingJob]) -> list[WaitingJob]:
-    """Return each job once. One that was found twice has waited since the earlier time."""
+    """Return each job once. A job that was found twice keeps the earlier queue time."""
     return sorted({job.id: job for job in sorted(waiting, reverse=True)}.values())
 
 
 def queue_of(waiting: Iterable[WaitingJob], routing: JobRouting, *, whole: bool = True) -> dict[str, QueuedJobs]:
-    """Return waiting jobs by scale set; a job that several scale sets may take counts for each.
+    """Return queued jobs by scale set; a job that several scale sets may take counts for each.
 
     A scale set without jobs has a count of zero. It is left out if not all jobs were read (``whole`` is false), or if
     its own labels are unknown and a job may match them.

@@ -260,7 +260,7 @@ def _wanted(response: HttpResponse) -> str:
 def signal_of(error: MonitorError | TimeoutError, path: Path, *, at: float, took: float) -> Signal:
     """Return the signal for a failed core request.
 
-    A 5xx is evidence of a fault (BAD): GitHub answers, but with errors. A refused or timed-out connection is
+    A 5xx is evidence of an outage (BAD): GitHub responds, but with errors. A refused or timed-out connection is
     UNREACHABLE. Everything else is UNKNOWN: missing permissions, our network, a rate limit, an unreadable response.
     """
     cause = cause_of(error)

@@ -65,8 +65,8 @@ def event_of(run: RunEntry, others: Collection[RunEntry], tags: Tags) -> str:
 def newer_run(run: RunEntry, others: Collection[RunEntry], tags: Tags) -> NewerRun:
     """Return what the other runs of its repository mean for a run.
 
-    Only for pull requests, branches and schedules does the branch say what a run is about. A comment's or a manual run
-    carries the default branch, whatever its subject.
+    Only for pull requests, branches and schedules does the branch identify a run's subject. A run started by a comment
+    or manually has the default branch, whatever its subject.
     """
     later = [other for other in others if other.follows(run)]
     if (event := event_of(run, others, tags)) not in DEFAULT_EVENTS:

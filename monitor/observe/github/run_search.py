@@ -68,7 +68,7 @@ async def read_newer_run(client: GitHubClient, run: Run, *, tag: bool) -> NewerR
 
 @dataclass(frozen=True, slots=True)
 class _Listing:
-    """A repository's unfinished and newest runs by id, a line for those that GitHub does not list, and its tags."""
+    """A repository's unfinished and newest runs by id, a note on the runs that GitHub omits, and its tags."""
 
     runs: Mapping[int, RunEntry]
     unlisted: tuple[str, ...] = ()
@@ -212,7 +212,7 @@ def _run_jobs(repository: str, run: RunEntry, jobs: Sequence[JobEntry], skew: fl
 
 
 def _created_at(job: JobEntry, run: RunEntry) -> datetime:
-    """Return when a job was created. A copy hides that, and must not look like a new job that has started."""
+    """Return when a job was created; for a re-run's copy, when its run was, so that it does not look like a new job."""
     return run.created_at if job.created_at is None or is_copy(job.created_at, job.started_at) else job.created_at
 
 
@@ -235,7 +235,7 @@ def jobs_of(repository: str, run: RunEntry, found: Sequence[JobEntry], skew: flo
             group=job.runner_group_name or "",
             url=job.html_url or "",
             runner=job.runner_name or "",
-            # GitHub sets it for a waiting job too, to the time of its creation.
+            # GitHub sets it for a queued job too, to the time of its creation.
             started_at=by_our_clock(job.started_at, skew) if job.started_at and job.begun else None,
             completed_at=by_our_clock(job.completed_at, skew) if job.completed_at else None,
             conclusion=job.conclusion or "",

@@ -1,7 +1,7 @@
 """Read the runners of runner groups within a share of the hourly limit.
 
-A list of busy runners changes all the time, so each of its pages counts at every reading. A cluster that answers knows
-its own runners, and GitHub's list is only a second source then. Each reading is complete and belongs to one poll.
+A list of busy runners changes all the time, so each of its pages counts at every reading. A reachable cluster reports
+its own runners, so GitHub's list is then only a second source. Each reading is complete and belongs to one poll.
 """
 
 import asyncio
@@ -35,7 +35,7 @@ ONE_LIST_AGAIN: Final = 3600.0
 """Seconds before the list of all runners is tried again after it could not be used."""
 
 REST: Final = 600.0
-"""Least seconds between two readings of a long list that changes and is not needed."""
+"""Minimum seconds between two readings of a long list that changes and is not needed."""
 
 REST_PER_PAGE: Final = 60.0
 """Seconds of that pause for each page that had changed, so that a longer list does not cost more."""
@@ -68,7 +68,7 @@ class RunnerListReader:
 
     A list that was unchanged at its last reading is read at every poll, and so are short ones as far as their share
     allows. A long one that changes is read rarely, unless it is needed. Lists on which a failover depends have a share
-    of their own, and are read at once when that begins.
+    of their own, and are read immediately when they become urgent.
 
     Args:
         client: client of the connection.
@@ -156,7 +156,7 @@ class RunnerListReader:
         return None if failed and not held_back else lists
 
     def _due(self, sources: Mapping[int, tuple[_Source, Need]]) -> list[int]:
-        """Return the lists to read now: the needed ones first, then the longest unread."""
+        """Return the lists to read now: the needed ones first, then the least recently read."""
         now, budget = self._clock.now(), self._client.budget
         left = {False: self._usual.left(budget, now), True: self._urgent.left(budget, now)}
         due = []

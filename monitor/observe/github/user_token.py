@@ -26,7 +26,7 @@ async def user_token(url: GitHubUrl) -> GhToken | None:
 def token_variable(url: GitHubUrl) -> str:
     """Return the name of the environment variable with a token for the host of ``url``; empty if there is none.
 
-    The address may come from anyone. So a GitHub Enterprise Server gets a token only if ``GH_HOST`` names it.
+    The address is untrusted input, so a GitHub Enterprise Server gets a token only if ``GH_HOST`` names it.
     """
     parts, local = urlsplit(url.url), url.host in LOOPBACK
     if parts.scheme != "https" and not local:
@@ -37,5 +37,5 @@ def token_variable(url: GitHubUrl) -> str:
 
 
 def _is_token(text: str) -> bool:
-    """Return whether a text can be sent in a header; an error about an invalid one would show it."""
+    """Return whether a text can be sent in a header; the error for an invalid header would leak it."""
     return bool(text) and text.isascii() and text.isprintable() and " " not in text

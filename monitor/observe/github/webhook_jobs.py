@@ -1,9 +1,9 @@
-"""Jobs known from ``workflow_job`` webhooks: which wait for a label, and which runner group ran each.
+"""Jobs known from ``workflow_job`` webhooks: which are queued for a label, and which runner group ran each.
 
 GitHub guarantees neither delivery nor order, and does not resend by itself; ``completed`` is missing now and then
-(actions/runner#4309). So a delivery is trusted for a limited time: a job that waits for longer is read by its id, a few
-at each poll, the oldest first. Memory is bounded: beyond ``MAX_WAITING`` jobs the newest are dropped, so the count is a
-lower bound but the longest wait is right.
+(actions/runner#4309). So a delivery is trusted for a limited time: a job that stays queued for longer is read by its
+id, a few at each poll, the oldest first. Memory is bounded: beyond ``MAX_WAITING`` jobs the newest are dropped, so the
+count is a lower bound but the longest wait is right.
 
 A job waits for a runner only while it is ``queued``. One with a protected environment is reported as ``queued``, then
 ``waiting`` until it is approved, and ``queued`` again (CloudSnorkel/cdk-github-runners#382). As these may arrive in any
@@ -41,10 +41,10 @@ from monitor.observe.github.schemas import DeliveryShape, WorkflowJobShape
 from monitor.system.clock import by_our_clock
 
 CONFIRM_AFTER = 300.0
-"""Seconds for which a delivery or a response about a waiting job is trusted; then the job is read again."""
+"""Seconds for which a delivery or a response about a queued job is trusted; then the job is read again."""
 
 TRUSTED_FOR = 900.0
-"""Seconds after which a waiting job that could not be confirmed no longer counts."""
+"""Seconds after which a queued job that could not be confirmed no longer counts."""
 
 CONFIRMED_PER_POLL = 4
 
@@ -83,7 +83,7 @@ class _Waiting:
     """A job that waits.
 
     Attributes:
-        job: ``created_at`` is the time since which it waits for a runner.
+        job: ``created_at`` is when it was queued for a runner.
         known_at: when the job was last reported or confirmed as waiting; None before that is certain.
         ask_after: earliest time of the next check.
     """
@@ -105,14 +105,14 @@ class _Started:
 
 @dataclass(frozen=True, slots=True)
 class Served:
-    """Repositories that the pools' runner groups let in, now or since this process started.
+    """Repositories that the pools' runner groups allow, or have allowed since this process started.
 
-    Jobs of any other repository wait for no runner of these pools, whatever their labels. A repository that was let in
-    still counts after all groups were shut, because its jobs then wait because of that.
+    Jobs of any other repository can't run in these pools, whatever their labels. A repository that was allowed still
+    counts after all groups are closed, because the closed groups are then the reason its jobs are queued.
 
     Attributes:
         names: folded full names, or those of organisations.
-        every: whether a group lets in more than a list of repositories.
+        every: whether a group allows more than a list of repositories.
     """
 
     names: frozenset[str]
@@ -120,7 +120,7 @@ class Served:
 
     @classmethod
     def of(cls, groups: Iterable[RunnerGroup], before: "Served | None") -> "Served | None":
-        """Return what these groups and ``before`` say; ``before`` itself if a list is unknown."""
+        """Return ``before`` plus the repositories that these groups allow; just ``before`` if a list is unknown."""
         used = tuple(groups)
         if not used or any(one.visibility is Visibility.SELECTED and one.repositories is None for one in used):
             return before
@@ -172,7 +172,7 @@ class WorkflowJobs:
 
     @property
     def overflowed(self) -> bool:
-        """Whether jobs that were dropped for lack of room may still wait."""
+        """Whether jobs that were dropped at the size limit may still be queued."""
         return self._clock.now() - self._dropped_at < WARM_AFTER
 
     def watch(self, routing: JobRouting) -> None:
@@ -220,7 +220,7 @@ class WorkflowJobs:
         Args:
             groups: the runner groups that the pools use.
             busy: ids of their busy runners; None if unknown.
-            canaries: folded names of repositories or organisations whose jobs may run behind a shut gate.
+            canaries: folded names of repositories or organisations whose jobs may run behind a closed gate.
         """
         self._canaries = Served(canaries, every=False)
         self._served = Served.of(groups, self._served)
@@ -230,7 +230,7 @@ class WorkflowJobs:
             self._busy = busy
 
     def waiting(self) -> tuple[WaitingJob, ...]:
-        """Return the waiting jobs that were reported or confirmed recently, and that a runner group may serve."""
+        """Return the queued jobs that were reported or confirmed recently, and that a runner group may serve."""
         now, served = self._clock.now(), self._served
         return tuple(
             one.job
@@ -241,7 +241,7 @@ class WorkflowJobs:
         )
 
     def repositories(self) -> Mapping[str, int]:
-        """Return the number of known waiting and running jobs by repository."""
+        """Return the number of known queued and running jobs by repository."""
         counted = Counter(one.repository for one in self._waiting.values())
         counted.update(self._running.values())
         return counted
@@ -271,10 +271,10 @@ class WorkflowJobs:
         return replace(feed, whole=whole, waiting=len(self.waiting()), starts=starts, created=created, ended=ended)
 
     async def confirm(self, client: GitHubClient) -> None:
-        """Read a few of the jobs that have waited for long, the oldest first, on the monitor lane.
+        """Read a few of the jobs with a long queue time, oldest first, on the monitor lane.
 
         Raises:
-            MonitorError: one could not be read; it still counts until ``TRUSTED_FOR`` is over.
+            MonitorError: one could not be read; it still counts until ``TRUSTED_FOR`` has passed.
         """
         self._skew = client.skew or 0.0
         now = self._clock.now()
@@ -380,12 +380,12 @@ class WorkflowJobs:
             self._dropped_at = at
 
     def _leave_queue(self, job: WorkflowJobShape, at: float) -> None:
-        """Remove a job from the waiting ones. If it has ended without a runner, a re-run continues its wait."""
+        """Remove a job from the queue. If it ended without a runner, a re-run inherits its queue time."""
         if (queued := self._waiting.pop(job.id, None)) is not None and not job.runner_id:
             self._first_attempts.queued(_across_attempts(job), queued.job.created_at, at)
 
     def _hold(self, job_id: int) -> None:
-        """Remember that a job was held, so that a delivery which calls it queued may be an old one."""
+        """Record that a job was held, because a delivery that reports it as queued may then be stale."""
         self._held.pop(job_id, None)
         self._held[job_id] = None
         _shorten(self._held, MAX_HELD)
@@ -408,14 +408,14 @@ class WorkflowJobs:
         _shorten(self._starts, _MAX_GROUPS)
 
     def _count_start(self, job: WorkflowJobShape, started: float) -> None:
-        """Count a job for the runner group that runs it, by how long it waited if that is known."""
+        """Count a job for the runner group that runs it, by its queue time if that is known."""
         known = self._waiting.get(job.id)
         since = known.job.created_at if known else None if job.id in self._held else self._ours_at(job.created_at)
         waits = () if since is None else waited(started - self._first_attempts.started(_across_attempts(job), since))
         self._count(job, JobCounts(started=1, waits=waits))
 
     def _note_end(self, job: WorkflowJobShape, repository: str) -> None:
-        """Count a job for the runner group that served it to its end."""
+        """Count a job for the runner group that ran it to completion."""
         group = job.runner_group_id
         if not job.runner_id or not group or job.started_at is None or job.completed_at is None:
             return
@@ -450,7 +450,7 @@ class WorkflowJobs:
 
 
 async def _run_ended(client: GitHubClient, repository: str, job: WorkflowJobShape) -> bool:
-    """Return whether a job's run has ended; GitHub may call its jobs queued for weeks (tuist/tuist#12673)."""
+    """Return whether a job's run has ended; GitHub may list its jobs as queued for weeks (tuist/tuist#12673)."""
     if job.run_id is None:
         return False
     try:

@@ -1,7 +1,7 @@
-"""Read, cancel, re-run and dispatch workflow runs; read workflow files; find out who uses a pool.
+"""Read, cancel, re-run and dispatch workflow runs; read workflow files; find the repositories that use a pool.
 
-GitHub has no list of the jobs of a runner group or label. To find out who uses a pool, a few runs of the repositories
-that were pushed to last are read, one of each workflow first, as a workflow usually asks for the same runners.
+GitHub has no list of the jobs of a runner group or label. To find a pool's users, a few runs of the most recently
+pushed repositories are read, one of each workflow first, as a workflow usually asks for the same runners.
 """
 
 import re
@@ -60,7 +60,7 @@ class GitHubJobs:
         return await search_runs(self._clients[connection], query)
 
     async def recently_pushed(self, connection: str, owner: str) -> list[str]:
-        """Return an organisation's repositories, those that were pushed to last first; [] if they can't be read."""
+        """Return an organisation's repositories, most recently pushed first; [] if they can't be read."""
         return await _pushed(self._clients[connection], owner)
 
     async def run(self, connection: str, repository: str, run_id: int, *, cached: bool = False) -> RunJobs:
@@ -207,7 +207,7 @@ async def read_users(
 
 
 async def _candidates(client: GitHubClient, url: GitHubUrl, groups: Collection[RunnerGroup]) -> list[str]:
-    """Return the repositories to read, those that were pushed to last first."""
+    """Return the repositories to read, most recently pushed first."""
     if url.scope is Scope.REPOSITORY:
         return [f"{url.owner}/{url.repository}"]
     listed = [one.full_name for group in groups for one in group.repositories or ()]

@@ -118,8 +118,7 @@ class KubeClient:
         if self._closed:
             raise Transient("the Kubernetes client is closed", cause=UnknownCause.LOCAL)
         channel = self._channel
-        # Only one request waits for new credentials, the others use the old ones: a dead network drive may hang for
-        # hours.
+        # Only one request waits for new credentials, the others use the old ones: a network drive may hang for hours.
         if channel is not None and (_now() < channel.check_at or self._renewal is not None):
             return channel
         try:

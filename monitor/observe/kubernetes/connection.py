@@ -33,7 +33,7 @@ _LATE: Final = 0.1
 """Seconds after which a timer that fires late shows that our own event loop was blocked."""
 
 _MOST: Final = 4
-"""Factor on ``timeout`` for the total wait: a poll sends many requests, and a distant cluster is always a bit slow."""
+"""Multiplier of ``timeout`` for the total wait: a poll sends many requests, and a distant cluster is always slower."""
 
 
 class ConnectionLock:

@@ -359,7 +359,7 @@ def _starts(source: api_types.Event, _: float) -> tuple[ListenerStart, ...]:
     # Sidecars and init containers of the same pod start too.
     if about.field_path and about.field_path != f"spec.containers{{{LISTENER_CONTAINER}}}":
         return ()
-    stamps = {source.first_timestamp, source.last_timestamp, source.event_time}  # mostly the same, and None
+    stamps = {source.first_timestamp, source.last_timestamp, source.event_time}  # usually equal, and usually None
     times = [at for at in map(epoch, stamps) if at is not None]
     if not times:
         raise ValueError("the event has no timestamp")

@@ -99,7 +99,7 @@ def _running(listeners: Part[Listener], pods: Part[ListenerPod], now: float) -> 
 
 SCALE_UP: Final = {"TriggeredScaleUp": True, "Nominated": True, "NotTriggerScaleUp": False, "FailedScaleUp": False}
 IMAGE_PULL: Final = {"Pulling": True}
-"""Reasons of Events about a pod, and whether each means that the pod is on its way."""
+"""Reasons of Events about a pod, and whether each means that the pod is making progress."""
 
 
 def _pod_event(source: api_types.Event, _: float) -> tuple[str, float]:
@@ -147,7 +147,7 @@ class PodEvents:
         self._read: dict[tuple[str, str], Sequence[tuple[str, float]]] = {}
 
     async def on_their_way(self, namespace: str, pods: Collection[str], reasons: Mapping[str, bool]) -> frozenset[str]:
-        """Return those of the pods whose newest Event of these reasons is a good one; none if Events can't be read."""
+        """Return the pods whose newest Event with one of these reasons shows progress; none if Events can't be read."""
         newest: dict[str, tuple[float, bool]] = {}
         for reason, good in reasons.items():
             if not good and not newest:

@@ -1,4 +1,4 @@
-"""Failed requests to an API server, and what each says about the cluster's health."""
+"""Failed requests to an API server, and what each means for the cluster's health."""
 
 import re
 from collections.abc import Sequence
@@ -42,7 +42,7 @@ class Failure:
         cause: reason of UNKNOWN; SERVER_ERROR for the others, as a Gap needs a cause.
         reason: one line of text.
         expired: the continue token has expired (410); the list may be read again from the start.
-        retry_after: seconds to wait by the API server's request (429); None if it names none.
+        retry_after: seconds to wait by the API server's request (429); None if it gives no delay.
     """
 
     answer: Answer
@@ -75,7 +75,7 @@ def late(right: str) -> Failure:
 
 
 def unknown(cause: UnknownCause, reason: str) -> Failure:
-    """Return a failure that says nothing about the cluster's health."""
+    """Return a failure that is no evidence of the cluster's health."""
     return Failure(Answer.UNKNOWN, cause, clean(reason))
 
 

@@ -1,7 +1,7 @@
 """Read the job pods of ARC's kubernetes container mode that have not started.
 
 In this mode a runner takes a job, creates a second pod for it, and fails the job if that pod isn't running after ten
-minutes (``prepare-job.ts`` of the container hooks). ARC and GitHub call the job running all that time.
+minutes (``prepare-job.ts`` of the container hooks). ARC and GitHub report the job as running all that time.
 """
 
 from collections import defaultdict

@@ -145,7 +145,7 @@ def _read_files(entry: dict[str, Any], folder: Path, files: dict[str, Stamp], wh
             if "token" not in entry:
                 raise
     match entry:
-        case {"exec": {"command": str(command)}} if "/" in command:  # As a shell does, it looks up others in PATH.
+        case {"exec": {"command": str(command)}} if "/" in command:  # Others are looked up in PATH, as in a shell.
             entry["exec"] = {**entry["exec"], "command": str(folder / command)}
         case {"auth-provider": {"config": dict(config)}}:
             settings = dict(config)
@@ -194,7 +194,7 @@ class _Kubeconfig:
 
     def __init__(self, path: str) -> None:
         self._path = path
-        # One lock per file: reading from a dead network drive never ends.
+        # One lock per file: a read from an unreachable network drive can hang forever.
         self._lock = threading.Lock()
         self._content = _Content()
 

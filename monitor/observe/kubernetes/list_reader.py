@@ -34,7 +34,7 @@ _SENT_AGAIN = 2
 """Retries of one page after a lost connection or a 429."""
 
 _LONGEST_WAIT = 3.0
-"""Longest wait in seconds after a 429 within a poll; for a longer one, the cluster is skipped until it is over."""
+"""Longest wait in seconds after a 429 within a poll; for a longer one, the cluster is skipped until it has passed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,7 +136,7 @@ class Reader:
         transport: of the cluster.
         clock: clock of the polls.
         limit: deadline by the event loop's clock.
-        time: learns the API server's clock from the answers.
+        time: estimates the API server's clock from its responses.
         cache: objects of the previous poll.
     """
 
@@ -168,7 +168,7 @@ class Reader:
         if not odd:
             return Part(tuple(items))
         unreadable = _odd(query, odd, len(items) + len(odd))
-        # If no object is readable, the content is unknown; an empty list would look like a fault of the cluster.
+        # If no object is readable, the content is unknown; an empty list would look like a cluster outage.
         return Part(tuple(items), (unreadable.gap(query.part),)) if items else Part.missing(query.part, unreadable)
 
     async def fold(self, query: Query[T], namespace: str, sink: Callable[[], SinkT]) -> SinkT | Failure:
@@ -207,7 +207,7 @@ class Reader:
             sink.take(page)
             if not page.continue_:
                 return sink
-            # The server refuses a resourceVersion beside a continue token.
+            # The server refuses a resourceVersion together with a continue token.
             params = {**params, "continue": page.continue_}
             params.pop("resourceVersion", None)
         return unknown(UnknownCause.UNREADABLE, f"can't {right}: more than {query.most_pages} pages")

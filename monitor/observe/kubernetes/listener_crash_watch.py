@@ -1,6 +1,6 @@
-"""Find out why a listener crashes again and again: watch its pods between the polls, for a limited time.
+"""Find out why a listener keeps crashing: watch its pods between the polls, for a limited time.
 
-In a conflict loop a pod lives for about three seconds, and its log is deleted with it: ARC recreates the pod under the
+In a conflict loop a pod lasts about three seconds, and its log is deleted with it: ARC recreates the pod under the
 same name, with restart count 0. A watch on the listener pods reports every new pod, and its last state when it is
 deleted; its log is followed from the first line, so the fatal line is read before the pod is gone.
 """
@@ -36,7 +36,7 @@ REST = 60.0
 """Seconds without a watch after a listener's exit has been explained."""
 
 WAIT = 3.0
-"""Seconds that a poll waits for new results; a pod in a conflict loop lives for about as long."""
+"""Seconds that a poll waits for new results; a pod in a conflict loop lasts about as long."""
 
 STEP = 0.25
 """Seconds between two checks while a poll waits."""
@@ -84,7 +84,7 @@ class WatchedListener:
         return any(each.cause is not ExitCause.OTHER for each in self.exits.values())
 
     def add_exit(self, exit_info: ListenerExit) -> None:
-        """Record an exit, or add what another reading says about it."""
+        """Record an exit, or merge another reading of it."""
         known = self.exits.get(exit_info.pod_uid)
         self.exits[exit_info.pod_uid] = exit_info if known is None else merged(known, exit_info)
         for uid in sorted(self.exits, key=lambda uid: self.exits[uid].at)[:-_KEPT]:
@@ -92,9 +92,9 @@ class WatchedListener:
 
 
 def merged(known: ListenerExit, later: ListenerExit) -> ListenerExit:
-    """Merge two readings of one exit: the log has the words, the pod's state has the time and the exit code.
+    """Merge two readings of one exit: the log has the error message, the pod's state has the time and the exit code.
 
-    A reading with a cause, or at least with words, is not replaced by one without, whichever came first.
+    A reading with a cause, or at least with a message, is not replaced by one without, whichever came first.
     """
     best = max(later, known, key=lambda one: (one.cause is not ExitCause.OTHER, bool(one.line)))
     ended = known if later.exit_code is None and known.exit_code is not None else later
@@ -172,7 +172,7 @@ class FocusedProbe:
     def take(self) -> dict[Key, CrashReport]:
         """Return the results, and stop watching listeners that are explained or were watched for long enough.
 
-        One that got its session is watched on: it may exit soon after.
+        A listener that got its session is still watched, because it may exit soon after.
         """
         now = self._clock.now()
         caught: dict[Key, CrashReport] = {}

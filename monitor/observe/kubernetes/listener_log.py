@@ -50,12 +50,12 @@ _NOT_OURS = re.compile(
     r"|actions runner (?!scale ?set\b)\S+ already has an active session"
 )
 
-# A refusal by a proxy: Go's HTTP client then reports only the words of its status, such as "Forbidden", after the URL.
-# Its own errors begin with a small letter, except EOF.
+# A refusal by a proxy: Go's HTTP client then reports only the status text, such as "Forbidden", after the URL.
+# Its own errors begin with a lowercase letter, except EOF.
 _BY_PROXY = r"\b[A-Z][a-z]+ \"https?://[^\"]+\": (?:proxyconnect |(?!EOF)[A-Z][A-Za-z -]+[\"}\s]*$)"
 
 # The first matching pattern decides, so the order matters: a rate limit and an IP allow list return 403 and would count
-# as a missing permission; a graceful stop also says "giving up after 1 attempt(s)"; a patch or the refresh of a session
+# as a missing permission; a graceful stop also logs "giving up after 1 attempt(s)"; a patch or the refresh of a session
 # may also fail because of the network.
 _CAUSES: tuple[tuple[ExitCause, re.Pattern[str]], ...] = (
     (
@@ -100,13 +100,13 @@ _CAUSES: tuple[tuple[ExitCause, re.Pattern[str]], ...] = (
             r"|unable to register runner after 3 retries"
             r"|failed to create JWT for GitHub app"
             r"|Bad credentials"
-            # GitHub's answer to valid credentials as well, after many invalid ones.
+            # After many invalid logins, GitHub returns this for valid credentials too.
             r"|login attempts exceeded"
         ),
     ),
     (
         ExitCause.NO_PERMISSION,
-        # GitHub answers 401 to invalid credentials, and 403 or 404 to valid ones that may not do or see something.
+        # GitHub returns 401 for invalid credentials, and 403 or 404 for valid ones that lack a permission.
         re.compile(
             r"(?:registration-token|access_tokens|runner-registration) failed\(status=\"40[34]\b"
             r"|github api error: StatusCode 40[34]\b"
@@ -154,8 +154,8 @@ class LogReading:
     """Result of reading the tail of a listener's log.
 
     Attributes:
-        cause: why it exited or gets no session; None if no line says so.
-        line: the line that says so, as returned by ``log.clean``; empty without a cause.
+        cause: why it exited or gets no session; None if no line shows a cause.
+        line: the line that shows the cause, as returned by ``log.clean``; empty without a cause.
         said_at: time of that line by the node's clock, if the log has the kubelet's timestamps.
         last_at: time of the newest line by the node's clock. None without timestamps, and for a listener that does not
             log at INFO level, as its silence means nothing.
@@ -218,7 +218,7 @@ def _read(log: Iterable[_Line]) -> LogReading:
 
 
 def read_termination(reason: str, exit_code: int | None, message: str) -> tuple[ExitCause, str]:
-    """Return why a container ended, from its terminated state, and the line that says so (empty if there is none).
+    """Return why a container ended, from its terminated state, and the line that shows it (empty if there is none).
 
     ``message`` is empty unless the listener's template sets ``terminationMessagePolicy: FallbackToLogsOnError``; then
     it is the end of the log, at most 2048 bytes, so the start of a long line may be missing.

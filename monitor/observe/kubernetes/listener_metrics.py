@@ -25,7 +25,7 @@ from monitor.observe.kubernetes.transport import MEBIBYTE, KubeAnswer, KubeTrans
 PART = "listener_gauges"
 
 MOST = 20
-"""Most listeners read in one poll, the longest unread first."""
+"""Most listeners read in one poll, least recently read first."""
 
 SMALL_PAGE: Final = 4 * MEBIBYTE
 """Largest page in bytes that is read whole, on the poll's connection."""

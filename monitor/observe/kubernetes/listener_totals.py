@@ -34,12 +34,12 @@ _BOUNDS: Final = {f'{bound}"'.encode(): index for index, bound in enumerate((*WA
 _NAMES: Final = (*_GAUGES, *dict.fromkeys(name for name, _ in _COUNTERS))
 _PREFIXES: Final = (_STARTUPS, *(name + end for name in _NAMES for end in (b"{", b" ")))
 _SAMPLE: Final = re.compile(rb"(\w+)(\{.*\})? (\S+)(?: -?\d+)?\s*")
-# Quotes within a label's value are escaped, so that no job's name can look like a label of its own.
+# Quotes within a label's value are escaped, so no job's name can look like a label of its own.
 _RESULT: Final = re.compile(rb'[{,]job_result="(\w*)"')
 _REPOSITORY: Final = re.compile(rb'[{,]repository="([^"]{1,100})"')
 _MOST_REPOSITORIES: Final = 10_000
 _LARGEST: Final = 2.0**53
-"""Above this, a float can't count."""
+"""Above this, a float can't represent every integer."""
 
 
 class BadSample(ValueError):  # noqa: N818 - named like the project's other errors
@@ -102,7 +102,7 @@ class ListenerTotals:
         )
 
     def _waits(self) -> tuple[int, ...]:
-        """Return the started jobs by how long they had waited; () if the listener has no such histogram.
+        """Return the started jobs by queue time; () if the listener has no such histogram.
 
         A histogram with other buckets than ARC's default makes waits look longer rather than shorter.
         """
@@ -123,5 +123,5 @@ def _number(name: bytes, text: bytes, *, signed: bool = False) -> float:
 
 
 def _shown(name: bytes) -> str:
-    """Return a metric's name without ``gha_``, which redaction takes for the start of a token."""
+    """Return a metric's name without ``gha_``, which redaction mistakes for the start of a token."""
     return name.decode().removeprefix("gha_")

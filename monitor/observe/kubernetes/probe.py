@@ -48,7 +48,7 @@ from monitor.observe.kubernetes.transport import MEBIBYTE, KubeTransport
 from monitor.system.clock import ServerTime
 
 MOST = 10
-"""Most pods read by name in one poll, the longest unread first."""
+"""Most pods read by name in one poll, least recently read first."""
 
 Key = tuple[str, str]
 
@@ -87,13 +87,13 @@ def _pod(name: str) -> Query[ListenerPod]:
 
 
 TOLERATED: Final = 5.0
-"""Seconds between the clocks that are left alone: every age that matters is longer."""
+"""Clock skew in seconds that is not corrected: every age that matters is longer."""
 
 T = TypeVar("T")
 
 
 def by_our_clock(seen: ClusterObservation, skew: float | None) -> ClusterObservation:
-    """Return the observation with every timestamp of the cluster's moved; ``skew`` is our clock minus the cluster's."""
+    """Return the observation with the cluster's timestamps shifted; ``skew`` is our clock minus the cluster's."""
     if skew is None or abs(skew) < TOLERATED:
         return seen
     by = float(round(skew))
@@ -143,13 +143,13 @@ PODS = Query(
 
 _CRASHES = 3
 _CRASH_WINDOW = 300.0
-"""So many starts within so many seconds make a listener a suspect."""
+"""A listener with this many starts within this many seconds is suspected of crashing."""
 
 
 _PARTS = (*(query.part for query in (SCALE_SETS, LISTENERS, RUNNER_SETS, CONTROLLERS, PODS)), EVENTS.part)
 
 _METRICS_SAMPLE = 3
-"""Listeners that are asked whether they show metrics; one may have just started."""
+"""Number of listeners to check for metrics; several, because one may have just started."""
 
 _MAX_BACKOFF = 60.0
 """Longest time in seconds that an overloaded API server is skipped, whatever it requests."""
@@ -240,7 +240,7 @@ class KubernetesProbe:
         here = _namespaces(self._access.controller_namespace)
         there = self._access.runner_namespaces
         async with asyncio.TaskGroup() as group:
-            # Connections are few: what the rest of the poll depends on is read first.
+            # Connections are limited, so first read what the rest of the poll depends on.
             listed = group.create_task(reader.part(PODS, here))
             listeners = group.create_task(reader.part(LISTENERS, here))
             pods = group.create_task(self._pods(reader, listeners, listed))
@@ -298,7 +298,7 @@ class KubernetesProbe:
         owners = (await scale_sets).items or () if doubted else ()
         keys = frozenset((one.namespace, one.name) for one in owners if one.scale_set_name.casefold() in names)
         sets, troubles, gaps = await self._runners.poll(reader, sets, now, keys)
-        # ARC counts a runner by the phase of its pod, which says nothing about its container or its job's pod.
+        # ARC counts a runner by the phase of its pod, which does not reflect its container or its job's pod.
         for source in (self._job_pods, self._runner_pods):
             if source is not None and sets.items is not None:
                 found = await source.poll(reader, sets.items, self._cluster_now())
@@ -327,7 +327,7 @@ class KubernetesProbe:
         return self._clock.now() - (skew if abs(skew) >= TOLERATED else 0.0)
 
     async def offers_metrics(self, seen: ClusterObservation) -> bool:
-        """Return whether one of the first running listeners shows its metrics, which ARC and the access must permit."""
+        """Return whether one of the first running listeners exposes metrics, which ARC and our access must allow."""
         limit = asyncio.get_running_loop().time() + self._timing.request_timeout
         pods = [pod for pod in seen.listener_pods or () if pod.runs][:_METRICS_SAMPLE]
         endpoints = {one.namespace: one.listener_endpoint for one in seen.controllers or ()}

@@ -27,7 +27,7 @@ def _busy(status: api_types.EphemeralRunnerStatus) -> bool:
 PART = "runner_jobs"
 
 MOST_SETS = 10
-"""Most scale sets read in one poll, the longest unread first."""
+"""Most scale sets read in one poll, least recently read first."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,4 +1,4 @@
-"""Decode a runner's pod: the state of its container, and whether the cluster is taking it away.
+"""Decode a runner's pod: the state of its container, and whether the cluster is removing it.
 
 Since Kubernetes 1.26, the component that ends a pod first sets the condition ``DisruptionTarget`` with its reason ("Pod
 disruption conditions" in the Kubernetes docs). The kubelet sets none for a pod that exceeds its own limits.
@@ -39,7 +39,7 @@ class RunnerPod:
         started: whether its runner container has ever run.
         cause: why it ends, or will end, before its job; None if nothing disturbs it. ``since`` is when that began.
         ended: whether its runner has stopped. No kubelet reports that for a node that is gone.
-        finished: whether it has ended by itself, although it was asked to.
+        finished: whether it exited normally, and not because it was asked to stop.
         waiting: why its runner container does not run although its phase is Running; else None.
     """
 
@@ -74,7 +74,7 @@ def _runner_pod(source: api_types.Pod, now: float) -> RunnerPod:
         started=state.running is not None or exit_state is not None or status.phase == "Failed",
         cause=cause,
         since=since,
-        # The kubelet names its reason only when all containers have stopped.
+        # The kubelet reports its reason only when all containers have stopped.
         ended=status.phase in {"Succeeded", "Failed"} or silent_node or bool(cause and exit_state),
         finished=clean_exit and not 0 <= (exited_at or now) - since <= INTERRUPTED_WITHIN,
         waiting=pending_pod(source, now) if status.phase == "Running" and state.waiting is not None else None,
@@ -93,7 +93,7 @@ def _cause(
         return LossCause.OUT_OF_DISK if status.reason == "Evicted" else None, None
     if status.reason == "Evicted":
         return LossCause.EVICTED, epoch(target.last_transition_time)
-    # The pods of a silent node are deleted minutes after it has stopped.
+    # The pods of an unreachable node are deleted minutes after it has stopped.
     began = conditions["Ready"] if decode.node_lost(status) else target
     return _DISRUPTIONS.get(target.reason or ""), epoch(began.last_transition_time)
 

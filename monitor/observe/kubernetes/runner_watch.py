@@ -159,7 +159,7 @@ class RunnerWatch:
                 namespace.listed.set()
 
     def _gaps(self) -> tuple[Gap, ...]:
-        """Return what is not watched. Roles of older versions may lack the permission, which is no fault."""
+        """Return what is not watched. Roles of older versions may lack the permission, which is not an error."""
         reasons = [one.failure.reason for one in self._namespaces if one.failure is not None]
         if self._unwatched > 0:
             reasons.append(f"only the first {MOST_NAMESPACES} runner_namespaces are watched")
@@ -206,7 +206,7 @@ class RunnerWatch:
         }
         path = list_reader.PODS.path(namespace.name)
         try:
-            # A connection that has died silently is never ended by the server.
+            # The server never closes a connection that was silently dropped.
             async with (
                 asyncio.timeout(WATCH_TIME + RETRY_AFTER),
                 self._transport.stream(path, params, limit_bytes=sys.maxsize) as stream,

@@ -33,9 +33,9 @@ from monitor.system.log import clean
 PART = "runner_troubles"
 
 SHORT = 30.0
-"""Seconds before missing runners are examined: a pod takes some ten to start.
+"""Seconds before missing runners are examined: a pod takes about ten to start.
 
-Runners that are missing at the first poll may have been so for long, and are examined at once.
+Runners that are missing at the first poll may have been missing for a long time, so they are examined immediately.
 """
 
 EVERY = 60.0
@@ -54,7 +54,7 @@ SETTLED = 30.0
 """Seconds for which an idle runner has to run before it counts as running, in a set whose runners crash."""
 
 MOST_SETS = 5
-"""Most scale sets whose runners, or whose pods, are read in one poll, the longest unread first."""
+"""Most scale sets whose runners, or whose pods, are read in one poll, least recently read first."""
 
 PAGE = 250
 """With 8 KB per EphemeralRunner, a page has 2 MB."""
@@ -211,14 +211,14 @@ class RunnerTally:
     def queued_since(self) -> float | None:
         """Return when the oldest job without a running runner arrived; None if all runners run.
 
-        ARC creates a runner for each job, and GitHub gives the oldest job to whichever runner starts first. So the jobs
-        that wait are the newest ones, whichever runners are stuck.
+        ARC creates a runner for each job, and GitHub gives the oldest job to whichever runner starts first. So the
+        queued jobs are the newest ones, whichever runners are stuck.
         """
         missing = len(self.created) - self.phases["Running"]
         return heapq.nlargest(missing, self.created)[-1] if missing > 0 else None
 
     def on_their_way(self, pods: Collection[str], progress: str) -> None:
-        """Count those of these pods that do not run yet under the reason ``progress``."""
+        """Count these pods, unless they are already running, under the reason ``progress``."""
         coming = sorted(name for name in self.starting if name in pods)
         found = _Count(examples=coming[:EXAMPLES])
         for reason, number in Counter(self.starting.pop(name) for name in coming).items():
@@ -281,7 +281,7 @@ class _Known:
         missing_since: first of the successive polls in which runners were missing; None if none is.
         flicker_since: the same, but runners may have been complete in between for up to ``FLICKER`` seconds.
         missing_at: newest poll in which runners were missing.
-        read_at: when its runners were read last, also in vain.
+        read_at: when its runners were last read, even if the read failed.
         tally: its runners then; None if they could not be read. ``queued_since`` follows from them.
         crashed_at: when one of them had crashed; ``crashing_since`` is when the first of those runners was created. ARC
             replaces a runner after its sixth failure, and the new one has none at first.
@@ -341,7 +341,8 @@ class _Known:
     def outdated(self, one: RunnerSet, tally: RunnerTally, now: float, every: float) -> bool:
         """Return whether the reasons have to be determined again.
 
-        Those of the reading with the most crashed runners count for ``FLICKER``, because some may be starting again.
+        The reasons from the reading with the most crashed runners stay valid for ``FLICKER`` seconds, because some
+        runners may be restarting.
         """
         if self.troubles is None or self.grown(one):
             return True
@@ -358,14 +359,14 @@ class _Known:
         return replace(one, current=total, pending=pending, running=running, failed=failed, counted=True)
 
     def aged(self, one: RunnerSet) -> RunnerSet:
-        """Return the set with the arrival of its oldest waiting job, if it was read since runners are missing."""
+        """Return the set with the arrival of its oldest queued job, if it was read after runners went missing."""
         if self.tally is None or self.missing_since is None or self.read_at <= self.missing_since:
             return one
         return replace(one, queued_since=self.queued_since, counted_at=self.read_at)
 
 
 class RunnerReader:
-    """Remembers which sets lack runners, and reads their runners now and then."""
+    """Remembers which sets lack runners, and reads their runners periodically."""
 
     def __init__(self, timing: Timing) -> None:
         # Half a poll less, so that jitter does not turn every second poll into every third.
@@ -375,15 +376,15 @@ class RunnerReader:
     async def poll(
         self, reader: Reader, sets: Part[RunnerSet], now: float, doubted: frozenset[Key] = frozenset()
     ) -> tuple[Part[RunnerSet], Troubles | None, tuple[Gap, ...]]:
-        """Return the sets with their runners counted, and why runners do not run, with the gaps of that.
+        """Return the sets with their runners counted, the reasons why runners are not running, and any gaps.
 
-        The runners of the scale sets in ``doubted`` (namespace and name) are read whatever the sets' own counts say.
+        The runners of the scale sets in ``doubted`` (namespace and name) are read regardless of the sets' own counts.
 
         All sets are unknown if one without counts of its own can't be counted. The reasons are None if there is no sign
         of missing runners. Never raises.
         """
         every = sets.items or ()
-        # What is missing at the first poll may have been so for long, and is examined at once.
+        # Runners missing at the first poll may have been missing for a long time: examine them immediately.
         begin = now - SHORT if self._known is None else now
         before = self._known or {}
         self._known = {_key(one): before.get(_key(one)) or _Known() for one in every if _of_interest(one)}
@@ -487,14 +488,14 @@ async def explain_pods(
     if creating := {name for name, reason in pods.starting.items() if reason == CREATING}:
         pulling = await pod_events.on_their_way(namespace, creating, events.IMAGE_PULL)
         pods.on_their_way(pulling, PULLING)
-        # A pod's status does not say why its network or volumes are not ready.
+        # A pod's status does not show why its network or volumes are not ready.
         if (stuck := pods.counts.get(("Pending", CREATING))) and now - stuck.since >= SHORT:
             stuck.message = await events.newest_warning(reader, namespace, creating - pulling)
     return awaiting
 
 
 async def _just_started(reader: Reader, one: RunnerSet, runners: set[str]) -> set[str]:
-    """Return those of these pending runners whose pod runs. ARC updates a runner a moment after its pod has started."""
+    """Return the pending runners whose pod is running. ARC updates a runner a moment after its pod has started."""
     if not runners:
         return set()
     running = await reader.fold(_pods_of(one, "Running"), one.namespace, RunnerTally)

@@ -100,7 +100,7 @@ class KubeTransport(Protocol):
     async def log_in(self) -> None:
         """Wait for the first credentials for as long as a login plugin may take; ``get`` raises any error.
 
-        A request waits only a few seconds for them, which suits repeated polls, but not a command that asks once.
+        A request waits only a few seconds for them, which suits repeated polls, but not a command that polls once.
         """
 
     def validity(self) -> Validity | None:
