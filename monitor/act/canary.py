@@ -1,6 +1,6 @@
 """Run a pool's canary workflow in a drill, and if no user's job arrives to prove a gate that a switch has opened.
 
-The workflow is pinned to the member's runner group, so a job that starts there is a proof like any other. Each member
+The workflow is pinned to the member's runner group, so its job proves the gate like any user's job. Each member
 of a switch gets one run, which is recorded before the request: if the request is lost, the proof must come from a
 user's job.
 """

@@ -33,7 +33,7 @@ from monitor.model.text import full_stop, listed
 from monitor.model.verdict import Assessment, BlockCode, Decision, GateState
 
 AHEAD = 366 * 86_400.0
-"""Longest time in seconds that a request may lie ahead; a later time is probably a mistake."""
+"""Longest time in seconds that a request may be scheduled ahead; a later time is probably a mistake."""
 
 MAX_CLOCK_SKEW = 5.0
 """Seconds between a sender's clock and ours that are ignored."""
@@ -42,14 +42,14 @@ OPERATOR_HOLD = 3600.0
 """Seconds for which the daemon does not reverse an overflow, or its end, that an operator has requested."""
 
 _NEEDED = {Verb.SWITCHOVER: "to", Verb.PAUSE: "until"}
-"""Required argument by verb; other clients than ours may omit it."""
+"""Required argument by verb; third-party clients may omit it."""
 
 
 def superseded_switches(request: Request, situation: Situation) -> list[Intent]:
     """Return the switches that a request with a target may end early, because they only wait for their proof.
 
     If the target of such a switch turns out to be bad, the operator need not wait until the time for its proof is over.
-    A request without a target, or one made hours ago, may mean the cluster that was left already.
+    A request without a target, or one made hours ago, may refer to the cluster that the pool has already left.
     """
     asked = request.arguments
     if request.verb not in {Verb.FAILOVER, Verb.SWITCHOVER} or asked.get("at") or not asked.get("to"):
@@ -79,7 +79,7 @@ def sender_behind(request: Request, last_polled_at: float | None, now: float) ->
 
     Args:
         request: one that was not open in the last cycle, so it was sent since.
-        last_polled_at: when the last cycle read the requests; None in the first one, which can't tell.
+        last_polled_at: when the last cycle read the requests; None in the first cycle.
         now: the current time.
     """
     if last_polled_at is None or request.state is not RequestState.NEW:
@@ -91,7 +91,7 @@ def sender_behind(request: Request, last_polled_at: float | None, now: float) ->
 def by_our_clock(request: Request, behind: float) -> Request:
     """Return a new request with its times by our clock, so that a drain for 30 minutes takes 30 minutes.
 
-    A request with ``at`` names a time of day, which is no matter of the sender's clock.
+    A request with ``at`` has an absolute time, which does not depend on the sender's clock.
     """
     if not behind or request.state is not RequestState.NEW or "at" in request.arguments:
         return request
@@ -198,7 +198,7 @@ class CommandPlanner:
         effect = effect_of(self._fleet, switch.move, assessment)
         # The end of an overflow only takes from other scale sets what they did not have before it.
         found = () if switch.cause.kind.routine else tuple(losses(self._fleet, switch.move, assessment).values())
-        # A proposal names the scale sets of no pool.
+        # A proposal already lists the unmanaged scale sets.
         named = request.verb is Verb.APPROVE and not effect.without(switch.move.pools[:1]).cut_off
         if not found or named or request.arguments.get("force") == "true":
             overrides = tuple(dict.fromkeys((*found, *switch.cause.overrides)))
@@ -359,7 +359,7 @@ class CommandPlanner:
         return switches
 
     def _restored(self, request: Request, assessment: Assessment, situation: Situation) -> list[PlannedSwitch]:
-        """Restore the gates of the named members that should be open and were closed by others."""
+        """Restore the gates of the named members that should be open and were closed externally."""
         switches, force = list[PlannedSwitch](), request.arguments.get("force") == "true"
         for member in members_named(self._fleet, request.target):
             pool, state = self._fleet.pools[member.pool], state_of(situation, member.pool)
@@ -403,7 +403,7 @@ class CommandPlanner:
         return [PlannedSwitch(wanted, _cause(request, SwitchKind.DRILL, "Manual drill."))]
 
     def _each(self, sources: Iterable[tuple[Pool, str]], wanted: Callable[[Pool, str], Move]) -> Iterable[Move]:
-        """Yield the move of each pool that a name means; a pool that moves with another one is skipped."""
+        """Yield the move of each pool that a name refers to; a pool that moves with another one is skipped."""
         covered: set[str] = set()
         for pool, source in sources:
             if pool.name not in covered:
@@ -412,7 +412,7 @@ class CommandPlanner:
                 yield move
 
     def _sources(self, request: Request, situation: Situation, assessment: Assessment) -> list[tuple[Pool, str]]:
-        """Return the pools that a name means, each with the cluster to leave; empty if the pool's state decides."""
+        """Return the pools that a name refers to, each with the cluster to leave; empty if the pool's state decides."""
         name, source = request.target, request.arguments.get("from", "")
         if name in self._fleet.pools:
             return [(self._fleet.pools[name], source)]
@@ -433,7 +433,7 @@ class CommandPlanner:
         return [(self._fleet.pools[member.pool], member.cluster) for member in open_here]
 
     def _opened_instead(self, member: Member, state: PoolState, assessment: Assessment) -> bool:
-        """Return whether others have opened the member's gate, and closed the one that should be open."""
+        """Return whether an external change has opened the member's gate, and closed the one that should be open."""
         closed = closed_by_others(self._fleet, self._fleet.pools[member.pool], state, assessment)
         return bool(closed) and assessment.gates.get(member.name) is GateState.OPEN
 
@@ -451,7 +451,7 @@ class CommandPlanner:
         return self._fleet.pools[name]
 
     async def _changed(self, origin: Intent, only: Member | None = None) -> Changed:
-        """Return changes by others to a switch's gates since it read them back, by gate."""
+        """Return external changes to a switch's gates since it read them back, by gate."""
         left = {image.gate: image for image in origin.after if only is None or image.gate == only.gate}
         now = await self._starter.read(left)
         return {gate: plan.differences(now[gate], image) for gate, image in left.items()}

@@ -51,7 +51,7 @@ DRAIN_WITHIN = 6 * 3600.0
 """Longest time in seconds to wait for running jobs: GitHub's default time limit of a job."""
 
 SETTLED = 120.0
-"""Seconds after which a job start behind a shut gate is reported as late.
+"""Seconds after which a job start behind a closed gate is reported as late.
 
 GitHub assigns jobs before they start, and a runner takes time to come up.
 """
@@ -63,7 +63,7 @@ def refused(request: Request, code: str, reason: str) -> Request:
 
 
 def rehearsal_lines(rehearsal: Preview, effect: Effect) -> list[str]:
-    """Describe a planned switch: who gets jobs afterwards, what it overrides, its order, and the exact requests."""
+    """Describe a planned switch: which members get jobs, what it overrides, its order, and the exact requests."""
     intent = rehearsal.intent
     way = "".join(
         f" {word} {', '.join(names)}" for word, names in (("from", intent.source), ("to", intent.target)) if names
@@ -89,7 +89,7 @@ def _open_in(clusters: tuple[str, ...]) -> str:
 
 
 def drained(fleet: Fleet, request: Request, intents: Sequence[Intent], assessment: Assessment, now: float) -> Request:
-    """Return the answered request once no job runs behind the shut gates; until then, a progress message.
+    """Return the answered request once no job runs behind the closed gates; until then, a progress message.
 
     Args:
         fleet: all pools and clusters.
@@ -105,7 +105,7 @@ def drained(fleet: Fleet, request: Request, intents: Sequence[Intent], assessmen
     known = [busy for busy in counts.values() if busy is not None]
     counted = max(sum(known), int(request.arguments.get("counted", "0")))
     arguments = {**request.arguments, "counted": str(counted)}
-    # Counts from before the gates were shut do not show which jobs run behind them now.
+    # Counts from before the gates were closed do not show which jobs run behind them now.
     if not shut or assessment.at <= max(shut.values()) + fleet.timing.freshness:
         return replace(request, state=RequestState.RUNNING, code="", arguments=arguments)
     waited = now - max(shut.values())
@@ -130,7 +130,7 @@ def _busy(fleet: Fleet, gate: GateRef, assessment: Assessment) -> int | None:
 
 
 def _late(fleet: Fleet, shut: Mapping[GateRef, float], assessment: Assessment) -> str:
-    """Return a sentence on jobs that started long after their gate was shut; empty if there are none."""
+    """Return a sentence on jobs that started long after their gate was closed; empty if there are none."""
     found = [
         f" A job started on {member.name} {span(at - since)} after its gate was closed."
         for gate, since in shut.items()
@@ -260,10 +260,10 @@ class Commands:
         if at > now and not request.dry_run:
             return await self._schedule(request, at)
         # Clocks may differ: a request that did not exist in the last cycle is new, whatever its timestamp.
-        # One that a leader has scheduled is not: it may come from a backup, and have been carried out since.
+        # A scheduled request is not new: it may come from a backup, and have been carried out since.
         scheduled = bool(at) and request.state is RequestState.RUNNING
         late = now - at if scheduled else min(now - (at or request.at), now - (last_polled_at or 0.0))
-        # The operator may have left since, so no gate moves unexpectedly.
+        # The operator may no longer be watching, so refuse rather than change a gate unexpectedly.
         if late > LAPSES_AFTER and request.verb not in _NO_LAPSE:
             raise Refused(
                 "lapsed",

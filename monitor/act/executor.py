@@ -9,8 +9,8 @@ not retry; a failed step is not recorded and is repeated in the next cycle. Each
 so new evidence, pauses and commands take effect between steps.
 
 A switch that was interrupted for longer (a stopped process, the kill switch, a pause, a restored store) continues only
-if its reason still holds and others have not changed its gates. Otherwise it ends, and what is open at GitHub becomes
-the desired state.
+if its reason still holds and its gates have not been changed externally. Otherwise it ends, and what is open at GitHub
+becomes the desired state.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -76,7 +76,7 @@ from monitor.system.tracing import scope
 log = structlog.get_logger(__name__)
 
 MISSING_FOR = 86400.0
-"""Seconds after which a switch is abandoned whose pool has been missing from the configuration since the start."""
+"""Seconds after which a switch is abandoned if its pool has been missing from the configuration since startup."""
 
 AGAIN_AFTER = 60.0
 """Seconds between two attempts of a step that GitHub refuses."""
@@ -158,7 +158,7 @@ class Executor:
     async def cut_short(self, intent: Intent, by: str) -> Intent:
         """End a switch that only waits for its proof, because an operator starts another one.
 
-        Raises Transient as the store.
+        Raises Transient if the store does.
         """
         phase = move(intent.phase, Event.VERIFY_EXPIRED, intent.course)
         return await self._end(
@@ -234,8 +234,9 @@ class Executor:
     def _may_return(self, gone: str, intent: Intent) -> bool:
         """Return whether the switch has to wait, because another replica may know the missing pool.
 
-        A pool that was removed while this process ran is gone on purpose. One that has been missing since the start may
-        be, too, or this replica has another configuration than the one that started the switch.
+        A pool that was removed while this process ran is gone on purpose. A pool that has been missing since startup
+        may also have been removed, or this replica's configuration may differ from that of the replica that started the
+        switch.
         """
         if gone not in intent.pools or gone in self._removed or idle(intent, self._clock.now()) > MISSING_FOR:
             return False
@@ -272,10 +273,10 @@ class Executor:
         return await self._change_phase(intent, Event.TAKEN_BACK, reason)
 
     async def _changed(self, intent: Intent) -> str:
-        """Return the gates that others have opened or shut since the switch left them; empty if there are none.
+        """Return the gates that were opened or closed externally since the switch left them; empty if there are none.
 
         A gate whose last request got no response may have either state, and so may its rivals. If all gates are as the
-        switch wants them, others have completed it.
+        switch wants them, it was completed externally.
         """
         steps = {step.gate: step for step in intent.steps if step.action is not StepAction.VERIFY}
         images = await self._steps.readable(steps)
@@ -366,7 +367,7 @@ class Executor:
         return await self._change_phase(intent, event, f"Couldn't {step_label(step.name)}: {full_stop(error)}")
 
     async def _shut_again(self, intent: Intent, error: GateShutAgain) -> Intent | None:
-        """Open gates again that others have shut, a few times; None after that.
+        """Reopen gates that were closed externally; return None once the few allowed attempts are used up.
 
         Shortly after the switch opened them, that may be an accident: Terraform, a delayed request. Later it is the
         decision of an operator, who has moved the pool by hand. Then the switch ends, unless nothing else is open.
@@ -429,7 +430,7 @@ class Executor:
         return ""
 
     async def _verify(self, intent: Intent, step: Step, assessment: Assessment) -> Intent:
-        """Wait for a job to start at the target; when the time is over, record that there was no proof."""
+        """Wait for a job to start at the target; on timeout, record that there was no proof."""
         shut = seen_shut(intent, step, assessment, self._fleet.timing.freshness)
         undone = await self._steps.undone(intent) if shut and not self._stopped() else ()
         if undone and (after := await self._shut_again(intent, GateShutAgain(undone))) is not None:

@@ -1,11 +1,11 @@
 """Read, compare, write and read back gates.
 
 GitHub has no compare-and-set, and reading a gate takes several requests. A write is therefore sent only if two
-consecutive readings call for the same write, so that changes by others are detected and not overwritten.
+consecutive readings call for the same write, so that external changes are detected and not overwritten.
 
-A switch may pause between two steps for long (a crash, a pause, the kill switch), and other programs may reset a gate
-at any time. An old reading is no basis for shutting the last other gate, so each gate is read again right before its
-write.
+A switch may pause between two steps for a long time (a crash, a pause, the kill switch), and other programs may reset a
+gate at any time. An old reading is not enough to close the last other gate, so each gate is read again right before
+its write.
 
 The writes of a connection are sent one gate at a time, the most urgent ready one first. If they take so long that the
 cycle's data are outdated, the remaining ones wait for the next cycle. The first write of a cycle is always sent,
@@ -41,7 +41,7 @@ Stopped = Callable[[], str]
 
 
 class Guard:
-    """Checks a write right before it is sent, as any delay would outdate an earlier check."""
+    """Checks a write right before it is sent, as any delay would make an earlier check stale."""
 
     def __init__(self, fleet: Fleet, store: Store, lease: Lease, stopped: Stopped) -> None:
         self._fleet = fleet
@@ -81,7 +81,7 @@ log = structlog.get_logger(__name__)
 
 
 class GateShutAgain(Refused):
-    """Gates that the switch has opened are shut again; no other gate must be shut now.
+    """Gates that the switch has opened are closed again; no other gate may be closed now.
 
     Attributes:
         steps: the steps that opened them.
@@ -127,7 +127,7 @@ class GateReader:
             case StepAction.VERIFY:
                 return ()
             case _ if goal is not None:
-                # Changes that others make between the decision and the write are kept.
+                # External changes made between the decision and the write are kept.
                 return gate.restore_calls(image, goal, intent.access)
             case StepAction.OPEN:
                 return gate.open_calls(image, intent.access)
@@ -135,11 +135,11 @@ class GateReader:
                 return gate.shut_calls(image, intent.access, self._fleet.canaries(step.gate))
 
     def state(self, image: GateImage, access: Access) -> GateState:
-        """Return whether a gate is open, shut or partly open for ``access``."""
+        """Return whether a gate is open, closed or partly open for ``access``."""
         return self._gates[image.gate.strategy].state(image, access, self._fleet.canaries(image.gate))
 
     async def undone(self, intent: Intent) -> tuple[Step, ...]:
-        """Return the steps whose gates should still be open, but are shut or in their previous state."""
+        """Return the steps whose gates should still be open, but are closed or in their previous state."""
         if intent.course is Course.VISIT:
             return ()
         opened = [one for one in intent.steps if one.action is StepAction.OPEN and one.name in intent.finished]
@@ -147,11 +147,11 @@ class GateReader:
         return tuple(step for step in opened if self._undone(intent, step, images[step.gate]))
 
     async def require_other_open_gate(self, intent: Intent, step: Step) -> None:
-        """Check right before a gate is shut that another one is open for each pool, unless the order is fence-first.
+        """Check right before a gate is closed that another one is open for each pool, unless the order is fence-first.
 
         Raises:
-            GateShutAgain: a gate that the switch has opened is shut again.
-            Refused: ``last-open-gate``: the other serving gates are shut, and the operator has not overridden this
+            GateShutAgain: a gate that the switch has opened is closed again.
+            Refused: ``last-open-gate``: the other active gates are closed, and the operator has not overridden this
                 check.
             MonitorError: one of them can't be read completely.
         """
@@ -186,7 +186,7 @@ class GateReader:
         }
 
     def _undone(self, intent: Intent, step: Step, image: GateImage) -> bool:
-        """Return whether an opened gate was shut or reset. It may lack a few repositories that others have removed."""
+        """Return whether an opened gate was closed or reset. It may lack a few externally removed repositories."""
         if not self.calls(intent, step, image):
             return False
         before = plan.before_image(intent, step.gate)
@@ -265,10 +265,10 @@ class WriteQueue:
 
 
 MAX_ROUNDS = 6
-"""Readings of a gate that others keep changing, before the next cycle continues."""
+"""Most readings of a gate that keeps being changed externally; after that, the next cycle continues."""
 
 ENTRIES_PER_CYCLE = 30
-"""Single entries that a switch changes in a row; at one a second, more would outdate the cycle's data."""
+"""Single entries that a switch changes in a row; at one a second, more would make the cycle's data stale."""
 
 PARTIAL_VIEW = "Only repositories visible to the credentials were changed. Any others keep their access."
 
@@ -289,7 +289,7 @@ class WriteResult:
     Attributes:
         image: the last reading of the gate, in its wanted state.
         sent: the requests, each with GitHub's request id; () if no change was needed.
-        edits: changes by others in the meantime.
+        edits: external changes in the meantime.
     """
 
     image: GateImage
@@ -315,7 +315,7 @@ async def write_gate(
         gate: the gate's strategy.
         ref: the gate.
         wanted: returns the requests for a reading; () if the gate is as desired.
-        access: access that the switch carries; all other entries belong to others.
+        access: access that the switch carries; all other entries are managed externally.
         admit: final check before each request; raises if nothing may be sent.
         what: for messages.
         turn: allows one write per connection at a time; not needed if nothing else writes.
@@ -323,7 +323,7 @@ async def write_gate(
 
     Raises:
         ChangeNotVisible: GitHub does not show a change that was sent; retry later.
-        Transient: others keep changing the gate, or more entries are left; retry later.
+        Transient: another process keeps changing the gate, or more entries are left; retry later.
         MonitorError: as raised by the gate and ``admit``.
     """
     image = await gate.read(ref)
@@ -378,7 +378,7 @@ class GateWriter:
     async def carry_out(self, intent: Intent, step: Step, place: Place) -> WriteResult:
         """Bring one gate to the state that the step needs, and read it back. Raises as ``write_gate``."""
         if step.action is StepAction.SHUT and step.gate.variable:
-            # A variable that was reset refuses to be shut, and its error would not explain why.
+            # A variable that was reset can't be closed, and its error would not explain why.
             await self._steps.require_other_open_gate(intent, step)
         return await write_gate(
             self._gates[step.gate.strategy],
@@ -392,7 +392,7 @@ class GateWriter:
         )
 
     async def restore(self, intent: Intent, ref: GateRef, place: Place) -> None:
-        """Restore one gate to its previous state, keeping changes by others. Raises as ``write_gate``."""
+        """Restore one gate to its previous state, keeping external changes. Raises as ``write_gate``."""
         gate, before = self._gates[ref.strategy], plan.before_image(intent, ref)
         await write_gate(
             gate,
@@ -407,7 +407,7 @@ class GateWriter:
 
     @asynccontextmanager
     async def _turn(self, intent: Intent, step: Step, place: Place) -> AsyncIterator[None]:
-        """Wait for the turn to write a step's gate. Before a gate is shut, check the gates that must stay open."""
+        """Wait for the turn to write a step's gate. Before a gate is closed, check the gates that must stay open."""
         async with self._queue(step.gate).turn(place):
             if step.action is StepAction.SHUT:
                 await self._steps.require_other_open_gate(intent, step)

@@ -51,7 +51,7 @@ class LostJobFollowUp:
         self._stops: set[tuple[str, str]] = set()
 
     def update(self, _: Snapshot, assessment: Assessment, situation: Situation, *, leads: bool) -> None:
-        """Take in the data of a finished cycle."""
+        """Record the data of a finished cycle."""
         self._latest = (assessment, situation) if leads and self._settings.lost_jobs else None
 
     async def look(self) -> None:
@@ -123,7 +123,7 @@ class LostJobFollowUp:
         return True
 
     async def _with_lineage(self, lost: LostRun, run: RunJobs) -> RunJobs | None:
-        """Return the run with its exact event and what newer runs mean for it; None if it is unread or has changed."""
+        """Return the run with its exact event and the effect of newer runs on it; None if unread or changed."""
         query = RunQuery((run.repository,), (run.key,), most=1)
         found = (await self._jobs.search(lost.connection, query)).runs
         return next((one for one in found if (one.key, one.jobs) == (run.key, run.jobs) and one.conclusion), None)

@@ -265,7 +265,7 @@ def _sent(intent: Intent, step: Step) -> bool:
 
 
 def goal_of(intent: Intent, gate: GateRef) -> GateImage | None:
-    """Return the exact state that the gate has to reach; None if it is opened or shut for the intent's access."""
+    """Return the exact state that the gate has to reach; None if it is opened or closed for the intent's access."""
     return next((image for image in intent.goal if image.gate == gate), None)
 
 
@@ -309,10 +309,10 @@ def before_image(intent: Intent, gate: GateRef) -> GateImage:
 
 
 def own_writes(intent: Intent) -> tuple[Step, ...]:
-    """Return the steps with requests of their own: opening one of two rival gates shuts the other one.
+    """Return the steps with requests of their own: opening one of two rival gates closes the other one.
 
     Raises:
-        Refused: ``no-drill``: a standby can't be tested with jobs if opening it shuts the serving member.
+        Refused: ``no-drill``: a standby can't be tested with jobs if opening it closes the active member.
     """
     opens = [step.gate for step in intent.steps if step.action is StepAction.OPEN]
     if intent.course is Course.VISIT and any(gate.variable for gate in opens):
@@ -359,13 +359,13 @@ def _course(wanted: Move, cause: Cause, order: Order) -> Course:
 
 
 def members_of(intent: Intent, action: StepAction, clusters: Collection[str]) -> tuple[str, ...]:
-    """Return the members in these clusters whose gates the switch opens or shuts."""
+    """Return the members in these clusters whose gates the switch opens or closes."""
     names = (name for step in intent.steps if step.action is action for name in step.members)
     return tuple(name for name in names if cluster_of(name) in clusters)
 
 
 def _clusters(intent: Intent, pool: str) -> tuple[set[str], set[str]]:
-    """Return the clusters in which the pool's gates shut, and those in which they open."""
+    """Return the clusters in which the pool's gates close, and those in which they open."""
     shut, opened = (
         {cluster_of(name) for name in members_of(intent, action, clusters) if pool_of(name) == pool}
         for action, clusters in ((StepAction.SHUT, intent.source), (StepAction.OPEN, intent.target))
@@ -402,7 +402,7 @@ def _steps(fleet: Fleet, wanted: Move, course: Course, *, proven: bool) -> tuple
 def _serves(wanted: Move, member: str) -> bool:
     """Return whether a job will be seen to start there: not on GitHub-hosted runners, which are not monitored.
 
-    Nor does a standby that is only restored get jobs.
+    A standby that is only restored gets no jobs either.
     """
     pool, cluster = MemberName.parse(member)
     return cluster != HOSTED and all(cluster in state.open for state in wanted.back_to if state.pool == pool)
@@ -433,7 +433,7 @@ def _event(intent: Intent, step: Step) -> Event:
 
 
 MOST_DELETED = 50
-"""Most repositories that are checked at GitHub; more than that are not deleted at the same time."""
+"""Most repositories that are checked at GitHub; more are unlikely to have been deleted at once."""
 
 
 def missing(intent: Intent, gate: GateRef, images: Iterable[GateImage]) -> tuple[Repository, ...]:

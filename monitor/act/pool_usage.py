@@ -1,4 +1,4 @@
-"""Remember how pools are used, because a cluster that is down can't be asked any more.
+"""Remember how pools are used, because a cluster that is down can no longer be queried.
 
 Two things are kept in memory: the demand of each member, and the repositories whose jobs its runners have run.
 """
@@ -42,7 +42,7 @@ class RecentRepositories:
         self._seen_at: dict[str, float] = {}
 
     def add(self, names: Iterable[str], now: float) -> None:
-        """Note that these repositories were seen; the longest unseen are forgotten."""
+        """Note that these repositories were seen; the least recently seen are dropped."""
         for name in names:
             self._seen_at.pop(name, None)
             self._seen_at[name] = now
@@ -80,7 +80,7 @@ class PoolUsage:
         self._sample_due: dict[str, None] = {}
 
     def update(self, fleet: Fleet, snapshot: Snapshot, assessment: Assessment, situation: Situation) -> None:
-        """Take in the observations that are new."""
+        """Record new observations."""
         for connection, read in snapshot.github.items():
             if read.groups is not None and self._groups_at.get(connection) != read.at:
                 self._groups_at[connection] = read.at

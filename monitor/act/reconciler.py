@@ -163,7 +163,7 @@ class Reconciler:
         cause = Cause(SwitchKind.RESUME, by, item.reason, "FenceEnded", automatic=automatic, undoes=origin)
         member = self._fleet.pools[item.pool].member(item.cluster)
         try:
-            # Changes by others are kept, as there is no operator to ask.
+            # External changes are kept, as there is no operator to ask.
             switch = await self._planner.resumed(member, assessment, situation, cause, force=True)
             if switch.lifts:
                 await self._starter.lift(switch.move, cause)
@@ -184,9 +184,9 @@ class Reconciler:
     async def _keep_proposals(
         self, assessment: Assessment, decisions: Sequence[Decision], situation: Situation
     ) -> None:
-        """Store new proposals; delete those that expired or whose fault is over, unless they were denied.
+        """Store new proposals; delete those that expired or whose problem is resolved, unless they were denied.
 
-        Shortly after the start of the daemon, a fault can't be considered over.
+        Shortly after the daemon starts, a problem can't be considered resolved.
         """
         now = self._clock.now()
         early = now < assessment.quiet_until
@@ -215,7 +215,7 @@ def _changed(pool: str, states: Mapping[str, PoolState], situation: Situation) -
 
 
 def _source_still_failed(proposal: Proposal, assessment: Assessment, situation: Situation) -> bool:
-    """Return whether the source still serves and is still considered failed: one good poll does not end a proposal."""
+    """Return whether the source is still open and still considered failed: one good poll does not end a proposal."""
     state = situation.pools.get(proposal.pool)
     members = (Subject(SubjectKind.MEMBER, member_name(proposal.pool, cluster)) for cluster in proposal.source)
     return (

@@ -49,7 +49,7 @@ class Rescue:
     """Advances the runs of a request in each cycle.
 
     Args:
-        max_age: seconds after the start of a request for which its runs are owed a re-run.
+        max_age: seconds after the start of a request for which its runs must still be re-run.
 
     Attributes:
         ended: grows whenever a request has sent its last write, or has ended.
@@ -79,7 +79,7 @@ class Rescue:
         return list(filter(is_rescue, await self._store.open_requests()))
 
     async def go_on(self, request: Request, objection: Objection = lambda _: "") -> Request:
-        """Advance a few runs; answer the request once none is owed a re-run.
+        """Advance a few runs; answer the request once no re-run is pending.
 
         A run that was cancelled is re-run despite an objection. Raises Transient if the store can't be written.
         """
@@ -124,7 +124,7 @@ class Rescue:
         await self._store.record(HistoryEntry(self._clock.now(), pools, what, text, switch, request.by))
 
     async def _advance(self, request: Request, runs: list[RescuedRun], objection: Objection) -> None:
-        """Change ``runs`` in place. New runs have turns of their own, so a run that fails holds up no other."""
+        """Change ``runs`` in place. New runs get separate turns, so a failing run does not hold up the others."""
         new = self._due(request, runs, lambda run: not run.sent)[:AT_ONCE]
         # A second request could repeat a write that GitHub has not answered and still carries out.
         taken = {(owed.run.key, owed.run.attempt) for owed in owed_runs(await self.open_requests() if new else ())}

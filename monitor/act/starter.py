@@ -46,7 +46,7 @@ async def served(
     access = let_in(fleet, (*carried, *await _removed_accesses(fleet, store, wanted, states)))
     if not carried or _serves(access):
         return access
-    # Others have closed every gate. What should be open gets the access that the last switch carried.
+    # Every gate was closed externally. Gates that should be open get the access that the last switch carried.
     for switch in () if wanted.shuts else reversed(await store.intents(since=0.0)):
         if wanted.pools[0] in switch.pools and _serves(switch.access):
             return switch.access

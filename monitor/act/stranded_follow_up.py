@@ -50,12 +50,12 @@ REQUESTS_PER_SECOND = 0.2
 """Searches may use ``SAVED_REQUESTS`` of a rate limit at once, and then this many a second."""
 
 _SAMPLED_REPOSITORIES = 10
-"""Repositories that are read for new job starts while it is open whether a job is stranded."""
+"""Repositories that are read for new job starts while it is undecided whether a job is stranded."""
 
 
 @dataclass(slots=True)
 class _Progress:
-    """How far the search for one switch has come in this process.
+    """Progress of the search for one switch in this process.
 
     Attributes:
         read_at: when each repository was last read completely, by its case-folded name.
@@ -86,7 +86,7 @@ class StrandedJobFollowUp:
         self._spent_until = 0.0
 
     def update(self, snapshot: Snapshot, assessment: Assessment, situation: Situation, *, leads: bool) -> None:
-        """Take in the data of a finished cycle; they are kept only while there is a switch to follow."""
+        """Record the data of a finished cycle; they are kept only while there is a switch to follow."""
         self._search.usage.update(self._fleet, snapshot, assessment, situation)
         self._latest = (assessment, situation) if leads and any(map(strands, situation.intents)) else None
 
@@ -118,7 +118,7 @@ class StrandedJobFollowUp:
                 self._latest = None  # data that a cycle stored meanwhile do not include this search
 
     def _rescuing(self, intent: Intent) -> bool:
-        """Return whether a rescue of the switch was running at the last search. It may yet leave a job to list."""
+        """Return whether a rescue of the switch was running at the last search. It may still leave a job stranded."""
         progress = self._progress.get(intent.id)
         return progress is not None and any(request.state is RequestState.RUNNING for request in progress.rescues)
 

@@ -1,7 +1,7 @@
 """Answer the ``stranded`` command, and advance the rescues of operators and of the daemon.
 
-A search reads many runs. It runs in parallel to the cycles, of which one waits a moment for it: during an outage, a
-search must not delay a switch.
+A search reads many runs. It runs in parallel to the cycles, and only the cycle that starts it waits briefly: during an
+outage, a search must not delay a switch.
 """
 
 import asyncio
@@ -155,7 +155,7 @@ def _ignore_error(search: asyncio.Task[Found]) -> None:
 
 
 def _plan(found: Found, chosen: Sequence[RunDecision]) -> str:
-    """Return for each run why it is touched or not, and the requests."""
+    """Describe for each run why it would or would not be rescued, and the requests that would be sent."""
     lines = ["--rescue would send:" if chosen else "--rescue would not re-run any jobs."]
     for run in chosen:
         why = (

@@ -36,7 +36,7 @@ MOST_ON_ACCESS_LIST = 50
 """An access list is searched completely if it has no more repositories than this."""
 
 MOST_PUSHED = 10
-"""Where the access list is longer or unknown, so many of the repositories that were pushed to last are searched."""
+"""Number of most recently pushed repositories to search if the access list is longer or unknown."""
 
 _NAMED = 5
 _CERTAIN = frozenset({StrandingState.YES, StrandingState.LOST})
@@ -44,7 +44,7 @@ _CERTAIN = frozenset({StrandingState.YES, StrandingState.LOST})
 
 @dataclass(frozen=True, slots=True)
 class RepositorySources:
-    """What a connection's configuration and webhooks say about the repositories that use its pools.
+    """The repositories that use a connection's pools, according to its configuration and webhooks.
 
     Attributes:
         sentinels: full names.
@@ -307,7 +307,7 @@ def _access_list(members: Sequence[Member], situation: Situation) -> list[str] |
 
 
 def _asked(coverage: Coverage, repositories: Sequence[str]) -> Iterable[str]:
-    """Describe where the repositories that were read are known from; each is named for its first source."""
+    """Describe the sources of the repositories that were read; each is attributed to its first source."""
     left = {name.casefold() for name in repositories}
     for source, names in coverage.sources.items():
         if own := [name for name in names if name.casefold() in left]:

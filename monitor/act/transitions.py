@@ -18,13 +18,16 @@ from monitor.model.text import duration, full_stop
 from monitor.model.verdict import Assessment, Check, GateState, Health, Subject, SubjectKind
 
 MAX_AGAIN = 3
-"""Times that a switch reopens a gate that others shut while it runs; after that an operator must decide."""
+"""Times that a switch reopens a gate that is closed externally while it runs; after that an operator must decide."""
 
 INTERRUPTED_AFTER = 120.0
-"""Seconds without a request of the switch after which changes by others are no accident and are kept."""
+"""Seconds without a request of the switch after which external changes count as deliberate and are kept."""
 
 LAPSES_AFTER = 900.0
-"""Seconds without a request of the switch after which its reason has to be confirmed; requests lapse as late."""
+"""Seconds without a request of the switch after which its reason has to be confirmed again.
+
+An operator's unprocessed request expires after the same time.
+"""
 
 
 def idle(intent: Intent, now: float) -> float:
@@ -41,8 +44,8 @@ def writes_next(intent: Intent) -> bool:
 def outdated(intent: Intent, assessment: Assessment, pauses: Iterable[Pause], now: float) -> str:
     """Return why the reason of an interrupted switch does not hold any more; empty if it does.
 
-    The reason of an automatic failover is a fault that can still be seen. An operator's request has no such evidence:
-    it ends with a later pause, or with time.
+    The reason of an automatic failover is an outage that can still be observed. An operator's request has no such
+    evidence: it ends with a later pause, or with time.
     """
     waited = idle(intent, now)
     if not intent.automatic:
@@ -79,8 +82,8 @@ def _seen(intent: Intent, assessment: Assessment) -> tuple[Health, ...]:
 def left_as_found(intent: Intent, state: PoolState, found: Collection[str], serve: Serve) -> PoolState:
     """Return the desired state after a switch that ends where it is: the clusters that are open at GitHub.
 
-    An active/standby pool with several open gates is wanted where it was before the switch, so the finding about the
-    others (``BothOpen``) names the way on.
+    An active/standby pool with several open gates keeps the desired state from before the switch, so the finding about
+    the other gates (``BothOpen``) shows the next step.
 
     Args:
         intent: the switch.
@@ -113,7 +116,7 @@ def modes_for(intent: Intent) -> frozenset[Mode]:
 
 
 def turned(intent: Intent, assessment: Assessment) -> Event | None:
-    """Return the event that ends a drill early: its standby fails, or a serving member does."""
+    """Return the event that ends a drill early: its standby fails, or an active member does."""
     if intent.course is not Course.VISIT or intent.phase is not Phase.VERIFYING:
         return None
     trying = [member_name(pool, cluster) for pool in intent.pools for cluster in intent.target]
@@ -155,8 +158,8 @@ def _routine_lost(intent: Intent, assessment: Assessment) -> Event | None:
 def failed_target(intent: Intent, assessment: Assessment) -> str:
     """Return why a switch that waits for its proof can't get it: a target has failed for ``confirm_after``.
 
-    Time before its gate opened does not count, nor does a fault that the operator knew and has overridden. A planned
-    move also ends once its target needs an overflow, which can't start while the switch runs.
+    Time before its gate opened does not count, nor does a problem that the operator knowingly overrode. A planned
+    switch also ends once its target needs an overflow, which can't start while the switch runs.
     """
     opened = plan.opened_at(intent)
     for name in plan.members_of(intent, StepAction.VERIFY, intent.target):
@@ -176,19 +179,19 @@ def failed_target(intent: Intent, assessment: Assessment) -> str:
 
 
 def nothing_opened(intent: Intent) -> bool:
-    """Return whether a rollback would change nothing, as no gate was opened or shut."""
+    """Return whether a rollback would change nothing, as no gate was opened or closed."""
     done = any(step.name in intent.finished for step in intent.steps)
     return intent.phase is Phase.OPENING and not done and not replacement_pending(intent)
 
 
 def replacement_pending(intent: Intent) -> bool:
-    """Return whether the switch has shut a gate and not yet opened its replacement."""
+    """Return whether the switch has closed a gate and not yet opened its replacement."""
     shut = {step.gate for step in intent.steps if step.action is StepAction.SHUT}
     return intent.phase is Phase.OPENING and any(image.gate in shut for image in intent.after)
 
 
 def seen_shut(intent: Intent, step: Step, assessment: Assessment, freshness: float) -> bool:
-    """Return whether the step's gate was seen shut after the switch opened it; an older reading does not count."""
+    """Return whether the step's gate was seen closed after the switch opened it; an older reading does not count."""
     fresh = assessment.at > plan.opened_at(intent) + freshness
     return fresh and any(assessment.gates.get(name) is GateState.SHUT for name in step.members)
 
@@ -222,7 +225,7 @@ def last_phase(intent: Intent, outcome: Outcome) -> Phase:
 
 
 def failing(intent: Intent, assessment: Assessment) -> tuple[Check, ...]:
-    """Return the readiness checks that speak against the targets, as they did for the decision.
+    """Return the readiness checks that rule out the targets, by the same criteria as the decision.
 
     The check for a fence is excluded, as the switch itself has lifted the fence.
     """

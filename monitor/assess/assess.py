@@ -104,7 +104,7 @@ def view_of(memory: Memory, snapshot: Snapshot, fleet: Fleet, pools: Mapping[str
 
 
 def _last_resorts(view: View) -> dict[str, GateState]:
-    """Return whether the pools' variables name their last resort, by its name."""
+    """Return the gate state of each pool's last resort, by name: whether the pool's variable points to it."""
     return {
         one.name: variable_state(one, view.github[pool.connection].observation, pool.places)
         for pool in view.fleet.pools.values()
@@ -115,7 +115,7 @@ def _last_resorts(view: View) -> dict[str, GateState]:
 def _gone(member: MemberView) -> bool:
     """Return whether the Actions service no longer has a scale set that it had.
 
-    One that was never found may be in a group that is not configured, and get jobs there.
+    A scale set that was never found may be in a group that is not configured, and get jobs there.
     """
     moves = member.member.gate.strategy is GateStrategy.SCALE_SET_GROUP
     return (
@@ -185,7 +185,7 @@ def _concerning(view: View, findings: Mapping[Subject, tuple[Finding, ...]]) -> 
 
 
 def _quiet_until(memory: Memory, snapshot: Snapshot, fleet: Fleet) -> float:
-    """Return until when no switch begins: after a start, a change of leader, a late cycle or a clock jump."""
+    """Return until when switches are blocked after a start, a change of leader, a late cycle or a clock jump."""
     observer = snapshot.observer
     began = observer.started_at if observer.led_since is None else max(observer.started_at, observer.led_since)
     return max(began + fleet.timing.quiet_start, memory.blind_until)

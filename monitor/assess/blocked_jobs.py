@@ -90,7 +90,7 @@ def with_unregistered_label(view: View, member: MemberView) -> list[BlockedJobs]
 
 
 def blocked_since(view: View, member: MemberView) -> tuple[float, ...]:
-    """Return since when each of a member's blocked jobs has waited, oldest first; of many, only some are known."""
+    """Return when each of a member's blocked jobs was queued, oldest first; only some are known if there are many."""
     if member.gate is GateState.SHUT:
         blocked = behind_closed_gate(view, member)
     else:
@@ -99,7 +99,7 @@ def blocked_since(view: View, member: MemberView) -> tuple[float, ...]:
 
 
 def with_needs(view: View) -> View:
-    """Return the view with the time at which each member was last needed for jobs that others can't take."""
+    """Return the view with the time at which each member was last needed for jobs that no other member can take."""
     flows = view.memory.flows
     needed = {one.name: replace(flows[one.name], needed_at=view.now) for one in view.members if _is_needed(view, one)}
     return replace(view, memory=replace(view.memory, flows={**flows, **needed})) if needed else view

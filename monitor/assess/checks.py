@@ -1,6 +1,6 @@
 """Checks of what is installed: facts that several reports share, readiness for a takeover, and drift.
 
-A finding needs a fault to last and explains its effect. Drift checks only compare, with one line each for a whole
+A finding requires a lasting problem and explains its effect. Drift checks only compare, with one line each for a whole
 cluster, so that an operator or a cron job finds at once what differs from the installation. They lead to no verdict and
 no switch. For readiness, an unknown result counts as not ready.
 """
@@ -33,7 +33,7 @@ def checked(name: str, passed: bool | None, text: str, at: float | None) -> Chec
 
 
 def controller(cluster: ClusterView, own: tuple[Controller, ...] | None = None) -> Check:
-    """Return whether the ARC controllers run: each of a cluster, or one of those that watch a member's namespace."""
+    """Check that all ARC controllers of a cluster are running, or at least one that watches a member's namespace."""
     controllers = cluster.controllers if own is None else tuple(one for one in own if one.ready) or own
     if cluster.controllers and not controllers:
         return checked("controller", False, "no ARC controller is watching the scale set's namespace", cluster.at)
@@ -98,7 +98,7 @@ def _peak(member: MemberView) -> int:
 
 
 def capacity(member: MemberView, peak: int = 0) -> Check:
-    """Return whether the member may start runners; the text says if they are fewer than its pool's ``peak``."""
+    """Return whether the member may start runners; the text notes a limit below its pool's ``peak``."""
     own = member.scale_set
     if own is None:
         return checked("capacity", None, "there is no scale set to check", member.at)
@@ -173,7 +173,7 @@ def prove(view: View) -> dict[str, Readiness]:
 
 
 def _of_cluster(member: MemberView, api: Check, controllers: Check) -> tuple[Check, Check]:
-    """Return the checks of the member's cluster, with that of its own controllers if they are not all."""
+    """Return the checks of the member's cluster, limited to the controllers that watch its namespace."""
     own = member.controllers
     return api, controllers if own is member.cluster.controllers else controller(member.cluster, own)
 
@@ -186,7 +186,7 @@ def _variable(view: View, pool: Pool, last_resort: Member) -> Check:
 
 
 def hindrance(found: Readiness | None, *, steady: bool = False, certain: bool = False) -> Check | None:
-    """Return the first check that prevents an open member from also taking the jobs of others; None if all passed.
+    """Return the first check that prevents an open member from also taking other members' jobs; None if all passed.
 
     The checks of its gate, fence and policy are ignored, because it is open already. With ``steady`` its listener must
     also have run for long enough. With ``certain`` only failed checks count, not those with an unknown result.
@@ -297,11 +297,11 @@ def _runners(view: View, member: MemberView, cluster_started_at: float) -> Check
 _NO_NODE = re.compile(r"\d+ node\(s\) (were unschedulable|had (untolerated )?taint \{node\.kubernetes\.io/.*)")
 """The scheduler's reasons that hold for every pod: nodes are cordoned or not ready.
 
-Since Kubernetes 1.34 the message names no taints (kubernetes#135023), so it says nothing about other pools' pods.
+Since Kubernetes 1.34 the message names no taints (kubernetes#135023), so it proves nothing for other pools' pods.
 """
 
 _REASONS = re.compile(r"nodes are available: (.*?)(?:\.+(?: |$)| preemption:|$)")
-"""The scheduler's reasons are the first sentence of its message. What plugins tried about them follows."""
+"""The scheduler's reasons are the first sentence of its message. The rest describes what plugins tried."""
 
 
 def no_node_for_any_pod(message: str) -> str:
@@ -351,7 +351,7 @@ def _gate(member: MemberView) -> Check:
 
 
 def _policy(view: View, member: MemberView) -> Check:
-    """Return whether the member's runner group allows the same kinds of jobs as the groups that serve now."""
+    """Return whether the member's runner group allows the same kinds of jobs as the groups that are active now."""
     at = member.github.signal.at if member.github else None
     if member.member.gate.repository:
         return checked("policy", True, "not applicable to repository-level scale sets", at)
@@ -387,7 +387,7 @@ def _narrower(group: RunnerGroup, other: RunnerGroup) -> str:
 
 
 Result = tuple[bool | None, str]
-"""Whether one member is as it should be, None if unknown, and what differs."""
+"""Whether one member is in its expected state, None if unknown, and what differs."""
 
 PASSED: Result = True, ""
 _NAMED = 2

@@ -173,7 +173,7 @@ def served_without_session(member: MemberView) -> Evidence | None:
 
 
 def doubled(view: View, member: MemberView) -> bool:
-    """Return whether another installation of the scale set may hold the session: there is one that keeps it."""
+    """Return whether another installation of the scale set exists that may hold the session, as it is not losing it."""
     others = (*duplicates(view, member), *same_id(view, member))
     return unwatched_double(view, member) is not None or not all(_keeps_losing(view, other) for other in others)
 
@@ -181,7 +181,7 @@ def doubled(view: View, member: MemberView) -> bool:
 def _keeps_losing(view: View, holder: Holder) -> bool:
     """Return whether a listener is still losing the session.
 
-    One whose conflicts have ended has got the session that another listener released.
+    A listener whose conflicts have ended has acquired the session that another listener released.
     """
     listener = _losing_listener(view, holder)
     if listener is None:

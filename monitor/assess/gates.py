@@ -58,7 +58,7 @@ class Gates:
         """Return what a member's gate allows, and whether the gate can be opened.
 
         Args:
-            member: whose gate it is.
+            member: the gate's member.
             pool: the member's pool.
             observation: the newest one of the gate's GitHub connection; None if it is too old.
         """
@@ -178,7 +178,7 @@ def lets_through(
 
     It is OPEN if every repository of ``access`` is allowed, SHUT if none is, PARTIAL in between; canary repositories
     are ignored. A ``private`` group counts as open to a list of repositories, though it excludes public ones: access
-    lists do not say which are public. It is UNKNOWN only if ``access`` is empty and the group allows repositories,
+    lists do not show which are public. It is UNKNOWN only if ``access`` is empty and the group allows repositories,
     because then nothing shows whether that is intended.
     """
     if visibility is not Visibility.SELECTED:
@@ -236,7 +236,7 @@ def _placement_state(
 ) -> GateState:
     """Return what the scale set's runner group allows; PARTIAL if the parking group serves repositories.
 
-    ``reading`` is the Actions service's answer about the scale set; None if it was not asked or did not answer.
+    ``reading`` is the Actions service's answer about the scale set; None if it was not asked or did not respond.
     """
     if reading is None or reading.found is None or not reading.found.group:
         return GateState.UNKNOWN
@@ -295,7 +295,7 @@ _LABEL = re.compile(r"[^\s\[\]{}\",]+")
 
 
 def one_label(value: str) -> bool:
-    """Return whether a value can be a single ``runs-on`` label, and is no list or object for ``fromJSON``."""
+    """Return whether a value can be a single ``runs-on`` label, and is not a list or object for ``fromJSON``."""
     return _LABEL.fullmatch(value.strip()) is not None
 
 

@@ -1,4 +1,4 @@
-"""Locate a job: the one function that says where a job is.
+"""Locate a job: the only function that determines where a job is.
 
 GitHub assigns a job to one scale set and does not show which. So the place follows from the scale sets that could have
 been given the job, and from the runners that each of them asks for. ``stranding`` weighs that evidence for one of them.
@@ -72,7 +72,7 @@ _BY_STATUS = {"in_progress": JobState.RUNNING, "completed": JobState.FINISHED}
 
 
 def queued_at(job: Job) -> float:
-    """Return since when a job can have a runner at the latest. Until its run changed, it may have awaited approval."""
+    """Return the latest time a job may have been queued; it may have awaited approval until its run changed."""
     return max(job.created_at, job.run_changed_at)
 
 

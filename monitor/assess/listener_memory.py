@@ -118,7 +118,7 @@ def _add_starts(
 ) -> None:
     """Add a pod's own start and its restarts in place, each once.
 
-    Of a pod that was not known before, only the number of restarts is known. If they were frequent enough for a crash
+    For a newly seen pod, only the number of restarts is known. If they were frequent enough for a crash
     loop, they are spread evenly over the pod's life; else only the newest one counts, because the times of the others
     are unknown.
     """

@@ -161,7 +161,7 @@ def match(observation: ClusterObservation, members: Iterable[Member]) -> dict[st
 def stray(matched: Matched) -> str:
     """Return how a member's listener differs from its scale set, as text; empty if they agree.
 
-    ARC recreates the listener whenever one of these values changes, so a difference that lasts is a fault.
+    ARC recreates the listener whenever one of these values changes, so a lasting difference is a problem.
     """
     if not matched.scale_sets or not matched.listeners:
         return ""

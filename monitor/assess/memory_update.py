@@ -122,7 +122,7 @@ def _runner_versions(
 def _unlisted(memory: Memory, snapshot: Snapshot, max_gap: float) -> dict[str, Period]:
     """Return, by connection, how long GitHub has failed to list waiting jobs.
 
-    One good answer does not end such a period, because its list of jobs is soon outdated.
+    One successful response does not end such a period, because its list of jobs is soon outdated.
     """
     periods = {name: period for name, period in memory.unlisted.items() if name in snapshot.github}
     for name, observation in snapshot.github.items():

@@ -13,7 +13,7 @@ from monitor.model.signal import Path
 def suspect_listeners(view: View) -> dict[str, frozenset[str]]:
     """Return the listeners whose log should be read, by cluster.
 
-    They are new, restart often, lose the session, or jobs wait too long for them.
+    They are new, restart often, lose the session, or their jobs have been queued too long.
     """
     found: dict[str, set[str]] = defaultdict(set)
     for member in view.members:
@@ -37,8 +37,8 @@ def doubted_counts(view: View) -> dict[str, frozenset[str]]:
     """Return the scale sets whose own count of running runners may be wrong, by cluster.
 
     ARC counts a runner that crashes as running between its attempts. GitHub then lists fewer than half of the running
-    runners as online, or a job waits for long although every wanted runner runs. In scenario D2a this brings the
-    overflow forward.
+    runners as online, or a job stays queued although every wanted runner is running. In scenario D2a this starts the
+    overflow earlier.
     """
     return _scale_sets(view, _doubted)
 

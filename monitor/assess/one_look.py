@@ -1,6 +1,6 @@
-"""Let one look at the clusters stand for a period of watching.
+"""Assess the clusters from a single reading, without a period of observation.
 
-The rules ask how long a condition has lasted. The daemon knows that from its memory. A command that looks once takes it
+The rules need to know how long a condition has lasted. The daemon has that in its memory. A one-shot command takes it
 from the timestamps of the objects, where they have any.
 """
 

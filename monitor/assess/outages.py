@@ -1,4 +1,4 @@
-"""Faults beyond one member: clusters whose API does not respond, and causes that members of a pool share."""
+"""Outages of more than one member: clusters whose API is unreachable, and causes that members of a pool share."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
@@ -120,7 +120,7 @@ _MAYBE_GITHUB = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Common:
-    """One kind of fault that several members of a pool have."""
+    """One kind of problem that several members of a pool have."""
 
     members: tuple[MemberView, ...]
     findings: tuple[Finding, ...]
@@ -150,9 +150,9 @@ class Common:
 
 
 def common_faults(view: View, pool: str, family: str = "") -> Iterator[Common]:
-    """Yield every kind of fault that both of two regions, or at least half of three or more, got within the window.
+    """Yield each problem that began within the window in both of two regions, or in at least half of three or more.
 
-    The clusters of a region live and die together, so a fault that all of them have is that region's own. Members that
+    The clusters of a region fail together, so a problem in all of them is specific to that region. Members that
     are all in one region are compared with each other. Jobs that start in another member show that the cause is not
     common to all. Only findings of this ``family`` are compared; by default those of rules without one.
     """
@@ -177,7 +177,7 @@ def _starts_jobs(view: View, member: MemberView) -> bool:
 
 
 def _comparable(finding: Finding, found: tuple[Finding, ...]) -> bool:
-    """Return whether to compare a finding with other members; a symptom is not if its member has a specific cause."""
+    """Return whether to compare a finding with other members; skip a symptom if its member has a specific cause."""
     if not finding.traits:
         return True
     specific = (one.health is Health.FAILED and not one.traits & (Trait.SYMPTOM | Trait.LOCAL) for one in found)
@@ -223,7 +223,7 @@ class Outages:
         )
 
     def _gets_no_jobs(self, member: MemberView) -> bool:
-        """Return whether jobs wait although the cluster does all that it is asked to."""
+        """Return whether jobs are queued although the cluster does everything that is requested of it."""
         flow = self._view.flows[member.name]
         only_github = flow.backlog is not None and flow.backlog.source is Path.GITHUB
         return only_github and self._view.service[member.name] in {Service.STALLED, Service.SLOW}
@@ -239,8 +239,8 @@ class Outages:
 def _listener_doubt(view: View, member: MemberView) -> Evidence | None:
     """Return evidence that a listener may exit because of GitHub; None if there is none.
 
-    Its exit often fits both a problem of its cluster and one of GitHub. A listener that works in another cluster shows
-    that GitHub works. Without another cluster this can't be checked, and the cluster is taken to be at fault.
+    An exit often fits both a cluster problem and a GitHub problem. A listener that works in another cluster shows
+    that GitHub works. Without another cluster this can't be checked, and the cluster is assumed to be the cause.
     """
     listener = member.listener
     if listener is None or listener.steady:

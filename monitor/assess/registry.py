@@ -1,7 +1,7 @@
-"""All fault rules, in order of rank: if several find something, the first one explains it.
+"""All fault rules, in order of rank: if several report a finding, the first one is the explanation.
 
-The order is: faults of the daemon and of whole pools, of whole clusters, causes that stop a member from serving, causes
-that leave it serving or pass with time, gates, and what is only worth knowing.
+The order is: problems of the daemon and of whole pools, problems of whole clusters, causes that stop a member from
+running jobs, causes that leave it working or resolve by themselves, gates, and informational findings.
 """
 
 from monitor.assess.rule import Rule

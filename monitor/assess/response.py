@@ -20,7 +20,7 @@ _HOUR = 3600.0
 
 @dataclass(frozen=True, slots=True)
 class Outlook:
-    """What the table looks at: a member's flow, and the other members of its pool.
+    """The table's input: a member's flow, and the other members of its pool.
 
     Attributes:
         outperformed: another open member has started a job since this one stopped, and still keeps up.
@@ -85,7 +85,7 @@ def _unseen(outlook: Outlook) -> bool:
 
 
 def _unconfirmed(outlook: Outlook) -> bool:
-    """Return whether a cluster is probably down although GitHub does not show it. Only closing it finds its jobs."""
+    """Return whether a cluster is probably down although GitHub does not show it. Only closing it reveals its jobs."""
     lasted = outlook.flow.down_for >= outlook.limits.queue_age
     return outlook.rescues and outlook.unreachable and outlook.outperformed and lasted and not outlook.lost
 
@@ -253,7 +253,7 @@ def _respond(view: View, member: MemberView, members: Sequence[MemberView]) -> R
 def _works(view: View, member: MemberView) -> bool:
     """Return whether a member is open, and shows no stalled or failing jobs.
 
-    GitHub calls a job started although its pod has not, so such a start proves nothing (scenario K24).
+    GitHub reports a job as started even if its pod has not started, so such a start proves nothing (scenario K24).
     """
     stopped = view.service[member.name] in {Service.STALLED, Service.DOWN} or member.held > member.running
     failing = view.memory.flows[member.name].outcomes.failing(view.now)

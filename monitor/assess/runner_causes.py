@@ -22,7 +22,7 @@ _WARNINGS = {
     "FailedMount": "volume mount failed",
     "FailedAttachVolume": "volume attachment failed",
 }
-"""By the reason of the kubelet's Warning Event, with which the message of a pod that is being created begins."""
+"""Keyed by the reason of the kubelet's Warning Event, which begins the message of a pod that is being created."""
 
 
 def short_cause(trouble: RunnerTrouble) -> str:
@@ -53,7 +53,10 @@ def cause(trouble: RunnerTrouble) -> str:
 
 
 def main_trouble(troubles: Iterable[RunnerTrouble]) -> RunnerTrouble | None:
-    """Return the most frequent trouble that names a cause, else the most frequent one; every pod is briefly created."""
+    """Return the most frequent trouble that names a cause, else the most frequent one.
+
+    Pod creation is not a cause, because every pod briefly goes through it.
+    """
     return max(
         troubles, key=lambda one: (one.reason not in {"", CREATING} or bool(one.message), one.count), default=None
     )

@@ -54,9 +54,9 @@ def unknown_to_github(member: MemberView) -> Evidence | None:
 def last_worked(member: MemberView) -> float | None:
     """Return when a job last started in the member's runner group.
 
-    In a group that several clusters share, jobs of the others prove nothing about this one. There it is the time when
-    the member's own runners were last online, if GitHub names the runners of the group, or when they last got a job if
-    they report that none has one now.
+    In a group that several clusters share, the other clusters' jobs prove nothing about this member. If GitHub lists
+    the group's runners by name, the result is then when the member's own runners were last online. If they all report
+    having no job now, it is when they last got one.
     """
     owners = member.group_memory.owners
     if not member.spread or not owners:
@@ -144,8 +144,8 @@ def unregistered(member: MemberView) -> Evidence | None:
 def left_over(member: MemberView) -> Evidence | None:
     """Return evidence that runners in the cluster keep slots that jobs need, and have not been at GitHub for minutes.
 
-    Runners start and end between two readings, so the fewest in the cluster are compared with the most at GitHub. Some
-    are enough to explain why jobs wait if the scale set is at its limit; otherwise it must be half of them.
+    Runners start and end between two readings, so the fewest in the cluster are compared with the most at GitHub. If
+    the scale set is at its limit, any such runner explains queued jobs; otherwise half of the runners must be affected.
     """
     counts, ran, online, watched = (
         member.counts,

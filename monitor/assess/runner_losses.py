@@ -9,7 +9,7 @@ from monitor.model.flow import WINDOW
 from monitor.model.losses import RunnerLoss
 
 SEVERAL = 3
-"""Fewest minutes in which runners were lost, so that it was no single event such as the loss of a large node."""
+"""Fewest minutes in which runners were lost, which rules out a single event such as the loss of a large node."""
 
 LOOKS_BACK = 2 * 3600.0
 """Seconds for which a loss counts: ten jobs of a pool that has five an hour (scenario K26)."""
@@ -26,7 +26,7 @@ def repeated_losses(view: View, member: MemberView) -> tuple[RunnerLoss, ...]:
         return ()
     if view.now - losses[-1].at > WINDOW and ends.total - losses[-1].ordinal >= SEVERAL:
         return ()
-    # A series is judged as of its newest loss, so that it does not come and go with each job that succeeds.
+    # A series is judged as of its newest loss, so that it does not flap with each job that succeeds.
     minutes: set[float] = set()
     first = None
     for index, loss in reversed(list(enumerate(losses))):

@@ -53,7 +53,7 @@ class RunnerVersion:
     def accepted(self, now: float, since: float) -> bool:
         """Return whether GitHub has accepted the version since ``since``, so that a refusal then was a mistake.
 
-        In an incident, runners took any 403 for the end of their version (actions/runner#4613).
+        In an incident, runners misread any 403 as their version's end of support (actions/runner#4613).
         """
         end = self.end
         return end is not None and not end.estimated and end.answered_at >= since and not end.passed(now)
@@ -125,7 +125,7 @@ def refusal(view: View, member: MemberView, own: RunnerVersion | None, elsewhere
 
     Args:
         view: the view of this cycle.
-        member: whose runners.
+        member: the member to check.
         own: result of ``judged`` for the member.
         elsewhere: result of ``refusals``.
     """

@@ -1,4 +1,4 @@
-"""Scale sets that share a runner group with a pool and belong to none, so that closing the group would stop them."""
+"""Unmanaged scale sets that share a runner group with a pool, so that closing the group would stop them too."""
 
 from collections.abc import Iterator, Mapping
 
@@ -15,8 +15,8 @@ Group = tuple[str, str]
 def unmanaged(view: View, verdicts: Mapping[Subject, Verdict]) -> dict[Group, tuple[UnmanagedScaleSet, ...]]:
     """Return the scale sets that belong to no pool, by runner group, for the groups that are gates.
 
-    For watched clusters all are known, idle or not. For other clusters only those are known of which GitHub has listed
-    a runner, because ARC names it after its AutoscalingRunnerSet.
+    For watched clusters all are known, idle or not. In other clusters, a scale set is known only once GitHub has listed
+    one of its runners, which ARC names after the AutoscalingRunnerSet.
     """
     gates: dict[Group, Member] = {}
     for member in view.fleet.members:

@@ -1,6 +1,6 @@
 """Verdicts from findings: which finding explains a subject, its state in this cycle, and the state that is held.
 
-Hysteresis is asymmetric: a fault must last before it counts, and must be gone for longer before it no longer does.
+Hysteresis is asymmetric: a problem must persist before it counts, and must be gone for even longer before it clears.
 
 What a reading does:
 
@@ -9,7 +9,7 @@ What a reading does:
 * ``blind`` is held at once, unless ``failed`` is held: a failed subject does not recover by becoming unreadable.
 * ``healthy`` is held at once after ``blind``, and after the others once ``clear_after`` and ``clear_readings`` are
   complete.
-* No reading neither confirms nor clears. A pause longer than ``max_gap`` begins a new run. One longer by another
+* A missing reading neither confirms nor clears. A pause longer than ``max_gap`` begins a new run. One longer by another
   ``FORGET_AFTER`` changes what is held to ``blind``, unless ``failed`` is held.
 """
 
@@ -44,10 +44,10 @@ class Limits:
     max_gap: float
 
     def stopped(self, *, quick: bool) -> "Limits":
-        """Return the limits where no runner starts; ``quick`` if each one started soon for days.
+        """Return the limits for when no runner is starting; ``quick`` if all starts have been quick for days.
 
-        What is confirmed is that users are not served, from the first symptom on. It was read several times before it
-        became a finding, so that two readings of that are enough.
+        They confirm the user impact, counted from the first symptom. The symptom was read several times before it
+        became a finding, so two readings of the finding are enough.
         """
         confirm_after = self.confirm_after / 2 if quick else self.confirm_after
         return replace(self, confirm_after=confirm_after, confirm_readings=min(2, self.confirm_readings))
@@ -81,7 +81,7 @@ def step(
     held = _held(track, limits)
     if held is track.held:
         return track
-    # A failure that is held now was no short one.
+    # A failure that is now held does not count as short.
     passed = track.relapses[:-1] if held is Health.FAILED else track.relapses
     return replace(track, held=held, held_since=now, relapses=passed)
 
@@ -306,7 +306,7 @@ class Judge:
         began = _total_loss_since(findings)
         response, flow = self._responses.get(member.name), view.flows[member.name]
         if response is not None and response.relief.failover:
-            # A single runner that does not start may have a slow node, and proves nothing of the next one.
+            # A single runner that does not start may have a slow node, and proves nothing about the next one.
             quick = member.quick and flow.backlog is not None and flow.backlog.count > 1
             compared = response.comparison is not None or response.relief.passed_over
             if (compared or quick) and view.service[member.name] is not Service.SLOW:

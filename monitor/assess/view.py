@@ -109,15 +109,15 @@ class ListenerView:
 
     @property
     def conflicted(self) -> bool:
-        """Return whether its current fault is a session conflict."""
+        """Return whether its current problem is a session conflict."""
         return self.memory.conflict_since is not None
 
     @property
     def best_exit(self) -> ListenerExit | None:
         """Return the exit within the churn window that explains best why the listener does not keep running.
 
-        That is the newest one with a known cause, else the newest one with a log line. A stop on request, such as by
-        an operator who restarts it, covers no other cause, and a session conflict that is over explains no later exit.
+        That is the newest one with a known cause, else the newest one with a log line. A requested stop, such as a
+        restart by an operator, does not hide another cause. A resolved session conflict does not explain a later exit.
         """
         if not self.memory.exits:
             return None
@@ -133,7 +133,7 @@ class ListenerView:
 
 
 def steady_after(thresholds: Thresholds) -> float:
-    """Return the seconds after which a running listener is in no crash loop, because a loop restarts more often."""
+    """Return the seconds after which a running listener is not in a crash loop, because a loop restarts more often."""
     return thresholds.churn_window / thresholds.churn_restarts
 
 
@@ -149,7 +149,7 @@ class ClusterView:
     Attributes:
         at: time of the newest observation; of this cycle if there is none.
         signal: the newest answer of its API; UNKNOWN with cause STALE if it is too old or there is none.
-        observation: the newest observation; None if it is too old or the API did not answer.
+        observation: the newest observation; None if it is too old or the API was unreachable.
         controllers: the ARC controllers; None if not read.
         unknown: the missing parts, each with its reason.
         context: the kubeconfig's context, if one is configured; else commands use the cluster's name.
@@ -172,7 +172,7 @@ class ClusterView:
 
     @property
     def silent(self) -> bool:
-        """Return whether its API gives no answer, or only errors."""
+        """Return whether its API is unreachable or returns only errors."""
         return self.signal.answer in {Answer.UNREACHABLE, Answer.BAD}
 
     @property
@@ -237,8 +237,8 @@ class MemberView:
         listeners: the listener that the controller uses first, then orphans; None if not read.
         queue: waiting jobs that it may take, without those that may be another pool's backlog; None if not read.
             ``counts`` are the runners of its group.
-        quick: for days none of its runners took long to start, so that ``pending_after`` is shorter than configured.
-            A region that goes down is then left within 100 s (``tests/e2e/test_start_times.py``).
+        quick: all its runners have started quickly for days, so ``pending_after`` is shorter than configured.
+            The pool then fails over within 100 s of a region outage (``tests/e2e/test_start_times.py``).
         competing_pools: other pools that may take some of its waiting jobs.
         group_memory: the memory of its runner group.
         actions_service: the Actions service's answer about its scale set; None if there is none.
@@ -308,7 +308,7 @@ class MemberView:
 
     @property
     def starts_within(self) -> float:
-        """Return the seconds within which a job starts while jobs wait and the member serves."""
+        """Return the longest expected gap in seconds between job starts while jobs are queued and the member works."""
         return min(self.learned.serving_window, self.learned.pending_after if self.quick else math.inf)
 
     @property
@@ -326,9 +326,9 @@ class MemberView:
 
     @property
     def resumable(self) -> bool:
-        """Return whether ``resume`` lets it serve again.
+        """Return whether ``resume`` lets it get jobs again.
 
-        After other fences this needs a failback, which also shuts the members that took its place.
+        After other fences this needs a failback, which also closes the members that took its place.
         """
         drained = self.fence is not None and self.fence.kind is SwitchKind.DRAIN
         return drained or self.pool.policy.serve is Serve.ALL
@@ -416,7 +416,7 @@ class MemberView:
 
     @property
     def listener_down(self) -> bool:
-        """Return whether no listener updates the number of wanted runners, so that it is the last one's request."""
+        """Return whether no listener updates the number of wanted runners, so it is the last listener's request."""
         listener = self.listener
         if self.listeners is None:
             return False

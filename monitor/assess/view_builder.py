@@ -107,7 +107,7 @@ def _fresh(path: Path, signal: Signal | None, at: float, now: float, freshness: 
 
 
 def _missing(prefix: str, signal: Signal, gaps: tuple[Gap, ...]) -> tuple[str, ...]:
-    """Return what could not be read: everything if there was no good answer, and each part with a reason of its own."""
+    """Return what could not be read: everything if no request succeeded, and each part with its own reason."""
     whole: tuple[str, ...] = ()
     if signal.answer is not Answer.OK:
         whole = (f"{prefix}: {signal.detail or signal.cause.value or signal.answer.value}",)
@@ -222,7 +222,7 @@ def _meant_for(member: Member, state: PoolState | None, queue: QueuedJobs | None
     """Return the waiting jobs that may be assigned to a member.
 
     GitHub leaves a job with the scale set that it was assigned to. Jobs that were waiting before a member was fenced
-    may therefore still be there, and do not count against the members that serve now (scenario P28).
+    may therefore still be there, and do not count against the members that are active now (scenario P28).
     """
     if queue is None or state is None or not state.fences:
         return queue
@@ -236,8 +236,8 @@ def _contested(members: tuple[MemberView, ...], fleet: Fleet) -> tuple[MemberVie
     """Return the members without waiting jobs that may be another pool's backlog.
 
     GitHub does not report to which of several matching scale sets it has assigned a job. While jobs start in another
-    pool that may take it, or all runners there are busy, a waiting job is no sign of a fault here. Otherwise an idle
-    pool would be reported as stalled whenever a pool with the same label is full.
+    pool that may take it, or all runners there are busy, a queued job does not indicate a problem here. Otherwise an
+    idle pool would be reported as stalled whenever a pool with the same label is full.
     """
     if not any(member.queue and member.queue.contested for member in members):
         return members
@@ -265,9 +265,9 @@ def _all_busy(member: MemberView) -> bool:
 
 
 def _neighbours(fleet: Fleet, clusters: Mapping[str, ClusterView], memory: Memory) -> dict[tuple[str, str], list[str]]:
-    """Return the clusters that use each runner group, with a scale set of a pool or of none.
+    """Return the clusters that use each runner group, with a pool's scale set or an unmanaged one.
 
-    A cluster is listed once for each member in it, and once if it only has a scale set of no pool. An empty name
+    A cluster is listed once for each member in it, and once if it only has an unmanaged scale set. An empty name
     stands for a cluster or namespace that is not monitored, and whose runners GitHub has listed in the group.
     """
     found: dict[tuple[str, str], list[str]] = defaultdict(list)
@@ -304,7 +304,7 @@ def _holders(
         for holder in clusters[name].memory.inventory:
             scale_set = holder.scale_set
             if scale_set.uid and scale_set.uid in known:
-                continue  # the same object: two configured clusters are one
+                continue  # the same object: two configured clusters are the same cluster
             known.add(scale_set.uid)
             by_identity[holder.identity].append(holder)
             if scale_set.scale_set_id is not None:

@@ -44,7 +44,7 @@ def decide(
     """Return the decision for each pool, by name; equal inputs give equal results.
 
     Pools are processed by name, because each decided switch counts towards the limits for the next one.
-    For the pools in ``assumed``, a standby is taken to start its jobs. That is for replays, which can't open one.
+    For the pools in ``assumed``, a standby is assumed to start its jobs. That is for replays, which can't open one.
     """
     pace = traffic(fleet, situation, now)
     decisions: dict[str, Decision] = {}
@@ -64,7 +64,7 @@ def phase_of(state: PoolState, decision: Decision) -> Phase:
     if state.phase is not Phase.STABLE or not decision.wanted:
         return state.phase
     if decision.back:
-        return state.phase  # a failback has no fault
+        return state.phase  # a failback is not caused by a problem
     phase = move(Phase.STABLE, Event.FAULT_SEEN)
     if any(block.code is BlockCode.NOT_CONFIRMED for block in decision.blocks):
         return phase
@@ -86,7 +86,7 @@ def _decide_pool(
     failed = _failed_members(pool, state, assessment)
     if failed:
         cases = (_case(fleet, pool, state, one, assessment, situation, now) for one in failed)
-        # A block on one member must not affect another one: the first that can be left is chosen.
+        # A block on one member must not affect another one: the first that can fail over is chosen.
         complete = (replace(case, traffic=pace, testable=not assumed and _testable(case)) for case in cases)
         return min(map(_with_switch, complete), key=_blocked_rank)
     back = returns.case(fleet, pool, assessment, situation, pace, now)
@@ -96,7 +96,7 @@ def _decide_pool(
 
 
 def _testable(case: Case) -> bool:
-    """Return whether jobs can test the members that would take over. Where an operator decides, they need not."""
+    """Return whether jobs can test the members that would take over. No test is needed if an operator decides."""
     if case.to_last_resort or any(case.fleet.pools[name].policy.mode is not Mode.AUTO for name in case.moves):
         return False
     if case.target is None or case.target.cluster in case.state.open:
@@ -111,7 +111,7 @@ def _blocked_rank(decision: Decision) -> int:
 
 
 def _failed_members(pool: Pool, state: PoolState, assessment: Assessment) -> list[tuple[Member, Verdict]]:
-    """Return the active members that should be left; an overflow that fails is only closed again.
+    """Return the active members to fail over from; an overflow that fails is only closed again.
 
     Confirmed ones before suspected ones, then in order of preference.
     """
@@ -201,7 +201,7 @@ def _with_switch(case: Case) -> Decision:
 
 
 def _with_failback(case: Case, target: Member) -> Decision:
-    """Return the decision on moving back to the member that a failover left."""
+    """Return the decision on failing back to the source of a failover."""
     fence = case.state.any_fence(target.cluster)
     found = blocks(case, returns.guards(case))
     kind = _kind(case, found)
@@ -234,7 +234,7 @@ def _with_failback(case: Case, target: Member) -> Decision:
 
 
 def _override_hints(case: Case) -> tuple[str, ...]:
-    """Return how an operator may do what would cut off other pools."""
+    """Return hints on how an operator can force a switch that would cut off other pools."""
     if not case.effect.cut_off:
         return ()
     to = f" --to {case.target.cluster}" if case.target else ""
@@ -272,7 +272,7 @@ def _action(case: Case) -> ActionWords:
 
 
 def _without_switch(pool: Pool, assessment: Assessment, now: float) -> Decision:
-    """Return the decision if no open member should be left, based on the most important finding about the pool."""
+    """Return the decision if no open member needs a failover, based on the most important finding about the pool."""
     subjects = [
         Subject(SubjectKind.POOL, pool.name),
         *(Subject(SubjectKind.MEMBER, member.name) for member in pool.members),

@@ -1,6 +1,6 @@
 """Drain members, bring them back, undo switches and drill the standby, as operators request it. Pure.
 
-An undo restores everything exactly as it was, unless others have changed it since. During a drill the active member
+An undo restores everything exactly as it was, unless it was changed externally since. During a drill the active member
 stays open, so that capacity is not reduced. It is refused if anything is unhealthy.
 """
 
@@ -22,7 +22,7 @@ from monitor.model.text import listed
 from monitor.model.verdict import Assessment, BlockCode, GateState, Health, Reaction, Subject, SubjectKind, Verdict
 
 Changed = Mapping[GateRef, tuple[str, ...]]
-"""Changes by others to gates since a switch, by gate."""
+"""External changes to gates since a switch, by gate."""
 
 
 def draining(
@@ -108,8 +108,9 @@ def reopens(fleet: Fleet, pools: tuple[str, ...], cluster: str, origin: Intent |
 def removed_access(pools: tuple[str, ...], member: Member, origin: Intent | None) -> GateImage | None:
     """Return the gate's state before a switch removed access that did not come from the pools.
 
-    Others had given repositories access to a standby; the drain removed it, because a drained member serves none. The
-    access is restored with the end of the fence. None if the switch removed nothing, or left a serving member.
+    An external change had given repositories access to a standby; the drain removed it, because a drained member serves
+    none. The access is restored with the end of the fence. None if the switch removed nothing, or left a serving
+    member.
     """
     if origin is None or any(member.cluster in (*one.open, *one.shed) for one in origin.states if one.pool in pools):
         return None
@@ -134,17 +135,17 @@ def resuming(
 ) -> Move:
     """Return the move that lifts the fence of ``member``; without gates if only the fence has to go.
 
-    A standby stays a standby: access that others had added is restored, and no job start is expected.
+    A standby stays a standby: access that was added externally is restored, and no job start is expected.
 
     Args:
         fleet: all pools and clusters.
         pools: see ``fenced_with``.
         member: the fenced member.
         origin: the switch that set the fence; None if it is no longer stored.
-        changed: changes by others to the gate since.
+        changed: external changes to the gate since.
         assessment: the newest one.
         situation: the stored state.
-        force: open it even if it is not ready or others have changed the gate; their changes are kept.
+        force: open it even if it is not ready or the gate was changed externally; those changes are kept.
 
     Raises:
         Refused: with a code and one sentence.
@@ -183,7 +184,7 @@ def undoing(origin: Intent, changed: Changed, assessment: Assessment, situation:
 
     Args:
         origin: the switch to undo.
-        changed: changes by others to its gates since.
+        changed: external changes to its gates since.
         assessment: the newest one.
         situation: the stored state.
         force: open members that are not ready, and allow a pool without an open gate if that was the previous state.

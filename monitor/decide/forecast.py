@@ -1,6 +1,6 @@
-"""Forecast of switches that can't happen: pools whose mode allows one that their configuration rules out.
+"""Predict switches that can't happen: a pool's mode allows them, but its configuration rules them out.
 
-Each cluster is decided on as if it were down and everything else ready.
+For each cluster, the decision is computed as if that cluster were down and everything else ready.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -42,7 +42,7 @@ _PROMISED = {Mode.PROPOSE: DecisionKind.PROPOSE, Mode.AUTO: DecisionKind.SWITCH}
 
 
 ALIKE = 3
-"""How many pools with equal gates, policy and clusters are decided on; the others share the result."""
+"""How many pools with equal gates, policy and clusters are evaluated; the others share the result."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +53,7 @@ class Shortfall:
         cluster: the one whose failure would not lead to a switch.
         asks: whether the switch would be proposed, although the mode is auto.
         why: the reason, as ``decide`` returns it.
-        remedy: what to change; empty if the reason says it.
+        remedy: what to change; empty if the reason already includes it.
     """
 
     pool: str
@@ -77,7 +77,7 @@ class Group:
     """Pools that switch together, because they share runner groups.
 
     Attributes:
-        lacks: what has to change before they can, while all are in mode observe; ``obstacles`` are for the others.
+        lacks: what must change before they can switch, if all are in mode observe; otherwise see ``obstacles``.
     """
 
     pools: tuple[str, ...]
@@ -126,7 +126,7 @@ def _watched(pools: Mapping[str, Pool]) -> bool:
 
 
 def _opened(pools: Mapping[str, Pool], states: Mapping[str, PoolState]) -> dict[str, tuple[str, ...]]:
-    """Return the open clusters of each pool; for an active/active pool all, as it leaves one only for a time."""
+    """Return the open clusters of each pool; all for an active/active pool, which closes them only temporarily."""
     return {
         name: tuple(member.cluster for member in pool.members) if pool.policy.serve is Serve.ALL else states[name].open
         for name, pool in pools.items()
@@ -169,7 +169,7 @@ def _preferred(fleet: Fleet) -> Mapping[str, PoolState]:
 
 
 def connected(fleet: Fleet) -> Iterator[dict[str, Pool]]:
-    """Yield the pools in groups that share runner groups, so that a large fleet is not decided as a whole."""
+    """Yield the pools in groups that share runner groups, so that a large fleet is not evaluated as a whole."""
     left = dict(fleet.pools)
     while left:
         found, due = dict[str, Pool](), [next(iter(left))]
@@ -233,7 +233,7 @@ def _obstacle(fleet: Fleet, decision: Decision) -> Shortfall:
 
 
 def change(fleet: Fleet, decision: Decision) -> str:
-    """Return what lets the pool leave the cluster without taking jobs from others."""
+    """Return what lets the pool leave the cluster without taking jobs from other scale sets."""
     if decision.blocks[0].code is not BlockCode.SHARED_GATE or not decision.cut_off:
         return ""
     names = [pool_of(name) for name in decision.cut_off if pool_of(name)]

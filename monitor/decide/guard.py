@@ -58,7 +58,7 @@ def observer_blind(change: Change) -> Block | None:
     """Block while the monitor's own observations are unreliable.
 
     If all clusters are down, none can be read. Then GitHub's evidence that no runner is left in one of them is enough
-    to leave it for GitHub-hosted runners.
+    to fail over to GitHub-hosted runners.
     """
     verdict = change.assessment.observer
     if verdict.seen is not Health.BLIND and verdict.health is not Health.BLIND:

@@ -23,7 +23,7 @@ from monitor.model.switch import place_of
 from monitor.model.verdict import Assessment
 
 MOST_RERUNS = 2
-"""A run is not re-run once it has had more attempts than this, whoever started them."""
+"""A run is not re-run once it has had more attempts than this, including those that users started."""
 
 
 @dataclass(frozen=True, slots=True)

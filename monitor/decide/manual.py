@@ -1,7 +1,8 @@
 """Switches requested by an operator, their checks, and the one to request while jobs wait.
 
-An operator does not need evidence, hysteresis or cool-down, but the order of steps, a ready target, and one switch at a
-time. A forced failover to a named target skips the readiness checks too, and reports what it overrides.
+Evidence, hysteresis and cool-down do not apply to an operator. The order of steps, a ready target and the limit of one
+switch at a time still do. A forced failover to a named target skips the readiness checks too, and reports what it
+overrides.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
@@ -92,7 +93,7 @@ def refuse_unread(
 
 
 def last_gates(fleet: Fleet, wanted: Move, situation: Situation, assessment: Assessment) -> dict[str, str]:
-    """Return the pools whose last open gate a switch would shut without opening another one, with a sentence each."""
+    """Return the pools whose last open gate a switch would close without opening another one, with a sentence each."""
     found: dict[str, str] = {}
     for name in wanted.pools:
         leaving = wanted.leaves(fleet.pools[name]) & {*state_of(situation, name).open}
@@ -110,7 +111,7 @@ def last_gates(fleet: Fleet, wanted: Move, situation: Situation, assessment: Ass
 
 
 def refuse_last_gate(fleet: Fleet, wanted: Move, situation: Situation, assessment: Assessment) -> None:
-    """Refuse to shut the last open gate of a pool."""
+    """Refuse to close the last open gate of a pool."""
     for name, sentence in last_gates(fleet, wanted, situation, assessment).items():
         hint = f"Switch over first: arc-monitor switchover {name} --to CLUSTER"
         raise Refused(BlockCode.LAST_OPEN_GATE, f"{sentence} {hint}")
@@ -157,7 +158,7 @@ def planned(
         target: cluster or region to open.
         assessment: the newest one.
         situation: the stored state.
-        source: cluster to shut; needed only if several are open.
+        source: cluster to close; needed only if several are open.
         force: skip the readiness checks of the target.
 
     Raises:
@@ -190,7 +191,7 @@ def forced(
         target: cluster or region to open; empty chooses a ready one, as the automation does.
         assessment: the newest one.
         situation: the stored state.
-        source: cluster to shut; needed only if several are open.
+        source: cluster to close; needed only if several are open.
 
     Raises:
         Refused: with the block's code and one sentence.
@@ -256,8 +257,8 @@ def overruled(fleet: Fleet, wanted: Move, assessment: Assessment, situation: Sit
 def _restoring(fleet: Fleet, pool: Pool, goal: str, assessment: Assessment, situation: Situation) -> Move | None:
     """Return the move that restores the desired gates, if that is what a request for ``goal`` means; else None.
 
-    It means that if ``goal`` is active and closed at GitHub, or is the only active cluster and others are open too.
-    Without a goal, every active member must be closed.
+    That is the case if ``goal`` is active but closed at GitHub, or is the only active cluster while others are open
+    too. Without a goal, every active member must be closed.
     """
     state = state_of(situation, pool.name)
     closed = {member.cluster for member in closed_by_others(fleet, pool, state, assessment)}
@@ -339,7 +340,7 @@ _OVERRULED = frozenset(
         BlockCode.TARGET_UNTESTED,
     }
 )
-"""Blocks that do not bind an operator. Whether a target is ready is checked again, as one may only be fenced."""
+"""Blocks that do not apply to an operator. Readiness is checked again, because a target may merely be fenced."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -349,7 +350,7 @@ class ManualSwitch:
     Attributes:
         command: what an operator types, without ``arc-monitor``.
         there: the clusters that get the jobs.
-        drained: those of the fences there that an operator has set, in words; empty if there are none.
+        drained: a description of the fences that an operator has set there; empty if there are none.
     """
 
     command: str
@@ -360,7 +361,7 @@ class ManualSwitch:
 def manual_switch(
     fleet: Fleet, decision: Decision, assessment: Assessment, situation: Situation
 ) -> ManualSwitch | None:
-    """Return the first command that moves a pool's jobs away from a failed cluster, planned here as its request is."""
+    """Return the first command that moves a pool's jobs away from a failed cluster, validated like a real request."""
     pool, state = fleet.pools[decision.pool], state_of(situation, decision.pool)
     for command, plan in _requests(fleet, pool, decision.source[0], assessment, situation):
         try:
@@ -381,8 +382,9 @@ def manual_switch(
 def with_remedy(fleet: Fleet, decision: Decision, assessment: Assessment, situation: Situation) -> Decision:
     """Return the decision with what an operator can do now for a pool whose jobs wait.
 
-    The command is the first one whose request would be accepted, planned here as it is then. If there is none, it is
-    the first step of a repair. There is none if the switch begins by itself soon, or the fault is not certain.
+    The command is the first one that would be accepted; it is planned here like a real request. If none would be, it is
+    the first step of a repair. No command is offered if the switch will soon start automatically, or the problem is
+    unconfirmed.
     """
     codes = {block.code for block in decision.blocks}
     if not decision.needs_operator or not codes <= _OVERRULED | {BlockCode.CORRELATED}:
@@ -441,7 +443,7 @@ def _requests(
 
 
 def _repair(pool: Pool, state: PoolState, assessment: Assessment) -> tuple[str, str]:
-    """Return the cluster to repair first, and a command for that: one that works, then one that serves the pool."""
+    """Return the cluster to repair first and a command for it. Prefer a cluster that is up, then one that is open."""
 
     def distance(member: Member) -> tuple[bool, bool, bool]:
         finding, serves = assessment.member(member.name).finding, member.cluster in state.open

@@ -1,7 +1,7 @@
 """Compute a switch: its target, the pools that move with it, and the members that lose or get jobs.
 
-Pools that share a gate move together. Who loses jobs follows from the gates as they were read, in all clusters and
-for all pools, whatever was desired for a pool.
+Pools that share a gate move together. Which members lose jobs follows from the gates as they were read, in all clusters
+and for all pools, regardless of a pool's desired state.
 """
 
 from collections.abc import Collection, Iterable, Mapping
@@ -24,11 +24,11 @@ FAILING = frozenset({Service.STALLED, Service.DOWN})
 RUNNERS = "runners"
 """The readiness check that does not keep a shed member closed: a slow member always has runners that are starting.
 
-Nor do runners that an outage left over keep a fenced member closed while no job starts elsewhere (scenario W7).
+Runners left over from an outage also don't keep a fenced member closed while no job starts elsewhere (scenario W7).
 """
 
 _RECOVERED = 2
-"""Fewest readings in a row without a failure after which an open member may be left to serve alone."""
+"""Fewest readings in a row without a failure after which an open member may be the only open one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,13 +37,13 @@ class Move:
 
     Attributes:
         pools: every pool that moves, the one that needs the switch first.
-        source: clusters to shut, first the one that the first pool leaves.
-        target: clusters to open, likewise; empty if a failed member of an active/active pool is only shut.
-        opens: gates to open; ``shuts`` are gates to shut.
+        source: clusters to close, first the one that the first pool leaves.
+        target: clusters to open, likewise; empty if a failed member of an active/active pool is only closed.
+        opens: gates to open; ``shuts`` are gates to close.
         goal: exact states for gates to reach.
-        access: the access to open and shut the gates for; None for what they serve now.
+        access: the access to open and close the gates for; None for what they serve now.
         back_to: desired states to restore; () if they follow from the clusters.
-        granted: the access that the overflow which ends began with; what only its own gate has got since is kept.
+        granted: the access that the ending overflow began with; access added since to its own gate only is kept.
     """
 
     pools: tuple[str, ...]
@@ -58,7 +58,7 @@ class Move:
 
     @property
     def crossed(self) -> tuple[GateRef, ...]:
-        """Gates that would have to open and to shut; such a switch is impossible."""
+        """Gates that would have both to open and to close; such a switch is impossible."""
         return tuple(gate for gate in self.opens if gate in self.shuts)
 
     def arrivals(self, fleet: Fleet) -> tuple[Member, ...]:
@@ -66,7 +66,7 @@ class Move:
         return tuple(member for gate in self.opens for member in fleet.sharing(gate) if member.pool in self.pools)
 
     def leaves(self, pool: Pool) -> frozenset[str]:
-        """Return the clusters in which the pool's gates shut."""
+        """Return the clusters in which the pool's gates close."""
         return frozenset(member.cluster for member in pool.places if member.gate in self.shuts)
 
     @property
@@ -118,7 +118,7 @@ def objections(member: str, assessment: Assessment, state: PoolState, *, reopens
 def last_resort(pool: Pool, source: str, assessment: Assessment) -> Member | None:
     """Return the pool's GitHub-hosted runners if they can take the jobs; None otherwise, or if it runs there already.
 
-    They are for the time in which ``choose_target`` finds no member.
+    They are used only while ``choose_target`` finds no member.
     """
     found = pool.last_resort
     return found if found and source != found.cluster and _can_serve(found, assessment) else None
@@ -170,7 +170,7 @@ def plan_move(
     """Return everything that moves when ``pool`` leaves ``source`` for ``target`` (empty: it only leaves).
 
     Members behind one gate move together, in whatever cluster they are. So pools that are served behind a gate that
-    shuts, or would get access through one that opens, belong to the same switch, and so do those behind their gates.
+    closes, or would get access through one that opens, belong to the same switch, and so do those behind their gates.
     With an assessment, a pool that would be left without an open gate moves to a ready member with a gate of its own.
     """
     shut = {pool.member(source).gate}
@@ -271,7 +271,7 @@ class Effect:
         gets: they get jobs, and did not before.
         cut_off: those of ``loses`` whose pool has no other gate that serves it afterwards.
         healthy: those of ``cut_off`` that are not failing now.
-        unmanaged: scale sets of no pool that get no more jobs, each with its cluster.
+        unmanaged: unmanaged scale sets that get no more jobs, each with its cluster.
     """
 
     loses: tuple[str, ...] = ()
@@ -298,7 +298,7 @@ def effect_of(fleet: Fleet, wanted: Move, assessment: Assessment) -> Effect:
 def effect(
     fleet: Fleet, opens: Collection[GateRef], shuts: Collection[GateRef], assessment: Assessment, leaving: str = ""
 ) -> Effect:
-    """Return which members stop and start getting jobs when these gates open and shut.
+    """Return which members stop and start getting jobs when these gates open and close.
 
     A gate that could not be read counts as open: its members may be serving. A pool that only gets a member in the
     cluster ``leaving`` is cut off, too.
@@ -329,9 +329,9 @@ def effect(
 
 
 def _unmanaged(opens: Iterable[GateRef], shuts: Iterable[GateRef], assessment: Assessment) -> tuple[str, ...]:
-    """Return the scale sets of no pool that lose their jobs.
+    """Return the unmanaged scale sets that lose their jobs.
 
-    One of the same name behind a gate that opens takes them.
+    A scale set is left out if a healthy one with the same name, behind a gate that opens, takes over its jobs.
     """
 
     def behind(gates: Iterable[GateRef]) -> list[UnmanagedScaleSet]:

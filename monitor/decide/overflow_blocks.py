@@ -50,7 +50,7 @@ _ACTIONS = {
 def relief_decisions(
     fleet: Fleet, assessment: Assessment, situation: Situation, decisions: Mapping[str, Decision], now: float
 ) -> dict[str, Decision]:
-    """Return the routine switch of each pool that needs one. Of the pools behind one gate, the first one has it.
+    """Return the routine switch of each pool that needs one. If pools share a gate, only the first one gets it.
 
     ``decisions`` are those about failovers, which come first.
     """
@@ -84,7 +84,7 @@ def relief_decisions(
 
 
 def _supersedes(fleet: Fleet, decision: Decision) -> bool:
-    """Return whether a switch starts, or an operator is asked about one, so that a second question would distract."""
+    """Return whether a switch is starting or awaits approval, in which case a second proposal would distract."""
     asks = decision.kind is DecisionKind.PROPOSE and fleet.pools[decision.pool].policy.mode is Mode.PROPOSE
     return asks or decision.kind is DecisionKind.SWITCH
 
@@ -231,7 +231,7 @@ def _of_pace(load: PoolLoad, need: RoutineNeed, starting: int) -> Iterator[Block
     if (changing := starting + sum(switch.running for switch in routine)) >= load.fleet.pace.max_at_once:
         running = count(changing, "change is", "changes are")
         yield Block(BlockCode.MANY_AT_ONCE, f"{running} already in progress for overflow or load shedding.")
-    # A failover would need the same write, and what has begun must be able to end.
+    # A failover would need the same write, and an overflow that has begun must be able to end.
     if need.urgent or need.routine is Routine.OVERFLOW_END:
         return
     for limit, seconds, period in ((PER_HOUR, 3600.0, "hour"), (PER_DAY, DAY, "day")):

@@ -59,7 +59,7 @@ def _open_gates(fleet: Fleet, situation: Situation, pool: str) -> set[GateRef]:
 def unready_behind(fleet: Fleet, assessment: Assessment, situation: Situation, opening: Member) -> str:
     """Return which scale set behind a member's gate must not get jobs, and why; empty if all may.
 
-    What the daemon closed itself may open unless it is known to be broken now.
+    A member that the daemon closed may open unless it is known to be broken now.
     """
     gate = opening.gate
     for member in fleet.sharing(gate):

@@ -19,7 +19,7 @@ class SwitchPace:
 
     Attributes:
         changing: number of switches that are changing gates, including those decided in this cycle.
-        left: when each region was last left.
+        left: time of the last failover from each region.
         moved: pools that move in a switch of this cycle; they count once.
     """
 
@@ -42,7 +42,7 @@ def traffic(fleet: Fleet, situation: Situation, now: float) -> SwitchPace:
     for intent in automatic:
         if intent.kind is not SwitchKind.FAILOVER or intent.created_at <= now - fleet.pace.region_gap:
             continue
-        for cluster in intent.source[:1]:  # the others are left for the shared gate, not for a fault
+        for cluster in intent.source[:1]:  # the other clusters close because of the shared gate, not an outage
             if cluster in fleet.clusters:
                 region = fleet.clusters[cluster].region
                 left[region] = max(intent.created_at, left.get(region, intent.created_at))
@@ -50,13 +50,13 @@ def traffic(fleet: Fleet, situation: Situation, now: float) -> SwitchPace:
 
 
 OWN_FAILURE = 3600.0
-"""Seconds after a switch in which a failure of its target counts as the switch's own, and it is taken back."""
+"""Seconds after a switch in which a failure of its target is attributed to the switch, which is then reverted."""
 
 
 def taken_back(situation: Situation, pool: str, source: str, target: str, now: float) -> Intent | None:
-    """Return the recent switch that leaving ``source`` for ``target`` takes back; None if there is none.
+    """Return the recent switch that leaving ``source`` for ``target`` reverts; None if there is none.
 
-    That is an automatic return, or an operator's switch. A failover is none: its source had failed.
+    This can be an automatic failback or an operator's switch, but not a failover, whose source had failed.
 
     Args:
         situation: the stored state.
@@ -84,8 +84,9 @@ def taken_back(situation: Situation, pool: str, source: str, target: str, now: f
 def limiting(automatic: Iterable[Intent]) -> tuple[Intent, ...]:
     """Return those automatic switches that count for the cool-down and the daily limit of a failover, oldest first.
 
-    Returns, and failovers that took another switch back, do not: users would wait for a decision that was ours. Nor
-    does what happened before the pool last ran on GitHub-hosted runners: every member had failed, and has recovered.
+    Failbacks, and failovers that reverted another switch, don't count: users would wait because of our own decision.
+    Neither do switches from before the pool last ran on GitHub-hosted runners: every member had failed, and has
+    recovered.
     """
     found: list[Intent] = []
     for one in sorted(automatic, key=lambda switch: switch.created_at):
@@ -99,7 +100,7 @@ def limiting(automatic: Iterable[Intent]) -> tuple[Intent, ...]:
 def same_outage(fleet: Fleet, pool: Pool, cluster: str, switch: Intent, now: float) -> bool:
     """Return whether an active/active pool has just left another cluster of the region in which ``cluster`` is.
 
-    Such a switch does not limit the next one: the gates are shut one after another, and each stays shut until an
+    Such a switch does not limit the next one: the gates are closed one after another, and each stays closed until an
     operator opens it.
     """
     regions = {fleet.clusters[name].region for name in switch.source if name in fleet.clusters}
@@ -112,7 +113,7 @@ def same_outage(fleet: Fleet, pool: Pool, cluster: str, switch: Intent, now: flo
 
 
 Impact = tuple[int, float]
-"""Number of waiting jobs, and the negative time since when the oldest waits; the greater value goes first."""
+"""Number of queued jobs, and the negated time at which the oldest was queued; the greater value goes first."""
 
 NO_IMPACT: Impact = (0, float("-inf"))
 

@@ -193,14 +193,14 @@ TABLE: tuple[Transition, ...] = (
 """All transitions.
 
 SUSPECT, CONFIRMED and PROPOSED are computed from the decision in each cycle and never stored, so BEGUN is their only
-exit: when a fault has ended, the pool is in its stored phase.
+exit: when a problem is resolved, the pool is in its stored phase.
 """
 
 _INDEX = {(row.phase, row.event, row.guard): row for row in TABLE}
 
 
 def course_of(order: Order) -> Course:
-    """Return the course of a switch that opens and shuts gates."""
+    """Return the course of a switch that opens and closes gates."""
     return Course.FENCE_FIRST if order is Order.FENCE_FIRST else Course.MAKE_BEFORE_BREAK
 
 

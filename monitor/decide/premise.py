@@ -28,7 +28,7 @@ _MOVES = frozenset(
         SwitchKind.UNDO,
     }
 )
-"""Switches that change which cluster is active. One that opens a standby for a while does not outdate a link."""
+"""Switches that change which cluster is active. One that opens a standby for a while does not invalidate a link."""
 
 _FOR_OUTAGES = frozenset({Verb.FAILOVER, Verb.SWITCHOVER, Verb.FAILBACK})
 
@@ -45,7 +45,7 @@ def pause_premise(pause: Pause) -> str:
 
 
 def check_switches(fleet: Fleet, premise: str, situation: Situation) -> None:
-    """Raise Refused if the pools were switched after the action was offered, with who switched them."""
+    """Raise Refused if the pools were switched after the action was offered; the error names the actor."""
     subject, _, last_seen = premise.rpartition(" ")
     moves = _moves(_pools(fleet, subject), situation.intents)
     ids = [move.id for move in moves]

@@ -1,7 +1,7 @@
 """Decide which runs with stranded jobs may be re-run, and whether the daemon does that by itself.
 
-GitHub can only cancel a whole run, and only re-run a run that has ended. ``rescue_rules`` has what a run must meet for
-that. A job that has started is never run a second time: it may have done half of a deployment.
+GitHub can only cancel a whole run, and only re-run a run that has ended. ``rescue_rules`` has the conditions that a run
+must meet. A job that has started is never run a second time: it may have done half of a deployment.
 """
 
 from collections import defaultdict
@@ -51,7 +51,7 @@ class PastRescues:
 
     @classmethod
     def of(cls, requests: Iterable[Request]) -> "PastRescues":
-        """Return the runs of these requests. Those of a request that an operator has withdrawn are owed nothing."""
+        """Return the runs of these requests. Runs of a request that an operator has withdrawn need no re-run."""
         return cls(
             (request.at, replace(run.closed(""), sent=False) if request.state is RequestState.REFUSED else run)
             for request in sorted({request.id: request for request in requests}.values(), key=lambda one: one.at)
@@ -133,7 +133,7 @@ class RunDecision:
 
 
 def with_runs_at_work(judged: Iterable[Judged], at_work: Collection[Run], known: Collection[int]) -> list[Judged]:
-    """Correct what GitHub's lists show by what runners are doing. The lists lag, and may call a running job queued.
+    """Correct GitHub's job lists using the runners' state. The lists lag, and may show a running job as queued.
 
     Args:
         judged: from the lists.
@@ -175,7 +175,7 @@ def decide_runs(
 
 
 def held_back(evidence: StrandingEvidence, connection: str) -> bool:
-    """Return whether the daemon's readings are too doubtful to act on: during an outage of GitHub, every job waits."""
+    """Return whether the daemon's readings are too unreliable to act on: in a GitHub outage, every job is queued."""
     assessment = evidence.assessment
     doubtful = assessment.observer.seen in {Health.FAILED, Health.BLIND} or evidence.now < assessment.quiet_until
     return doubtful or assessment.github(connection).seen in {Health.FAILED, Health.BLIND}
@@ -230,7 +230,7 @@ class _StrandedRun:
         return RunDecision(jobs, rescue, on_request=not unsafe and not forbidden, due=due)
 
     def _lasting_obstacle(self) -> str:
-        """Return the first rule that the run does not meet, and won't meet just because its other jobs end."""
+        """Return the first rule that the run fails, and will still fail after its other jobs end."""
         run = self._run
         if not self._unstarted:
             return ALREADY_STARTED

@@ -1,6 +1,6 @@
-"""The short list of what a run must meet before it is cancelled or re-run. Each check returns why it does not.
+"""Conditions that a run must meet before it is cancelled or re-run. Each check returns the reason if it fails.
 
-The result has to equal that of a job which simply started late. The reasons are clauses that follow "because".
+A re-run must have the same result as if the job had simply started late. The reasons are clauses that follow "because".
 """
 
 from collections.abc import Collection, Mapping

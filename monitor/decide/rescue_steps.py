@@ -1,7 +1,7 @@
 """Decide the next step in the rescue of one run, from its stored progress and a new reading of the run.
 
-Once a request may have reached GitHub, the run is owed a re-run. The conditions for starting a rescue then only keep
-the daemon from cancelling it again.
+Once a request may have reached GitHub, the daemon must re-run the run. The conditions for starting a rescue then only
+keep the daemon from cancelling it again.
 """
 
 from dataclasses import replace
@@ -15,7 +15,7 @@ from monitor.model.runs import RunJobs, never_ran
 from monitor.model.text import full_stop
 
 FIRST_WAIT = 90.0
-"""Seconds before a request is repeated. GitHub may still carry out one that it did not answer."""
+"""Seconds before a request is repeated. GitHub may still carry out one that got no response."""
 
 LONGEST_WAIT = 300.0
 
@@ -137,7 +137,7 @@ def _after_end(run: RescuedRun, found: RunJobs, now: float) -> RescuedRun | Writ
 
 
 def _in_new_attempt(run: RescuedRun, found: RunJobs) -> RescuedRun:
-    """Return the progress of a run with a new attempt. Until a job starts, the re-run is still owed."""
+    """Return the progress of a run with a new attempt. Until a job starts, the re-run is still pending."""
     jobs = [job for job in found.jobs if job.name in run.jobs or job.created_at >= run.since]
     if run.lost:  # the list of jobs may lag, and still show the attempt that had started
         jobs = [job for job in jobs if job.completed_at is None or job.completed_at > run.since]

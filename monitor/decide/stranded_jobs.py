@@ -11,7 +11,7 @@ from monitor.model.switch import Course, Intent, LeftBehind, Outcome, StepAction
 TOO_SOON = "More jobs may become stranded, because GitHub can keep assigning jobs to a scale set just after it closes."
 
 _OLD_TOO_SOON = "whether more jobs are stranded:"
-"""How that line begins in what older versions stored."""
+"""Prefix of the ``TOO_SOON`` line as older versions stored it."""
 
 MOST_JOBS = 50
 """Most stranded jobs stored with a switch; further ones are only counted."""
@@ -132,7 +132,7 @@ def after_search(
 
 
 def worth_storing(before: LeftBehind | None, after: LeftBehind) -> bool:
-    """Return whether the result of a search is new, or the stored one has got old."""
+    """Return whether the result of a search is new, or the stored one is stale."""
     return before is None or after.at - before.at >= STORED_EVERY or replace(after, at=before.at) != before
 
 

@@ -135,7 +135,7 @@ class StrandingEvidence:
         by_labels: dict[frozenset[str], list[tuple[RunJobs, Job]]] = defaultdict(list)
         for run in runs:
             for job in run.jobs:
-                # GitHub may list a job of an ended run as queued for ever.
+                # GitHub may list a job of an ended run as queued forever.
                 if job.status == "completed" or not run.conclusion:
                     by_labels[routing.candidates(job.labels).fit].append((run, job))
         for scale_sets, jobs in by_labels.items():
@@ -151,7 +151,7 @@ class StrandingEvidence:
             if job.started_at is not None:
                 group = job.group.casefold()
                 newest_started[group] = max(job.created_at, newest_started.get(group, 0.0))
-        # A job shows only its runner group, which says nothing where members share one.
+        # A job shows only its runner group, which does not identify the member if several share the group.
         groups = [member.gate.group.casefold() for member in members]
         overtaken = {
             member.name: newest_started.get(group)
@@ -247,7 +247,7 @@ def _was_open(intent: Intent, member: Member) -> bool:
 def _queued_at(job: Job, run: RunJobs) -> float:
     """Return since when a job can have a runner.
 
-    GitHub does not say that. An approval changes the run, so the run's last change counts unless a job explains it.
+    GitHub does not report this. An approval changes the run, so the run's last change counts unless a job explains it.
     Until its first job started, the whole run may have waited for its concurrency group.
     """
     changes = (at for other in run.jobs for at in (other.created_at, other.started_at, other.completed_at) if at)

@@ -17,7 +17,7 @@ from monitor.model.verdict import Assessment, Decision, DecisionKind, GateState
 def with_unused(
     fleet: Fleet, assessment: Assessment, situation: Situation, decisions: Mapping[str, Decision]
 ) -> dict[str, Decision]:
-    """Return the decisions of the pools that have such a member, with it. Pools that are switching have none."""
+    """Return the decisions of pools that have an unused member, with that member added; skip switching pools."""
     steps = (step for decision in decisions.values() for step in (decision, decision.relief) if step)
     moving = {name for step in steps if step.kind is DecisionKind.SWITCH for name in (step.pool, *step.scope)}
     found = {}

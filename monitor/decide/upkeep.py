@@ -1,4 +1,4 @@
-"""Decide on the automatic changes that no outage asks for: restored gates, ended fences and drills. Pure."""
+"""Decide on the automatic changes that are not caused by an outage: restored gates, ended fences and drills. Pure."""
 
 from dataclasses import dataclass
 
@@ -21,7 +21,7 @@ class Upkeep:
 
 
 def upkeep(fleet: Fleet, assessment: Assessment, situation: Situation, now: float) -> Upkeep:
-    """Return the changes that are due. A drill waits for the others, because it needs a fleet at rest."""
+    """Return the changes that are due. A drill waits for the others, because it needs a stable fleet."""
     restores = tuple(due_restores(fleet, assessment, situation, now))
     lifted = rejoins(fleet, assessment, situation, now)
     return Upkeep(restores, lifted, None if restores or lifted else due_drill(fleet, assessment, situation, now))

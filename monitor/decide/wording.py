@@ -61,7 +61,10 @@ def health_of(name: str, health: Health) -> str:
 
 
 def not_ready(name: str, why: str) -> str:
-    """Return that a cluster or scale set is not ready; ``why`` is the failed check, or empty without data."""
+    """Return the message that a cluster or scale set is not ready.
+
+    ``why`` is the failed check, or empty if there is no data.
+    """
     return f"{name} is not ready: {full_stop(why)}" if why else f"There is no data for {name} yet."
 
 
@@ -71,34 +74,34 @@ def paused_by(pause: Pause) -> str:
 
 
 def disabled(name: str, fence: Fence | None) -> str:
-    """Return that a fenced cluster or scale set can't be used."""
+    """Return the message that a fenced cluster or scale set can't be used."""
     if fence is not None and fence.kind is SwitchKind.DRAIN:
         return f"{name} is drained."
     return f"{name} is disabled until failback."
 
 
 def kill_switch_on(reason: str) -> str:
-    """Return that the kill switch blocks all changes."""
+    """Return the message that the kill switch blocks all changes."""
     return f"The kill switch is on: {full_stop(reason)}"
 
 
 def store_unwritable(error: object) -> str:
-    """Return that nothing can start because the store rejects writes."""
+    """Return the message that nothing can start because the store rejects writes."""
     return f"Can't write to the state store: {full_stop(error)}"
 
 
 def still_running(switch: Intent, pool: str) -> str:
-    """Return that a pool has a running switch."""
+    """Return the message that a pool has a running switch."""
     return f"{kind_name(switch.kind)} {switch.id} is still running for {pool}."
 
 
 def gate_unreadable(gate: GateRef) -> str:
-    """Return that a gate's state is unknown."""
+    """Return the message that a gate's state is unknown."""
     return f"Can't read the current state of {gate} from GitHub."
 
 
 def not_adopted(pool: str) -> str:
-    """Return that a pool has no desired state yet."""
+    """Return the message that a pool has no desired state yet."""
     return f"arc-monitor hasn't read the gates of {pool} yet. Try again in a minute."
 
 

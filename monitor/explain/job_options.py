@@ -1,4 +1,4 @@
-"""Describe the scale sets that may take a job: what each of them does now, and what helps if it starts no runners."""
+"""Describe the scale sets that may take a job: the current state of each, and what helps if it starts no runners."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -35,7 +35,7 @@ RAN_RECENTLY = 3600.0
 
 
 class Condition(Enum):
-    """What a scale set does now, from the best to the worst.
+    """The current condition of a scale set, from best to worst.
 
     READY: nothing is wrong, and no runner is missing. IDLE: it has runners, and none of them gets a job.
     SHORT: some runners do not start, but jobs do. FAILED: no runner starts.
@@ -72,7 +72,7 @@ class Prospect:
 
     @property
     def option(self) -> Option:
-        """It as a row of the answer."""
+        """The scale set as a row of the answer."""
         scale_set, refused = self.installed.scale_set, self.refusal.text if self.refusal else ""
         trouble = "" if refused or self.condition is Condition.STARTING else self.cause
         return Option(self.installed.cluster, scale_set.scale_set_name, group_of(scale_set), refused, trouble)
@@ -274,7 +274,7 @@ def configured(member: Member, url: str, labels: Sequence[str], kubectl: str, *,
 def with_records(
     scale_sets: Sequence[InstalledScaleSet], records: Mapping[str, MemberRecord]
 ) -> tuple[InstalledScaleSet, ...]:
-    """Return the scale sets with the daemon's records. Its findings rest on more than one poll, so they come first."""
+    """Return the scale sets with the daemon's records. Its findings take precedence: they use several polls."""
     return tuple(
         replace(installed, record=record, fault=record.fault or installed.fault)
         if (record := records.get(installed.member))
@@ -293,6 +293,6 @@ def _listens(seen: ClusterObservation, scale_set: ScaleSet) -> bool | None:
 
 
 def fault_of(member: Member, assessment: Assessment) -> Fault | None:
-    """Return the first finding that says that a member, or its cluster, has failed."""
+    """Return the first finding that reports that a member, or its cluster, has failed."""
     failed = (finding for finding in assessment.member(member.name).findings if finding.health is Health.FAILED)
     return next((Fault.of(finding.code, finding.sentence, finding.hints) for finding in failed), None)

@@ -1,6 +1,6 @@
 """Explain the place that ``locate`` finds for a job: why it does not run, and what helps.
 
-An answer reassures only if something was seen that leads to a start, and only until a time limit.
+An answer predicts a start only if there is evidence for one, and only up to a time limit.
 """
 
 import difflib
@@ -229,7 +229,7 @@ class _Queued:
         place = JobPlace(Stage.NOT_SERVED, sentence, facts, _STAYS, step, stuck=True, certain=False, **at)
         return replace(place, state=JobState.UNROUTABLE, unknown=self._unknown_group())
 
-    # Jobs that none of the scale sets that were read may take.
+    # Jobs that no known scale set may take.
 
     def _unroutable(self) -> JobPlace:
         job, clusters = self.job, self.clusters

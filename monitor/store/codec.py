@@ -68,7 +68,7 @@ _ROUTINE_KINDS = {routine.value: routine.kind for routine in Routine}
 
 
 def _with_older_kind(value: T) -> T:
-    """Return a routine switch as a switchover, which versions without overflows can read. Its code tells them apart."""
+    """Return a routine switch as a switchover, which versions without overflows can read. Its code identifies it."""
     if not isinstance(value, Intent) or _ROUTINE_KINDS.get(value.code) is not value.kind:
         return value
     return cast("T", replace(value, kind=SwitchKind.SWITCHOVER))
@@ -152,7 +152,7 @@ class FrameWriter:
 
     def frame(self, status: Status) -> bytes:
         """Return the changes since the last frame of this writer."""
-        # What earlier processes had learned is the same all the time; each key frame has it.
+        # Data inherited from earlier processes never changes; each key frame has it.
         return self._frame(status, replace(status.snapshot.observer, starts={}, ledgers={}))
 
     def _frame(self, status: Status, observer: ObserverObservation) -> bytes:

@@ -82,7 +82,7 @@ class FileLease:
         return True
 
     def _holds(self) -> bool:
-        """Return whether the file we locked is still the one that others would lock."""
+        """Return whether the file we locked is still the one that other processes would lock."""
         if self._file is None:
             return False
         try:

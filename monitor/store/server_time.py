@@ -13,11 +13,11 @@ from monitor.model.request import Request, RequestState, with_times_moved
 from monitor.model.switch import PoolState
 
 _AS_WRITTEN: Final = frozenset({"publish", "published", "archive", "archived", "close"})
-"""Methods without stored moments. Commands on the daemon's machine compare the age of its status with their clock."""
+"""Methods without timestamps. Commands on the daemon's machine compare the age of its status with their clock."""
 
 
 def by_server_time(store: Store, clock_error: Callable[[], float]) -> Store:
-    """Return ``store`` with all moments in our clock's time, while the store keeps them in GitHub's time.
+    """Return ``store`` with all timestamps in our clock's time, while the store keeps them in GitHub's time.
 
     Args:
         store: the store.
@@ -27,7 +27,7 @@ def by_server_time(store: Store, clock_error: Callable[[], float]) -> Store:
 
 
 class _ByServerTime:
-    """Converts arguments and results of every method: each float in them is a moment."""
+    """Converts arguments and results of every method: each float in them is a timestamp."""
 
     def __init__(self, store: Store, clock_error: Callable[[], float]) -> None:
         self._store = store
@@ -57,7 +57,7 @@ class _ByServerTime:
 
 
 def moved(value: Any, seconds: float) -> Any:
-    """Return a stored value with all its moments moved by ``seconds``."""
+    """Return a stored value with all its timestamps shifted by ``seconds``."""
     if value is None or isinstance(value, str | int) or value == ():
         return value
     if isinstance(value, float):
@@ -76,10 +76,10 @@ def moved(value: Any, seconds: float) -> Any:
 
 
 def _request(request: Request, seconds: float) -> Request:
-    """Return the request with its moments moved.
+    """Return the request with its timestamps shifted.
 
-    A command writes a new request by its own machine's clock, which is left to the leader. Only a time at which it is
-    due is a time of day.
+    A command timestamps a new request with its own machine's clock, and the leader corrects for that. Only the times of
+    a scheduled request are absolute, and are converted here.
     """
     new = request.state is RequestState.NEW
     if new and "at" not in request.arguments:

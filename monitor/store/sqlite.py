@@ -56,7 +56,7 @@ _FORGET_INTENTS = """
         SELECT id FROM intent WHERE (json_extract(body, '$.code') IN (SELECT value FROM json_each(?))) = ?
         ORDER BY created_at DESC, id DESC LIMIT -1 OFFSET ?
     )"""
-"""Routine switches are counted apart, so that they never displace the failover that a failback needs."""
+"""Routine switches are counted separately, so that they never displace the failover that a failback needs."""
 
 
 class SqliteStore:

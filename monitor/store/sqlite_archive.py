@@ -1,6 +1,6 @@
 """The table of the archive in an SQLite file.
 
-It is created with its first row and is no part of the schema's version, so that older versions still open the file.
+It is created with its first row and is not part of the schema's version, so that older versions still open the file.
 """
 
 import sqlite3

@@ -62,7 +62,7 @@ def use_wal(connection: sqlite3.Connection) -> None:
 
 
 def is_damaged(error: Exception) -> bool:
-    """Return whether the file is no database or has unreadable pages."""
+    """Return whether the file is not a database or has unreadable pages."""
     code = getattr(error, "sqlite_errorcode", None)
     return code is not None and code & 0xFF in _PERMANENT
 

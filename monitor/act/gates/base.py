@@ -55,7 +55,7 @@ def list_path(gate: GateRef, group_id: int) -> str:
 
 
 def single_entry(call: Call) -> bool:
-    """Return whether a request adds or removes one entry of a list, and so can't overwrite a change by others."""
+    """Return whether a request adds or removes one entry of a list, and so can't overwrite an external change."""
     return call.body is None and call.method in {"PUT", "DELETE"}
 
 
@@ -102,7 +102,7 @@ async def _whole(
         raise Refused("gate-unknown", f"Runner group {whose} has an unsupported visibility setting.") from None
     if group.visibility is not Visibility.SELECTED:
         return group, frozenset()
-    # Read the list last: the write that replaces it follows at once, so that others have little time for changes.
+    # Read the list last: the write that replaces it follows at once, leaving little time for external changes.
     pages = pager(client, f"{groups_path(gate)}/{group.id}", enterprise=gate.enterprise, fresh=True)
     whole = await read_fresh(pages, group.id, clock)
     return shape.value(whole.entries), whole.private

@@ -1,6 +1,6 @@
 """Gate strategy ``runner-group-access``: a runner group's visibility and list of repositories.
 
-An open group serves its repositories; a shut one only the canary repositories. It works while the cluster is
+An open group serves its repositories; a closed one only the canary repositories. It works while the cluster is
 unreachable. An enterprise's group lists organisations, to which all statements about repositories apply.
 
 GitHub offers no compare-and-set here. Each write therefore sends the whole state, based on a reading right before:
@@ -62,10 +62,10 @@ def open_calls(image: GateImage, access: Access) -> tuple[Call, ...]:
 
 
 def shut_calls(image: GateImage, access: Access, canary: frozenset[str]) -> tuple[Call, ...]:
-    """Return the requests that shut a group to ``access``; () if it is shut already.
+    """Return the requests that close a group to ``access``; () if it is closed already.
 
     The canaries have access afterwards, also if they were not on the list. Other repositories on the group's list
-    are kept, as they are not part of the switch. A group without a list (``all``, ``private``) can only be shut to
+    are kept, as they are not part of the switch. A group without a list (``all``, ``private``) can only be closed to
     all repositories. Its PATCH comes first, because GitHub accepts a list only for a group that uses one. An old list
     may then be in effect until the PUT. All of its repositories had access before, with one exception: public ones on
     the old list of a ``private`` group that allows public repositories.
@@ -95,7 +95,7 @@ def _entries(image: GateImage, number: int, adjective: str = "") -> str:
 def restore_calls(image: GateImage, before: GateImage, access: Access | None = None) -> tuple[Call, ...]:
     """Return the requests that restore a group to ``before``; () if it is there already.
 
-    With ``access``, changes by others are kept; see ``merged``.
+    With ``access``, external changes are kept; see ``merged``.
 
     First the settings are narrowed to what both states allow, then the list is restored, then the settings are widened.
     """
@@ -109,7 +109,7 @@ def restore_calls(image: GateImage, before: GateImage, access: Access | None = N
     narrow = now.meet(then)
     if has_list and now.visibility is Visibility.PRIVATE and access is None:
         # An old list may take effect, and public repositories on it had no access before and will have none after.
-        # With ``access``, the next reading would take this precaution for a change by others, and keep it.
+        # With ``access``, the next reading would mistake this precaution for an external change, and keep it.
         narrow = replace(narrow, allows_public_repositories=False)
     ids = {repository.id for repository in before.repositories}
     why = f"restore the access list of {image.gate.group} ({count(len(ids), 'entry', 'entries')})"
@@ -125,10 +125,10 @@ def restore_calls(image: GateImage, before: GateImage, access: Access | None = N
 
 
 def merged(image: GateImage, before: GateImage, access: Access) -> GateImage:
-    """Return ``before`` with later changes by others: a switch only restores visibility and the access that it moved.
+    """Return ``before`` with later external changes: a switch only restores visibility and the access that it moved.
 
-    If the switch moved no list (``all``, ``private``), all repositories on the list count as moved. So they do if the
-    list is empty, as a PATCH leaves it.
+    If the switch moved no list (``all``, ``private``), all repositories on the list count as moved. The same applies if
+    the list is empty, as it is after a PATCH.
     """
     carried = {repository.id for repository in access.repositories}
     if access.visibility is not Visibility.SELECTED or not image.repositories:
@@ -146,7 +146,7 @@ def merged(image: GateImage, before: GateImage, access: Access) -> GateImage:
 
 
 def edits(before: GateImage, after: GateImage, access: Access) -> tuple[str, ...]:
-    """Describe changes by others in a group between two readings, around a write to ``access``; all are kept."""
+    """Describe external changes to a group between two readings, around a write to ``access``; all are kept."""
     found = []
     if before.visibility is after.visibility is Visibility.SELECTED and access.visibility is Visibility.SELECTED:
         ours = {repository.id for repository in (*access.repositories, *before.unlisted_canaries)}
@@ -264,7 +264,7 @@ class _Settings:
         )
 
     def meet(self, other: "_Settings") -> "_Settings":
-        """Return the widest settings that allow nothing that one of the two forbids."""
+        """Return the widest settings that both of the two allow."""
         workflows = other.selected_workflows
         if self.restricted_to_workflows and not other.restricted_to_workflows:
             workflows = self.selected_workflows

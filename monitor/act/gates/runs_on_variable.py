@@ -1,7 +1,7 @@
 """Gate strategy ``runs-on-variable``: an Actions variable that workflows use in ``runs-on: ${{ vars.NAME }}``.
 
-Its value is the name of the serving scale set. One write opens a member and shuts the previous one; there is no state
-in between, and the last member can't be shut. It needs no runner groups, so it also works for scale sets that are
+Its value is the name of the active scale set. One write opens a member and closes the previous one; there is no state
+in between, and the last member can't be closed. It needs no runner groups, so it also works for scale sets that are
 registered at a repository. It affects only jobs that are queued later: GitHub evaluates ``runs-on`` when it queues a
 job, so waiting jobs keep their scale set.
 

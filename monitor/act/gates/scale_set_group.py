@@ -1,8 +1,8 @@
 """Gate strategy ``scale-set-group``: move one scale set between its home runner group and a parking group.
 
-In the home group it is open; in the parking group, which serves no repository, it is shut. Only this scale set moves,
+In the home group it is open; in the parking group, which serves no repository, it is closed. Only this scale set moves,
 not others in its group, and its listener keeps its session. A scale set that is gone at GitHub gets no jobs, so it
-counts as parked and can be left. The move is one PATCH to the Actions service, which works
+counts as parked and does not block a failover. The move is one PATCH to the Actions service, which works
 while the cluster is unreachable; there is no state in between. ARC does not move the scale set back: it compares
 ``spec.runnerGroup`` with its own annotation, never with GitHub (autoscalingrunnerset_controller.go). If a parked scale
 set is reinstalled, ARC creates a second one in the home group.

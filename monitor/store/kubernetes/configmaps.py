@@ -289,7 +289,7 @@ class Reader:
         self._failure: MonitorError | None = None
 
     def lasts(self, since: float | None) -> bool:
-        """Return whether knowledge from this moment may be reused; never if the clock was set back since."""
+        """Return whether data read at this time may be reused; never if the clock was set back since."""
         return since is not None and 0 <= self._now() - since < self._lasts
 
     async def select(
@@ -385,7 +385,7 @@ def pool_of(content: Content) -> PoolState:
 
 
 def switch_fields(intent: Intent) -> Content:
-    """Return the fields for a switch; ``switch_of`` reads them. The field ``running`` is for people."""
+    """Return the fields for a switch; ``switch_of`` reads them. The field ``running`` is informational."""
     return {"running": str(intent.running).lower().encode(), _SWITCH: pack(encode(intent).encode())}
 
 

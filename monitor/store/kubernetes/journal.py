@@ -79,7 +79,7 @@ class JournalView:
 
     @property
     def pending(self) -> Mapping[str, Content]:
-        """The content that must be copied: newer one that was replaced, and the rest of the journal's change."""
+        """The content to copy: newer content that was replaced, and the rest of the journal's change."""
         late = {name: content for name, content in self.change.items() if self._serial_of(name) < self.serial}
         return {**self.set_back, **late}
 

@@ -2,9 +2,9 @@
 
 Only our own clock counts. The holder relies on its lease from the moment *before* it sent the successful renewal; other
 replicas wait for the full lease duration from the moment *after* they saw the lease change. So the holder stops before
-another replica can take over, whatever the machines' clocks show; the times in the Lease are for people. This assumes
-only that clocks run at the same speed, which they do within a few milliseconds per minute, and ``act.guard`` keeps a
-margin of two seconds.
+another replica can take over, whatever the machines' clocks show; the times in the Lease are informational. This
+assumes only that clocks run at the same speed, which they do within a few milliseconds per minute, and
+``act.gate_writer.Guard`` keeps a margin of two seconds.
 
 Acquiring, renewing and releasing are compare-and-swap on ``resourceVersion``, so only one of several concurrent
 attempts succeeds. A failed renewal does no harm while time is left; it is retried after ``RETRY_SHARE`` of the lease
@@ -102,7 +102,7 @@ class KubernetesLease:
         A failed renewal is ignored while there is time left.
 
         Raises:
-            MonitorError: we do not hold it, and the API server can't be asked.
+            MonitorError: we do not hold it, and the request to the API server fails.
         """
         async with self._asking:
             now = self._now()
@@ -241,5 +241,5 @@ def _decoded(answer: KubeAnswer) -> _Lease:
 
 
 def _stamp() -> str:
-    """Return the current time as a MicroTime, for people."""
+    """Return the current time as a MicroTime, for display only."""
     return datetime.now(UTC).isoformat(timespec="microseconds").replace("+00:00", "Z")

@@ -7,10 +7,10 @@ Its ConfigMaps are named ``<name>-...``:
 - ``status``: the newest status document;
 - ``archive-<key>``: the long-term history (``archive.py``).
 
-Each must fit into a ConfigMap. Switches and lists are compressed. Kept are the newest 2,000 history entries up to 256
-KiB compressed, the newest 100 ended switches and those of the last day, and the newest 200 answered requests up to 30
-days old. Requests that were confirmed through a link stay for two hours in any case. A status document that does not
-fit is not stored; read it from a replica over HTTP.
+Each must fit into a ConfigMap. Switches and lists are compressed. The store keeps the newest 2,000 history entries up
+to 256 KiB compressed, the newest 100 ended switches and those of the last day, and the newest 200 answered requests up
+to 30 days old. Requests that were confirmed through a link stay for two hours in any case. A status document that does
+not fit is not stored; read it from a replica over HTTP.
 """
 
 import asyncio
@@ -77,7 +77,7 @@ class PublishedStatus:
         self._newest: Stored | None = None
 
     async def write(self, document: bytes, at: float) -> None:
-        """Write the document, unless the last write was too recent for etcd's sake.
+        """Write the document, unless the last write was too recent; this limits the load on etcd.
 
         A document that does not fit is replaced by a note of its size.
         """
