@@ -1,6 +1,6 @@
 """Shell completion: the scripts for bash, zsh and fish, and the values that they ask for.
 
-A script runs ``arc-monitor __complete WORD...`` with the words after the program's name, the last one as far as it is
+A script runs ``arc-monitor __complete WORD...`` with the words after the program's name, the last one only partly
 typed. The answer has the form that kubectl expects from its plugins: a value in each line, with a tab before its
 description, then ``:0`` if file names fit, else ``:4``. Errors print nothing, as the operator is typing.
 """
@@ -26,7 +26,7 @@ REQUEST = "__complete"
 
 _FILES, _NO_FILES = ":0", ":4"
 
-# bash cuts words at "@", ":" and "=" too. With -C it passes the whole line in COMP_LINE and COMP_POINT.
+# bash splits words at "@", ":" and "=" too. With -C it passes the whole line in COMP_LINE and COMP_POINT.
 _BASH = f"complete -o default -C 'arc-monitor {REQUEST}' arc-monitor\n"
 
 _ZSH = f"""\
@@ -105,7 +105,7 @@ def completion(shell: Annotated[Shell, typer.Argument(help="Shell to generate th
 
 
 def answer(root: Any, words: Sequence[str]) -> None:
-    """Print the values that fit the last word."""
+    """Print the values that match the last word."""
     line = os.environ.get("COMP_LINE")
     if line is None:
         found, files = _fitting(root, words or [""])
@@ -113,7 +113,7 @@ def answer(root: Any, words: Sequence[str]) -> None:
             print(f"{value}\t{about}" if about else value)
         print(_FILES if files else _NO_FILES)
         return
-    # bash passes the program, the part after the last cut, and the word before it; it expects what follows the cut.
+    # bash passes the program, the part after the last split, and the word before it; it expects only that last part.
     typed, quote = _split(line[: int(os.environ.get("COMP_POINT") or len(line))])
     typed = typed[1:] or [""]
     replaced, _ = _split(quote + (words[1] if len(words) > 1 else ""))
@@ -131,7 +131,7 @@ def _escaped(value: str, quote: str) -> str:
 
 
 def _fitting(root: Any, words: Sequence[str]) -> tuple[list[tuple[str, str]], bool]:
-    """Return the values that begin like the last word, each in one printable line, and whether file names fit."""
+    """Return the values that start with the last word, each as one printable line, and whether file names apply."""
     with suppress(Exception):
         found, files = _values(root, words)
         lines = [(str(value), plain(" ".join(about.split()))) for value, about in found]
@@ -140,10 +140,10 @@ def _fitting(root: Any, words: Sequence[str]) -> tuple[list[tuple[str, str]], bo
 
 
 def _split(line: str) -> tuple[list[str], str]:
-    """Return the words of an unfinished command line, the last one empty after a blank, and its open quote."""
+    """Return the words of an unfinished command line, the last one empty after a space, and its open quote."""
     for closing in ("", "'", '"'):
         with suppress(ValueError):
-            # A placeholder at the end joins the last word, or begins a new one after a blank.
+            # A placeholder at the end joins the last word, or begins a new one after a space.
             *words, last = shlex.split(f"{line}_{closing}")
             return [*words, last[:-1]], closing
     return [""], ""

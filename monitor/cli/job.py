@@ -1,4 +1,4 @@
-"""``arc-monitor explain ADDRESS``: find out why a job waits, where it runs, or how it ended. Nothing is written.
+"""``arc-monitor explain ADDRESS``: find out why a job is queued, where it runs, or how it ended. Nothing is written.
 
 The job is read from GitHub and its runners from the clusters, so no daemon is needed. Without a configuration, the
 token is the user's own, and the clusters are those of kubeconfig contexts. With ``--url``, a daemon answers instead.
@@ -58,7 +58,7 @@ from monitor.terminal.explain.job_answer import answer_text
 from monitor.terminal.explain.job_records import member_records
 
 _MOST_REPOSITORIES = 10
-"""Most repositories that are searched for the number of a job."""
+"""Maximum number of repositories to search for a job number."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +69,7 @@ class Sources:
         settings: the configuration; None without one.
         contexts: of the kubeconfig, if there is no configuration.
         token_file: file with a GitHub token; empty to use that of the configuration or of ``gh``.
-        records: what the configuration's daemon knows, by member; empty if it has published no status.
+        records: the daemon's records, by member; empty if it has published no status.
     """
 
     settings: Settings | None = None
@@ -91,9 +91,9 @@ async def find(address: JobAddress, sources: Sources, clock: Clock, seams: Seams
     """Return what GitHub shows of a job, and where the job is.
 
     Raises:
-        Permanent: the repository is not known, or there is no token for it.
-        Unauthorised: there is no such job, or the token may not read it.
-        MonitorError: GitHub does not answer.
+        Permanent: the repository is unknown, or there is no token for it.
+        Unauthorised: there is no such job, or the token can't read it.
+        MonitorError: GitHub is unreachable.
     """
     timing = Timing()
     address, access, login = await _login(address, sources, clock, seams)
@@ -113,7 +113,7 @@ async def find(address: JobAddress, sources: Sources, clock: Clock, seams: Seams
 async def _locate(
     reader: JobReader, address: JobAddress, probes: Mapping[str, KubernetesProbe], sources: Sources, clock: Clock
 ) -> tuple[JobReading, JobPlace]:
-    """Read GitHub, then the clusters: they are not asked for a job that does not exist."""
+    """Read GitHub first, so that the clusters are not queried for a job that does not exist."""
     reading = await reader.read(address)
     clusters = await _clusters(probes, sources, reading, clock)
     job, sets = reading.job, [one.scale_set for one in clusters.scale_sets]
@@ -165,7 +165,7 @@ async def _clusters(
 
 @dataclass(frozen=True, slots=True)
 class _Read:
-    """What one cluster has of a job; ``reason`` says why it could not be read."""
+    """One cluster's data about a job; ``reason`` explains why the cluster could not be read."""
 
     trace: RunnerTrace | None = None
     observation: ClusterObservation | None = None
@@ -185,7 +185,7 @@ async def _read(probe: KubernetesProbe, job: Job, slots: asyncio.Semaphore) -> _
             return _Read(reason=reason, silent=silent)
         if job.status == "completed":
             return _Read(trace)
-        # Busy runners are counted only for the scale sets that are named, which a job's labels need not do.
+        # Busy runners are counted only for named scale sets, and a job's labels may not include the name.
         seen = await probe.poll(proving=frozenset(job.labels))
         names = folded(one.scale_set_name for one in seen.scale_sets or () if not missing_labels(job, one))
         if not names <= folded(job.labels):
@@ -288,9 +288,9 @@ def explain_job(
     token_file: Path | None,
     output: Output,
 ) -> None:
-    """Print where a job is, and exit with status 6 unless it is expected to go on soon.
+    """Print where a job is, and exit with status 6 unless it is expected to proceed soon.
 
-    Return if the subject is no job: a number may also be the name of a pool, cluster, region or connection.
+    Return if the subject is not a job: a number may also be the name of a pool, cluster, region or connection.
     """
     from monitor.daemon.components import REAL
     from monitor.system.clock import SystemClock
@@ -331,7 +331,7 @@ def explain_job(
 
 
 def _names(settings: Settings) -> frozenset[str]:
-    """Return all names that the configuration gives."""
+    """Return all names that the configuration defines."""
     regions = (one.region for one in settings.fleet.clusters.values())
     return frozenset((*settings.fleet.pools, *settings.clusters, *regions, *settings.connections))
 
@@ -346,7 +346,7 @@ def _ask_daemon(address: str, remote: Remote, output: Output) -> NoReturn:
 
 
 def _records(config: Path, clock: Clock) -> dict[str, MemberRecord]:
-    """Return what the daemon knows about the members; nothing if its status is not on this machine."""
+    """Return the daemon's records of the members; nothing if its status is not on this machine."""
     try:
         document = newest_here(config)
     except MonitorError:

@@ -1,4 +1,4 @@
-"""Options, exit codes, help and forms of output that several commands share, and the parsing of times.
+"""Options, exit codes, help and output formats that several commands share, and the parsing of times.
 
 Simple options are parsed without pydantic: Typer loads it to check any value, which takes longer than everything else
 in ``status``.
@@ -250,7 +250,7 @@ WaitOption = Annotated[
 
 
 def refuse_options(why: str, /, **options: object) -> None:
-    """Raise UsageError if any of these options was given, because it asks for something else than the command does.
+    """Raise UsageError if any of these options was given, because it conflicts with what the command does.
 
     Args:
         why: the reason, as a lower-case clause.

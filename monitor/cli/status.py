@@ -50,7 +50,7 @@ STALE_AFTER = 60.0
 
 _WHOLE_HISTORY = 10_000
 _FULL_HISTORY = 2_000
-"""Entries that a store keeps at most: the first in SQLite, the second in Kubernetes."""
+"""Maximum number of entries that a store keeps: the first in SQLite, the second in Kubernetes."""
 
 
 def status(
@@ -188,7 +188,7 @@ def explain(
 
 
 def _explain_verdict(document: "StatusDocument", subject: str, output: Output) -> None:
-    """Print what the daemon's status says about a subject, and exit with the result."""
+    """Print the daemon's verdict on a subject, and exit with the result."""
     from monitor.terminal.explain import answer, data, text
 
     found = answer(document, subject)
@@ -205,7 +205,7 @@ def _explain_verdict(document: "StatusDocument", subject: str, output: Output) -
 
 
 def _check_remote(url: str, token_file: Path | None, ca_file: Path | None, advice: str = "") -> None:
-    """Warn of a token or a CA that would not be used. Those from the environment are only defaults."""
+    """Warn about a token or CA that would not be used. Values from the environment are only defaults."""
     token, authority = (
         None if file == Path(os.environ.get(variable, "")) else file
         for file, variable in ((token_file, TOKEN_VARIABLE), (ca_file, CA_VARIABLE))

@@ -23,7 +23,7 @@ TAKEN_UP_WITHIN = 10.0
 """Seconds to wait for a request to be processed if no daemon seems to be running."""
 
 ALIVE = 30.0
-"""Largest age in seconds of the status of a running daemon, which writes it every few seconds."""
+"""Maximum age in seconds of the status of a running daemon, which writes it every few seconds."""
 
 
 LONGEST_ARGUMENT = 2000
@@ -101,7 +101,7 @@ def confirm() -> None:
 
 
 def _wait_for(config: Path | None, request: Request, timeout: float) -> Request:
-    """Submit the request and wait; after an interrupt, say what happens to the request."""
+    """Submit the request and wait; after an interrupt, report what happens to the request."""
     import asyncio
 
     settings = load_settings(config)

@@ -1,4 +1,4 @@
-"""Read the configuration: a YAML file becomes the model's values, and every error is reported with its place.
+"""Read the configuration: a YAML file becomes the model's values, and every error is reported with its location.
 
 A new key belongs in ``schema``, and rules across keys in ``checks``. No other layer of the daemon uses pydantic.
 """

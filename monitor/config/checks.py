@@ -99,7 +99,7 @@ def broken(root: Root, document: Document) -> Iterator[Flaw]:
 def variables(document: Document) -> Iterator[Flaw]:
     """Yield a flaw for every text with a variable in the syntax of shells, Kubernetes or templates.
 
-    None is expanded.
+    Variables are never expanded.
     """
     for loc, text in _texts(document.value, ()):
         # Show only its name: the rest of the text may contain a secret.
@@ -256,7 +256,7 @@ class _Check:
                 )
 
     def pools(self) -> Iterator[Flaw]:
-        """Check names, and that a switch can move between the members."""
+        """Check names, and that a switch between the members is possible."""
         for name, pool in self.root.pools.items():
             loc = ("pools", name)
             yield from self._connection(loc, pool)

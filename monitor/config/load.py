@@ -25,7 +25,7 @@ from monitor.system.yaml_text import MAX_BYTES
 _ROUNDS = 10
 
 _OWN = "x-"
-"""Beginning of top-level keys that belong to the operator."""
+"""Prefix of top-level keys that are reserved for the operator."""
 
 
 def load(path: str | Path) -> Settings:
@@ -99,7 +99,7 @@ def _validate(document: Document) -> tuple[Root | None, list[Flaw]]:
 
 
 def _usable(value: Any, error: ValidationError) -> tuple[Root | None, set[Loc]]:
-    """Return what is valid after the faulty parts were removed, and where those were."""
+    """Return what is valid after the invalid parts were removed, and their locations."""
     rest, taken = copy.deepcopy(value), set[Loc]()
     for _ in range(_ROUNDS):
         for each in error.errors():
@@ -118,7 +118,7 @@ def _usable(value: Any, error: ValidationError) -> tuple[Root | None, set[Loc]]:
 def _cut(loc: Loc, *, missing: bool) -> Loc:
     """Return what to remove for an error at ``loc``.
 
-    The key, a section that lacks one, or the list of a faulty item.
+    That is the key itself, the section that lacks a required key, or the list that contains an invalid item.
     """
     cut = tuple(part for part in loc if part != "[key]")
     cut = cut[:-1] if missing else cut
@@ -269,8 +269,7 @@ def awaited(running: Settings, wanted: Settings, switches: tuple[Intent, ...]) -
 
     Policies may change during a switch, but not the clusters, gates and connections of its pools.
     """
-    # A switch that waits for an operator, or can't be rolled back, ends when its member is removed: nothing else ends
-    # it.
+    # A switch that waits for an operator, or can't be rolled back, ends only when its member is removed.
     for switch in (one for one in switches if one.phase not in {Phase.NEEDS_HUMAN, Phase.ROLLING_BACK}):
         for name in switch.pools:
             pool, other = running.fleet.pools.get(name), wanted.fleet.pools.get(name)

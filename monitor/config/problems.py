@@ -1,4 +1,4 @@
-"""Turn pydantic's errors into readable messages with their place in the file."""
+"""Turn pydantic's errors into readable messages with their location in the file."""
 
 import difflib
 import re
@@ -15,10 +15,10 @@ from monitor.config.yaml_positions import Document, Flaw, Loc, found
 from monitor.model.errors import ConfigProblem
 
 MOST_ALIKE = 20
-"""Most problems of one kind that are printed."""
+"""Maximum number of problems of one kind to print."""
 
 _NAMED = 10
-"""Most names that are listed as expected."""
+"""Maximum number of expected names to list."""
 
 _QUOTED = re.compile(r"'[^']*'")
 _EXPECTED = {
@@ -54,7 +54,7 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
 
 
 def one_of(words: list[str]) -> str:
-    """Return ``a``, ``a or b``, ``one of a, b, c``; of many names the first ten."""
+    """Return ``a``, ``a or b``, ``one of a, b, c``; list at most ten names."""
     if len(words) < 3:
         return " or ".join(words)
     more = f" and {len(words) - _NAMED} more" if len(words) > _NAMED + 1 else ""
@@ -62,7 +62,7 @@ def one_of(words: list[str]) -> str:
 
 
 def printed(source: str, flaws: Iterable[Flaw]) -> tuple[ConfigProblem, ...]:
-    """Return the flaws in file order; of similar ones only the first ``MOST_ALIKE``, with the count of the rest."""
+    """Return the flaws in file order; keep the first ``MOST_ALIKE`` similar flaws, and count the rest."""
     ordered = sorted(dict.fromkeys(flaws), key=lambda flaw: flaw.place)
     alike = Counter(map(_kind, ordered))
     shown, problems = Counter[str](), list[ConfigProblem]()

@@ -277,7 +277,7 @@ def _member(name: str, pool: PoolSection, member: MemberSection, connection: str
 
 
 def _last_resort(name: str, pool: PoolSection, connection: str, url: GitHubUrl) -> Member:
-    """Return the place of the pool's jobs on GitHub-hosted runners; these belong to no runner group."""
+    """Return the pool's fallback to GitHub-hosted runners, which belong to no runner group."""
     label = pool.last_resort or ""
     gate = _gate_of(
         strategy=pool.gate,

@@ -19,7 +19,7 @@ Loc = tuple[str | int, ...]
 """Path to a value: keys and list indices from the root."""
 
 _ESCAPED = re.compile(r"[\x00-\x09\x0b-\x1f\x7f]|^[A-Za-z]:.*\n")
-"""What becomes of a path with backslashes in double quotes."""
+"""Matches the control characters that result from backslashes in a double-quoted path."""
 
 _NOTHING = frozenset({"", "~", "null", "Null", "NULL"})
 _TAGS = frozenset(f"tag:yaml.org,2002:{kind}" for kind in ("str", "seq", "map"))

@@ -31,12 +31,12 @@ POOLS = ("linux", "gpu")
 REPOSITORIES = ("web", "api", "worker")
 # Real sockets respond in real time, so the following durations are not divided.
 LATE = 2.0
-"""Seconds by which a cycle may be late before the daemon counts as blind."""
+"""Seconds by which a cycle may be late before the daemon's verdict is ``blind`` (no data)."""
 
 REQUEST_TIMEOUT = 3.0
 LEASE = 10.0
 SHORTEST_CYCLE = 0.1
-"""The shortest that the configuration allows."""
+"""The shortest cycle that the configuration allows."""
 
 
 def configuration(
@@ -133,7 +133,7 @@ class Stage:
         log: path of the daemon's log.
         second: a second daemon on the same store, if a scenario starts one.
         responded: the daemon has responded since its last start.
-        busy: the daemon did not keep up: it stopped responding, was late, or reported itself as blind.
+        busy: the daemon did not keep up: it stopped responding, was late, or reported that it has no data.
     """
 
     world: World

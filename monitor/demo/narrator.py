@@ -16,7 +16,7 @@ from monitor.status.schema import FindingDoc, PoolDoc, StatusDocument, SwitchDoc
 
 POLL_EVERY = 0.1
 WIDTH = 100
-"""Most columns that the demo uses."""
+"""Maximum output width in columns."""
 
 _HEAD = 14
 """Width of the columns before the text: the elapsed time, and the source of the line."""

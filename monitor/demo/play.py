@@ -74,7 +74,7 @@ async def conflict(stage: Stage, narrator: Narrator) -> None:
 
 
 async def runner_outage(stage: Stage, narrator: Narrator) -> SwitchDoc:
-    """Let a region accept jobs that it can't run, and wait for the failover."""
+    """Make a region accept jobs that it can't run, and wait for the failover."""
     narrator.act("Runner outage")
     narrator.change(f"Runner pods in {HOME} become unschedulable, but its listeners keep accepting jobs")
     stage.world.faults.start("runners_pending", cluster=HOME)
@@ -115,7 +115,7 @@ async def recovery(stage: Stage, narrator: Narrator) -> None:
 
 
 async def second_outage(stage: Stage, narrator: Narrator) -> None:
-    """Let the region that took over fail too; the recovered one must reopen without an operator."""
+    """Make the region that took over fail too; the recovered region must reopen without an operator."""
     narrator.act("Second outage")
     narrator.change(f"Now runner pods in {AWAY} become unschedulable")
     stage.world.faults.start("runners_pending", cluster=AWAY)
@@ -181,7 +181,7 @@ def _blocked(status: StatusDocument) -> StatusDocument | None:
 
 
 def _ended(status: StatusDocument, kind: str, pools: int) -> SwitchDoc | None:
-    """Return the newest completed switch of this kind once such switches have moved all pools."""
+    """Return the newest completed switch of this kind once such switches have covered all pools."""
     done = [item for item in status.switches if item.kind == kind and item.outcome == "done"]
     moved = {name for item in done for name in item.pools}
     return max(done, key=lambda item: item.created_at) if len(moved) >= pools else None
@@ -251,7 +251,7 @@ def play(*, speed: float, serve: bool, port: int, scenario: str = "", report: bo
 async def _play(
     speed: float, scenario: Scenario | None, ended_by: list[signal.Signals], *, serve: bool, port: int, report: bool
 ) -> bool:
-    """Play it; a signal that ends it is appended to ``ended_by``."""
+    """Play the story or scenario; a signal that ends it is appended to ``ended_by``."""
     playing = asyncio.current_task()
 
     def end(number: signal.Signals) -> None:

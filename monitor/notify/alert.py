@@ -26,11 +26,11 @@ TAKE_ACTION = "Take action"
 Key: TypeAlias = tuple[tuple[str, str], ...]
 
 GROUP_BY = ("alertname", "cluster")
-"""Labels that all alerts of one fault share, in whatever pools; the Alertmanager example groups by the same."""
+"""Labels that all alerts of one problem share across pools; the Alertmanager example groups by the same labels."""
 
 _OF_MEMBERS = {*FINDING.labels} - {*GROUP_BY}
 _CHANGING = {"code", "reaction", "severity"}
-"""Labels that may change while the same fault continues."""
+"""Labels that may change while the same problem continues."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,9 +38,9 @@ class Thread:
     """The alerts that receivers show together.
 
     Attributes:
-        id: that of the incident with which it began, or else one of the same form.
+        id: the id of the incident with which it began, or else an id in the same format.
         group: what ``group_of`` returned for its first alert; its key at the receivers is made from it.
-        message: its message at Slack, as ``CHANNEL/TS``; empty if there is none that can be changed.
+        message: its message at Slack, as ``CHANNEL/TS``; empty if there is no editable message.
     """
 
     id: str
@@ -54,12 +54,12 @@ class Alert:
 
     Attributes:
         settles: seconds that it must last before it is sent.
-        lingers: seconds that it must be gone before its end is sent.
+        lingers: seconds that it must be gone before its resolution is sent.
         repeats: seconds after which an active alert is sent again; 0.0 for never.
-        ends: whether its end is worth a message; False for an event, such as a finished switch.
-        title: what is wrong, without where; empty for an alert that was read back from the store.
+        ends: whether its resolution is sent; False for an event, such as a finished switch.
+        title: what is wrong, without the location; empty for an alert that was read back from the store.
         incident: id of the open incident that it is about; empty if no job is affected.
-        thread: None for a chore or a mere notice, and before it was grouped.
+        thread: None for a chore or a plain notice, and before it was grouped.
         action: what its link does; None if it has none.
         escalation: how often its thread has become worse; only counted for PagerDuty.
     """
@@ -100,12 +100,12 @@ def identity_of(key: Key) -> Key:
 
 
 def group_of(key: Key) -> Key:
-    """Return the part of an alert's key that all alerts of one fault share."""
+    """Return the part of an alert's key that all alerts of one problem share."""
     return tuple((name, value) for name, value in key if name not in _OF_MEMBERS)
 
 
 def fault_of(alert: Alert) -> Key:
-    """Return what all alerts of one fault share."""
+    """Return what all alerts of one problem share."""
     return group_of(alert.key)
 
 
@@ -120,7 +120,7 @@ def loudest(alerts: Iterable[Alert]) -> Severity:
 
 
 def urgency(alert: Alert) -> tuple[int, bool, bool]:
-    """Return a key that sorts the most urgent alerts first, and among them those with an action or a way out."""
+    """Return a key that sorts the most urgent alerts first, and among them those with an action or a remedy."""
     return -LOUDNESS.index(alert.severity), ACTION_URL not in alert.annotations, "remedy" not in alert.annotations
 
 
@@ -129,8 +129,8 @@ class AlertUpdate:
     """An alert as it is passed to receivers.
 
     Attributes:
-        over: it has ended.
-        again: it was passed before, by this process or, if it is over, by an earlier one.
+        over: it is resolved.
+        again: it was passed before, by this process or, if it is resolved, by an earlier one.
         at: the cycle's time.
         was: its previous severity, if that has changed.
     """
@@ -151,7 +151,7 @@ def summary_of(alerts: Sequence[Alert]) -> str:
 
 
 def links(alerts: Sequence[Alert]) -> dict[str, str]:
-    """Return URLs by name for alerts of one fault; without Grafana's URL there is none of the dashboard."""
+    """Return URLs by name for alerts of one problem; the dashboard link needs Grafana's URL."""
     annotations = alerts[0].annotations
     found = {
         TAKE_ACTION: annotations.get(ACTION_URL, ""),
@@ -163,7 +163,7 @@ def links(alerts: Sequence[Alert]) -> dict[str, str]:
 
 
 def _dashboard(alerts: Sequence[Alert]) -> str:
-    """Return the URL of the first alert's dashboard, with the pools and clusters of all; with every pool if many."""
+    """Return the URL of the first alert's dashboard, filtered to all alerts' clusters and, unless many, pools."""
     url, _, _ = alerts[0].annotations.get("dashboard", "").partition("?")
     asked = [one.annotations.get("dashboard", "").partition("?")[2].split("&") for one in alerts]
     chosen = dict.fromkeys(item for items in asked for item in items if item)
@@ -189,7 +189,7 @@ def rfc3339(at: float) -> str:
 
 
 _MOST_CHOSEN = 20
-"""Pools and clusters that the URL of a dashboard names."""
+"""Maximum number of pools and clusters in a dashboard URL."""
 
 _BLIND = "ArcMonitorDown|ArcMonitorObserverBlind"
 _MEMBER_FAULTS = "MemberFailed|SessionConflict|ListenerCrashLoop|StandbyNotReady"
@@ -251,13 +251,13 @@ INHIBITIONS = (
 
 
 def unexplained(active: Collection[Alert], coming: Collection[Alert] = ()) -> list[Alert]:
-    """Return the active alerts that no other one suppresses, whether it is active or has to last before it is."""
+    """Return the active alerts that no other alert, active or still pending, suppresses."""
     holding = [(rule, places) for rule in INHIBITIONS if (places := rule.places((*active, *coming)))]
     return [alert for alert in active if not any(rule.quiets(alert, places) for rule, places in holding)]
 
 
 def without_lead(active: Collection[Alert]) -> list[Alert]:
-    """Return the alerts of a follower: its own blindness is a ticket and suppresses no alerts of other processes."""
+    """Return a follower's alerts: its own no-data alert is a ticket and suppresses no alerts of other processes."""
     return [_as_ticket(one) if one.labels["alertname"] == OBSERVER_BLIND else one for one in unexplained(active)]
 
 

@@ -1,4 +1,4 @@
-"""Send one ticket for each kind of chore, and end it only when the chore is known to be done."""
+"""Send one ticket for each kind of chore, and resolve it only when the chore is known to be done."""
 
 from collections.abc import Iterable, Mapping
 
@@ -13,12 +13,12 @@ CHECKLIST = "checklist"
 
 
 def of_chore(alert: Alert) -> bool:
-    """Return whether an alert is a ticket for upkeep, so that it belongs to no incident."""
+    """Return whether an alert is a maintenance ticket, which belongs to no incident."""
     return alert.severity is Severity.TICKET and is_chore(alert.labels.get("code", ""))
 
 
 class ChoreTickets:
-    """Keeps the ticket of each kind of chore. Chores with an alert name of their own stay as they are.
+    """Keeps the ticket of each kind of chore. Chores with their own alert name are left unchanged.
 
     Args:
         labels: configured for every alert.

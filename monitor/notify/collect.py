@@ -1,4 +1,4 @@
-"""Derive alerts from the status of a cycle: current faults and the results of switches."""
+"""Derive alerts from the status of a cycle: current problems and the results of switches."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
@@ -64,10 +64,10 @@ NEWS = 60.0
 """Seconds after its end in which a successful switch is reported."""
 
 _ROUTINE = frozenset({"drill", "overflow", "overflow-end", "shed", "shed-end"})
-"""Kinds of switches that leave the active cluster as it is, so that no outcome of theirs is a page."""
+"""Kinds of switches that don't change the active cluster, so their outcomes never page."""
 
 _MOST_RUNS = 5
-"""Most runs that an alert names."""
+"""Maximum number of runs that an alert lists."""
 
 _TITLES = {SWITCH_BLOCKED: "Failover blocked", SWITCH_PROPOSED: "Approval needed"}
 
@@ -91,13 +91,13 @@ _ENDED = {
 def alerts_of(
     status: Status, labels: Mapping[str, str], now: float, grafana_url: str = "", page_url: str = ""
 ) -> tuple[Alert, ...]:
-    """Return the current alerts, without unconfirmed faults and those that another fault explains.
+    """Return the current alerts, without unconfirmed problems and those that another problem explains.
 
-    A fault that people can repair in place is a ticket before it is confirmed; the switch comes after that. What the
-    next reading may end, such as a hint, a blocked switch or an error of GitHub, must last before it is sent, as in the
-    Prometheus rules. An alert that explains others ends after them: it stays for ``clear_after``.
+    A problem that an operator can fix in place raises a ticket before it is confirmed; the switch comes after that.
+    Anything that the next poll may clear, such as a hint, a blocked switch or a GitHub error, must persist before it is
+    sent, as in the Prometheus rules. An alert that explains others resolves after them: it stays for ``clear_after``.
 
-    Without ``grafana_url`` the link to the dashboard is a path, and without ``page_url`` that to the runbook is
+    Without ``grafana_url`` the dashboard link is a path, and without ``page_url`` the runbook link is
     local, as in the rules.
     """
     found: dict[Key, Alert] = {}
@@ -144,7 +144,7 @@ def alerts_of(
 
 
 def _concerned(finding: Finding, status: Status) -> list[Decision]:
-    """Return the decisions to leave the member or cluster with this finding, or that on its pool."""
+    """Return the decisions to switch away from the finding's member or cluster, or the decision for its pool."""
     pool, cluster = MemberName.parse(finding.subject.name)
     if finding.subject.kind is SubjectKind.POOL:
         return [status.decisions[finding.subject.name]] if finding.subject.name in status.decisions else []
@@ -153,9 +153,9 @@ def _concerned(finding: Finding, status: Status) -> list[Decision]:
 
 
 def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) -> Alert:
-    """Return the alert with what lets the waiting jobs run before everything else.
+    """Return the alert with the remedy for the queued jobs at the top of its description.
 
-    A command for all pools that leave the cluster comes first, as receivers show the alerts of one fault together.
+    Prefer one command for all pools with the same source, as receivers show the alerts of one problem together.
     """
     own = next((one for one in decisions if one.command), None)
     if own is None:
@@ -172,7 +172,7 @@ def _with_remedy(alert: Alert, decisions: Sequence[Decision], status: Status) ->
 
 
 def _moving(finding: Finding, running: Sequence[Intent]) -> str:
-    """Return a sentence about the running switch that moves jobs away from the fault; empty if there is none."""
+    """Return a sentence about the running switch that routes jobs away from the problem; empty if there is none."""
     target = moved_to(finding, running)
     return f" Moving jobs to {listed(target)}." if target else ""
 
@@ -226,7 +226,7 @@ def _stranded(status: Status, labels: Mapping[str, str]) -> Iterator[Alert]:
 def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", page_url: str = "") -> list[Alert]:
     """Return a page for each incident whose jobs have been queued for too long, in case none of its alerts pages."""
     if status.assessment.observer.health is Health.BLIND:
-        return []  # that has a page of its own, which inhibits all others
+        return []  # the no-data alert pages by itself and inhibits all others
     alerts = []
     urgent = (one for one in status.records.incidents if one.severity is Severity.PAGE and one.impact.queued)
     for incident in (one for one in urgent if one.impact.longest_wait >= LATE):
@@ -246,7 +246,7 @@ def stand_ins(status: Status, labels: Mapping[str, str], grafana_url: str = "", 
 
 
 def runs_again(alert: Alert, status: Status) -> bool:
-    """Return whether an alert is about a switch without proof, and a job has started since where its pool is open."""
+    """Return whether an alert is about an unverified switch, and a job has since started on an open member."""
     pool = alert.labels.get("pool", "")
     if alert.labels["alertname"] != SWITCH_INCOMPLETE or pool not in status.pools:
         return False
@@ -284,7 +284,7 @@ def _needs_human(state: PoolState, labels: Mapping[str, str], now: float) -> Ale
 def severity_of_end(end: SwitchEnd) -> Severity:
     """Return the severity of a switch that did not succeed, as in the Prometheus rule.
 
-    A planned move may end without proof only because no job came. If jobs are queued, their own finding pages.
+    A planned switch may end unverified just because no job arrived. If jobs are queued, their own finding pages.
     """
     planned_without_proof = end.outcome is Outcome.INCOMPLETE and end.kind is not SwitchKind.FAILOVER
     return Severity.TICKET if end.kind in _ROUTINE or planned_without_proof else Severity.PAGE
@@ -306,7 +306,7 @@ def _incomplete(end: SwitchEnd, pool: str, labels: Mapping[str, str]) -> Alert:
 
 
 def _done(end: SwitchEnd, intent: Intent, status: Status, labels: Mapping[str, str]) -> Alert:
-    """Return the message for one switch: source, target, how long jobs waited, and what is left to do."""
+    """Return the message for one switch: source, target, how long jobs were queued, and what is left to do."""
     pool, hosted = status.fleet.pools.get(end.pools[0]), HOSTED in intent.target
     pools, source = listed(end.pools), listed(intent.source)
     target = listed([pool.called(cluster) if pool else cluster for cluster in intent.target])
@@ -366,7 +366,7 @@ def _delays(fleet: Fleet) -> dict[str, tuple[float, float]]:
 
 
 def _passes(verdict: Verdict, finding: Finding, *, early: bool, target: bool) -> bool:
-    """Return whether the next reading may clear it, as with faults that only delay the first jobs after a switch."""
+    """Return whether the next poll may clear the finding, such as one that only delays jobs right after a switch."""
     if early or finding.code in REPAIRABLE:
         return target
     # The verdicts of GitHub and of the daemon itself fail with their first reading.

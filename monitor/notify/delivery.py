@@ -1,7 +1,7 @@
-"""Deliver notifications: queue, retries, and what begins or ends.
+"""Deliver notifications: queueing, retries, and tracking which alerts fire or resolve.
 
-Only the leader sends that an alert begins or ends. A follower keeps the same records without sending, so that it can
-end what the previous leader began.
+Only the leader sends firing and resolved notifications. A follower keeps the same records without sending, so it can
+resolve the alerts that the previous leader fired.
 """
 
 import asyncio
@@ -26,13 +26,13 @@ BATCH = 200
 MAX_PENDING = 5000
 
 LONGEST_PAUSE = 64
-"""Most pushes for which a refused message waits; there is one in each cycle."""
+"""Maximum number of pushes that a refused message waits before a retry; each cycle has one push."""
 
 _log = structlog.get_logger(__name__)
 
 
 class Response(Protocol):
-    """The used part of an HTTP response."""
+    """The part of an HTTP response that this module uses."""
 
     @property
     def status(self) -> int:
@@ -44,7 +44,7 @@ class Response(Protocol):
 
 
 class Http(Protocol):
-    """The used part of the HTTP client."""
+    """The part of the HTTP client that this module uses."""
 
     def request(
         self, method: str, url_or_path: str, /, *, headers: Mapping[str, str], json: object
@@ -66,8 +66,8 @@ class Outbox:
         name: of the receiver, for the log; no secret.
         deliver: sends one message. After a ``MonitorError`` it is tried again at the next push. If the error is
             ``Permanent``, the receiver refuses this message: the others are still sent, and the pause before each
-            further attempt doubles. If it has a ``retry_after``, all messages wait so.
-        message: returns those of the waiting alerts that make the next message.
+            further attempt doubles. If it has a ``retry_after``, all messages wait that long.
+        message: selects the waiting alerts for the next message.
         identity: returns the part of a key that identifies an alert.
     """
 
@@ -160,7 +160,7 @@ class Outbox:
         return key in self._pauses and self._pauses[key][0] > 0
 
     def _pause(self, *keys: Key) -> None:
-        """Let these wait for one push, and for twice as many after each further refusal."""
+        """Delay these alerts by one push, and double the delay after each further refusal."""
         for key in keys:
             pause = min(LONGEST_PAUSE, 2 * self._pauses[key][1]) if key in self._pauses else 1
             self._pauses[key] = pause, pause
@@ -215,7 +215,7 @@ def secret(path: str) -> str:
     """Return the current secret from its file, so that a renewed one is used.
 
     Raises:
-        Transient: it can't be read, or is no secret.
+        Transient: it can't be read, or is not a valid secret.
     """
     try:
         text = read_promptly(read_text, path).strip()
@@ -231,8 +231,8 @@ class Channel(Protocol):
 
     Attributes:
         name: of the receiver, for the log; no secret.
-        severity: lowest one that is sent.
-        at_a_time: how many alerts a message has, whatever they share; 0 for all of one group.
+        severity: lowest severity that is sent.
+        at_a_time: alerts per message, regardless of their group; 0 for all alerts of one group.
     """
 
     name: str
@@ -246,7 +246,7 @@ class Channel(Protocol):
         """Send one message; errors are handled as by ``Outbox``.
 
         Args:
-            updates: what has begun, changed and ended.
+            updates: the alerts that fired, changed or resolved.
             begun: alerts that were sent before and have not ended, by ``identity_of`` their key.
         """
 
@@ -255,7 +255,7 @@ class Channel(Protocol):
 
 
 class EventReceiver:
-    """Reduces the alerts of each cycle to beginnings and ends, and queues them for a channel."""
+    """Reduces the alerts of each cycle to firing and resolved events, and queues them for a channel."""
 
     def __init__(self, channel: Channel) -> None:
         self.channel = channel
@@ -264,7 +264,7 @@ class EventReceiver:
         self._outbox = Outbox(channel.name, self._send, self._message, identity_of)
 
     def push(self, updates: Sequence[AlertUpdate], *, sends: bool) -> None:
-        """Queue alerts that are new or over, or whose severity has changed."""
+        """Queue alerts that are new or resolved, or whose severity has changed."""
         edges = [edge for one in updates if (edge := self._edge(one)) is not None]
         if sends:
             self._outbox.push(edges)
@@ -273,10 +273,10 @@ class EventReceiver:
             self._note(edges)
 
     def _edge(self, update: AlertUpdate) -> AlertUpdate | None:
-        """Return what to send, if anything; an alert below the lowest severity counts as ended."""
+        """Return what to send, if anything; an alert below the lowest severity counts as resolved."""
         loud = self._loud(update.alert.severity)
         if self._due_again(update):
-            # Without its beginning it is sent like a new one, with its description.
+            # Forget that it was sent, so that it is sent as a new alert, with its description.
             del self._begun[identity_of(update.alert.key)]
             return replace(update, again=False)
         if update.was is None:
@@ -316,7 +316,7 @@ class EventReceiver:
         return [one for one, group in zip(waiting, groups, strict=True) if group == first]
 
     async def _send(self, updates: Sequence[AlertUpdate]) -> None:
-        # The end of an alert that was not sent is left out.
+        # Skip the resolution of an alert that was never sent.
         news = [one for one in updates if not one.over or one.again or identity_of(one.alert.key) in self._begun]
         if news:
             await self.channel.deliver(news, self._begun)

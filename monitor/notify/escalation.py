@@ -14,7 +14,7 @@ from monitor.notify.alert import Alert, AlertUpdate, Key, loudest, thread_of, ur
 from monitor.records.alert_names import LOUDNESS
 
 SAME_PAGE = 300.0
-"""Seconds after a page in which jobs that start to queue are no reason for another one."""
+"""Seconds after a page in which jobs that start to queue don't trigger another page."""
 
 NO_COMMAND_FOR = 180.0
 """Seconds for which the offered command must be unusable, unless a new alert names the cause sooner.
@@ -33,7 +33,7 @@ class _Page:
     Attributes:
         queued: whether jobs were queued.
         has_command: whether a command was offered that lets jobs run.
-        no_command_since: since when only a repair helps; None while that is not so.
+        no_command_since: the time since which only a repair helps; None otherwise.
         paged_for_repair: whether that was paged already; a flapping standby pages once.
         kept_until: until when the severity is kept without alerts to support it.
     """
@@ -82,7 +82,7 @@ class Escalations:
 
         Args:
             active: alerts that have begun and not ended.
-            updates: those that are new, due again, changed or over in this cycle.
+            updates: those that are new, due again, changed or resolved in this cycle.
             queued: ids of the incidents in which jobs are queued now.
             now: the cycle's time.
         """

@@ -37,7 +37,7 @@ def _itself(key: Key) -> Key:
 
 
 class Ledger:
-    """Keeps the active alerts, and returns for each cycle those that are new, due again, changed or over.
+    """Keeps the active alerts, and returns for each cycle those that are new, due again, changed or resolved.
 
     Args:
         resend: seconds after which an active alert is due again.
@@ -63,7 +63,7 @@ class Ledger:
     ) -> tuple[AlertUpdate, ...]:
         """Take the alerts that are active now, and return those to send.
 
-        New alerts wait for ``gather`` seconds, so that alerts of one fault that begin close together are sent together.
+        New alerts wait for ``gather`` seconds, so that related alerts that fire close together are sent together.
         While a pool or an incident is ``moving``, the severity of its alerts is not lowered: the result shows when the
         switch ends, or the jobs run.
         """
@@ -91,7 +91,7 @@ class Ledger:
         return tuple(updates)
 
     def _distinct(self, alerts: Iterable[Alert]) -> dict[Key, Alert]:
-        """Return the alerts by identity; of several with the same one, the most severe."""
+        """Return the alerts by identity; if several share an identity, keep the most severe."""
         found: dict[Key, Alert] = {}
         for alert in alerts:
             key = self._identity(alert.key)
@@ -100,7 +100,7 @@ class Ledger:
         return found
 
     def _gathered(self, alerts: dict[Key, Alert], now: float, gather: float) -> dict[Key, Alert]:
-        """Return the alerts, without new ones that still wait for others of their fault."""
+        """Return the alerts, without new ones that are still waiting for related alerts."""
         new = {key: group_of(alert.key) for key, alert in alerts.items() if key not in self._active and alert.ends}
         self._waits_since = {group: self._waits_since.get(group, now) for group in new.values()}
         self._waits_since = {group: at for group, at in self._waits_since.items() if now - at < gather}
@@ -124,7 +124,7 @@ class Ledger:
 class NoticeStore:
     """The notices in the store, and those that an earlier process left there.
 
-    A fault that continues is found and sent again; one that has not come back after some time is over.
+    A continuing problem is detected and sent again. A problem that does not reappear in time is resolved.
     """
 
     def __init__(self, store: Store) -> None:
@@ -136,7 +136,7 @@ class NoticeStore:
         self._continued: set[Key] = set()
 
     async def inherited(self, now: float) -> Collection[Alert]:
-        """Return the alerts that an earlier process has sent, and that this one has neither continued nor ended."""
+        """Return the alerts that an earlier process has sent, and that this one has neither continued nor resolved."""
         with suppress(MonitorError):  # the next cycle tries again
             await self._open(now)
         return self._left.values()
@@ -152,12 +152,12 @@ class NoticeStore:
     async def keep(
         self, active: Mapping[Key, Alert], now: float, *, grace: float, delivered: bool, chores: Collection[str] = ()
     ) -> tuple[AlertUpdate, ...]:
-        """Store the alerts that are about to be sent; return those and ends that an earlier process did not send.
+        """Store the alerts that are about to be sent; return alerts and resolutions an earlier process left unsent.
 
         Args:
             active: alerts that have begun and not ended.
             now: the cycle's time.
-            grace: seconds in which a continuing fault must be found again.
+            grace: seconds in which a continuing problem must be detected again.
             delivered: no message is pending; otherwise alerts that have ended meanwhile stay stored.
             chores: codes on the checklist, whose tickets do not end.
         """
@@ -216,14 +216,14 @@ def _alert(notice: Notice) -> Alert:
 
 
 GATHERED = 2
-"""Cycles for which a new alert waits for others of its fault, like Alertmanager's ``group_wait``."""
+"""Cycles for which a new alert waits for others of the same problem, like Alertmanager's ``group_wait``."""
 
 
 class Receiver(Protocol):
     """Destination of alerts. ``push`` never blocks and never raises; ``sends`` is False while another process sends."""
 
     def push(self, updates: Sequence[AlertUpdate], *, sends: bool) -> None:
-        """Queue alerts that are new, due again or over; they are sent in the background."""
+        """Queue alerts that are new, due again or resolved; they are sent in the background."""
 
     @property
     def delivery(self) -> Delivery:
@@ -242,7 +242,7 @@ class Notifications:
     Args:
         settings: the receivers, and labels for every alert.
         http: returns a client for (base URL, certificates).
-        store: keeps sent alerts until their ends are sent.
+        store: keeps sent alerts until their resolutions are sent.
         links: adds links to actions that operators can confirm; None for none.
     """
 
@@ -265,7 +265,7 @@ class Notifications:
         self._receivers = (*self._peers, *self._direct)
 
     async def notify(self, status: Status) -> None:
-        """Queue alerts that are new, due again or over; they are sent in the background."""
+        """Queue alerts that are new, due again or resolved; they are sent in the background."""
         # If the leader is unknown, there may be none, so every process sends.
         sends = not status.follows
         alerts: Sequence[Alert] = alerts_of(status, self._labels, status.at, self._grafana_url, self._page_url)

@@ -1,13 +1,13 @@
 """Receivers that take each alert as it is: Alertmanager, webhooks and PagerDuty.
 
-Alertmanager gets active alerts again and again, each time with a later end. So it receives them again after a restart,
-and they end by themselves if this process stops. Ends are sent until they are accepted. Labels are those of the
+Alertmanager gets active alerts repeatedly, each time with a later end time. So it receives them again after a restart,
+and they expire if this process stops. Resolutions are sent until they are accepted. Labels are those of the
 Prometheus rules, so Alertmanager treats a pushed and a scraped alert as the same one.
 
 Webhooks get the messages that Alertmanager sends to its own webhook receivers
 (https://prometheus.io/docs/alerting/latest/configuration/#webhook_config).
 
-PagerDuty gets a deduplication key from the first alert of the incident: the labels that all alerts of its fault share.
+PagerDuty gets a deduplication key from the first alert of the incident: the labels that its problem's alerts share.
 PagerDuty adds later events with the same key to the open incident and sends no new notification
 (https://developer.pagerduty.com/docs/events-api-v2/trigger-events,
 https://support.pagerduty.com/main/docs/event-management). An incident that becomes worse therefore gets a new key, and
@@ -51,7 +51,7 @@ class Alertmanager:
         self._outbox = Outbox(url, self._deliver)
 
     def push(self, updates: Sequence[AlertUpdate], *, sends: bool) -> None:
-        """Queue alerts. A follower sends only that it is blind, which no other process reports."""
+        """Queue alerts. A follower sends only its own no-data alert, which no other process reports."""
         if not sends:
             self._outbox.forget()
         self._outbox.push([one for one in updates if sends or one.alert.labels["alertname"] == FOLLOWER_BLIND])
@@ -66,7 +66,7 @@ class Alertmanager:
         await self._outbox.settle()
 
     async def close(self) -> None:
-        """Stop sending and close the connection; active alerts end by themselves."""
+        """Stop sending and close the connection; active alerts expire."""
         await self._outbox.close()
         await self._http.close()
 
@@ -111,7 +111,7 @@ class Webhook:
         await self._http.close()
 
     async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
-        """Send all alerts of the group; as from Alertmanager, so that it shows whether any is still active."""
+        """Send all alerts of the group, as Alertmanager does, so that the message shows whether any is still active."""
         headers = authorization(self._access.token_file, self._access.basic_auth)
         group = self.group(updates[0].alert)
         alerts = {key: one for key, one in begun.items() if self.group(one.alert) == group}
@@ -180,10 +180,10 @@ class PagerDuty:
         await self._http.close()
 
     async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
-        """Send an event if the incident of these alerts begins, goes on or ends; the end of some is no event."""
+        """Send an event if the alerts' incident starts, continues or resolves, but not if only some alerts resolve."""
         key, group = secret(self._access.key_file), thread_of(updates[0].alert)
         if not any(one.alert.ends for one in (*updates, *begun.values()) if thread_of(one.alert) == group):
-            return  # good news alone would open an incident that nothing ends
+            return  # a success notice alone would open an incident that never resolves
         ended = {identity_of(one.alert.key) for one in updates if one.over}
         others = (one for identity, one in begun.items() if identity not in ended)
         over = len(ended) == len(updates) and all(thread_of(one.alert) != group for one in others)

@@ -1,7 +1,7 @@
 """Send to Slack: through an incoming webhook, or as a bot that keeps one message for each incident up to date.
 
-The webhook gets one message for all that began or ended in a cycle. Its URL is a secret; it is read from its file for
-each message (https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks).
+The webhook gets one message for all alerts that fired or resolved in a cycle. Its URL is a secret, read from its file
+for each message (https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks).
 
 The bot edits the incident's message, which sends no notification, and posts updates in its thread. A reply that makes
 the incident more urgent is also shown in the channel (https://docs.slack.dev/reference/methods/chat.update,
@@ -86,7 +86,7 @@ class Slack:
             await self._client[1].close()
 
     async def deliver(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> None:
-        """Send the news as the bot, or through the webhook without one and if Slack refuses the bot."""
+        """Send the updates as the bot; use the webhook if there is no bot or Slack refuses it."""
         known = frozenset(group_of(one.alert.key) for one in begun.values())
         text = message(news(updates, begun), self._page_url, known)
         if self._access.bot is not None:
@@ -102,10 +102,10 @@ class Slack:
     async def _post_as_bot(
         self, bot: SlackBot, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate], text: str
     ) -> None:
-        """Bring the incident's message up to date and add the news to its thread; the first news are the message."""
+        """Edit the incident's message and post the update in its thread; the first update becomes the message."""
         thread = updates[0].alert.thread
         first = (self.messages.get(thread.id) or thread.message) if thread else ""
-        # The change comes first, as it may be repeated if the reply fails.
+        # Edit first, as an edit is safe to repeat if the reply fails.
         if not first or not await self._changed(bot, first, self._state(updates, begun) or text):
             if text:
                 answer = await self._call(bot, "chat.postMessage", {"channel": bot.channel, "text": text, **_PLAIN})
@@ -134,7 +134,7 @@ class Slack:
         return True
 
     def _state(self, updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> str:
-        """Return the present text of an incident; empty if none of its alerts is left."""
+        """Return the current text of an incident; empty if none of its alerts is left."""
         now = {**begun, **{identity_of(one.alert.key): one for one in updates}}
         group = thread_of(updates[0].alert)
         left = [one.alert for one in now.values() if not one.over and one.alert.ends and thread_of(one.alert) == group]
@@ -177,7 +177,7 @@ class Slack:
 
 
 class _Answer(msgspec.Struct):
-    """The used part of the web API's answer."""
+    """The part of the web API's response that this module uses."""
 
     ok: bool = False
     error: str = ""
@@ -189,12 +189,12 @@ _decoder = msgspec.json.Decoder(_Answer)
 
 
 def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> list[AlertUpdate]:
-    """Return the updates with one end for each incident: that of its most urgent alert, once no other one is left.
+    """Return the updates with one resolution per incident: that of its most urgent alert, once no other is left.
 
-    If those that are left are less urgent, the downgrade is reported instead.
+    If the remaining alerts are less urgent, the downgrade is reported instead.
 
     Args:
-        updates: what has begun, changed and ended.
+        updates: the alerts that fired, changed or resolved.
         begun: alerts that were sent before, by identity.
     """
     ended = {identity_of(one.alert.key) for one in updates if one.over}
@@ -217,9 +217,9 @@ def news(updates: Sequence[AlertUpdate], begun: Mapping[Key, AlertUpdate]) -> li
 
 
 def message(updates: Sequence[AlertUpdate], page_url: str, known: Collection[Key] = ()) -> str:
-    """Return the message in Slack's mrkdwn; empty if nothing is worth one.
+    """Return the message in Slack's mrkdwn; empty if there is nothing to report.
 
-    Alerts that differ only in their pool share a paragraph, with a description unless the fault is ``known`` or its
+    Alerts that differ only in their pool share a paragraph, with a description unless the problem is ``known`` or its
     incident was described above. Those that do not fit are counted.
     """
     alike: dict[object, list[AlertUpdate]] = {}
@@ -279,7 +279,7 @@ def _details(text: str, room: int) -> str:
         return _text(text)
     parts = _COMMAND.split(text)
     kept = [""] * len(parts)
-    # Commands have odd indexes and get their room first; short sentences leave theirs to the long ones.
+    # Commands have odd indexes and get space first; long sentences get the space that short ones don't use.
     for index in range(1, len(parts), 2):
         if _size(_text(parts[index])) <= room:
             kept[index] = _text(parts[index])
@@ -307,7 +307,7 @@ def _size(text: str) -> int:
 def outline(description: str) -> str:
     """Return what is wrong and the commands of arc-monitor itself; evidence and repair are behind the links.
 
-    Where it has none, the first command of the repair stands there. A command keeps the sentence that introduces it.
+    Without an arc-monitor command, use the first repair command. A command keeps the sentence that introduces it.
     """
     lines = description.split("\n")
     kept = [line for line in lines if not line.startswith(("- ", "$ "))]
@@ -324,5 +324,5 @@ def outline(description: str) -> str:
 
 
 def _text(text: str) -> str:
-    """Escape Slack's three special characters, so that foreign text can neither mention nor link."""
+    """Escape Slack's three special characters, so that untrusted text can't create mentions or links."""
     return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")

@@ -1,8 +1,8 @@
 """Sort alerts into threads. A thread is one incident at PagerDuty, one message at Slack, or one merged alert.
 
-All alerts of an incident share a thread, whatever their faults are called. A fault that affects no job has a thread of
-its own, which its incident takes over if there ever is one. When and why an incident begins and ends is decided in
-``report.records``.
+All alerts of an incident share a thread, regardless of their names. A problem that affects no job has a thread of
+its own, which its incident takes over if one opens. When and why an incident begins and ends is decided in
+``records.incidents``.
 """
 
 import hashlib
@@ -34,7 +34,7 @@ def with_incidents(alerts: Sequence[Alert], status: Status, page_url: str = "") 
 
 
 class _Places:
-    """Finds the incident of an alert. Where several fit, it is the worst one."""
+    """Finds the incident of an alert. If several match, it picks the worst."""
 
     def __init__(self, incidents: Sequence[JobIncident], status: Status) -> None:
         self._status = status
@@ -79,15 +79,15 @@ class Threads:
         stand_ins: Sequence[Alert],
         status: Status,
     ) -> list[Alert]:
-        """Return the alerts with their threads, and those that are needed besides.
+        """Return the alerts with their threads, plus any additional alerts that their incidents need.
 
-        While an incident's jobs wait, its most urgent alert stays until another one that is as urgent has been sent.
+        While an incident's jobs are queued, its most urgent alert stays until an equally urgent alert has been sent.
 
         Args:
-            alerts: those that are active and that no other one explains, with their incidents.
+            alerts: the active alerts that no other alert explains, with their incidents.
             sent: the alerts that this process has sent.
-            inherited: those of an earlier process, which stay open until their faults could be found again.
-            stand_ins: a page for each incident that needs a person. It is sent if no fault of the incident pages.
+            inherited: an earlier process's alerts, which stay open long enough to detect their problems again.
+            stand_ins: a page for each incident that needs a person. It is sent if no alert of the incident pages.
             status: result of the cycle.
         """
         of_fault = {fault_of(alert): alert.thread for alert in (*sent, *inherited) if alert.thread and alert.ends}
@@ -96,7 +96,7 @@ class Threads:
         for alert in sorted(sent, key=urgency):
             if alert.incident in known and alert.thread:
                 self._of_incident.setdefault(alert.incident, alert.thread)
-        # As a follower, this process may have chosen other threads than the leader.
+        # As a follower, this process may have chosen different threads from the leader's.
         for alert in sorted(inherited, key=urgency, reverse=True):
             if alert.incident in known and alert.thread:
                 self._of_incident[alert.incident] = alert.thread
@@ -120,7 +120,7 @@ class Threads:
         if thread is None and not (alert.incident or _lasts(alert)):
             return alert
         if thread is None:
-            # The id follows from the alert, so that all replicas make the same.
+            # The id is derived from the alert, so that all replicas compute the same id.
             own_id = incident_id(alert.since, hashlib.sha256(repr(fault).encode()).hexdigest()[:4])
             thread = Thread(alert.incident or own_id, fault)
         of_fault[fault] = thread
@@ -145,9 +145,9 @@ def _kept(active: Iterable[Alert], sent: Iterable[Alert]) -> list[Alert]:
 
 
 def merged(alerts: Iterable[Alert], labels: Mapping[str, str]) -> list[Alert]:
-    """Return one alert for each incident or thread, with the text of its most urgent fault, and the other alerts.
+    """Return one alert for each incident or thread, with the text of its most urgent problem, and the other alerts.
 
-    Its labels change with its severity alone, as Alertmanager takes an alert with other labels for another one.
+    Its labels change only with its severity, because Alertmanager treats different labels as a different alert.
 
     Args:
         alerts: what is active; events, which have no end, are left out.

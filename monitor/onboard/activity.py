@@ -62,8 +62,8 @@ async def read_activity(
         client: client of the connection.
         url: of the connection.
         seen: a poll that has read the runners.
-        groups: those that pools use.
-        sentinels: full names.
+        groups: the runner groups that pools use.
+        sentinels: full names of the sentinel repositories.
         poll: seconds between two polls.
 
     Raises:
@@ -101,7 +101,7 @@ async def _runs(client: GitHubClient, repository: str, now: float, poll: float) 
         for job in jobs
         if job.started_at and job.completed_at
     ]
-    # The last change ends the run, which is not read again.
+    # The last change ends the run, and an ended run is not read again.
     changes = fmean(max(0, len(_changes(jobs, poll)) - bool(ended)) for jobs in runs)
     return Runs(len(ages) * HOUR / window, changes, fmean(min(1.0, _wait(jobs) / poll) for jobs in runs)), durations
 

@@ -60,7 +60,7 @@ class PoolEntry:
 
     Attributes:
         members: the preferred one first.
-        variable: the Actions variable that is its gate; empty if runner groups are.
+        variable: the Actions variable that is its gate; empty if the gates are runner groups.
         serve_all: all members are active.
         canaries: repositories, or the organizations of an enterprise.
         questions: what the operator should check.
@@ -94,7 +94,7 @@ def config_text(
         clusters: the clusters.
         pools: the pools.
         automation: whether the settings for failover apply; otherwise they are commented out.
-        skipped: why further contexts are not among the clusters, by context.
+        skipped: why other contexts are not among the clusters, by context.
     """
     lines = [
         "github:",

@@ -28,7 +28,7 @@ _RUNNER_CHANGES = 3
 """Changes of a runner list per job: its runner registers, becomes busy and is removed."""
 
 _LIST_CHANGES = 3
-"""Fewest changes of the list of runs in progress per run: it enters, is updated when its jobs change, and leaves."""
+"""Minimum changes per run to the list of runs in progress: it is added, updated when its jobs change, and removed."""
 
 
 class Kind(StrEnum):
@@ -78,10 +78,10 @@ class Sizes:
 
 
 def hourly(access: GitHubAccess, pools: Iterable[Pool], timing: Timing, sizes: Sizes | None = None) -> tuple[Cost, ...]:
-    """Estimate by kind what a connection's probe sends in its first hour while no job waits and nothing is written.
+    """Estimate by kind what a connection's probe sends in its first hour with no queued jobs and no writes.
 
     Kinds that are not sent are left out, and so is the Actions service, whose requests GitHub does not count. Each job
-    known from a webhook that waits for more than a minute adds a request, and another one every five minutes, at most
+    known from a webhook that is queued for more than a minute adds a request, and another every five minutes, at most
     four per poll for all jobs together. Each runner version in use adds one request a day.
 
     Args:
@@ -95,7 +95,7 @@ def hourly(access: GitHubAccess, pools: Iterable[Pool], timing: Timing, sizes: S
     members = [member for pool in pools if pool.connection == access.name for member in pool.members]
     costs = [*_groups(access, members, timing, sizes, polls)]
     if access.sentinel_repositories:
-        # Runs that are held are listed at the first poll after that is due.
+        # Held runs are listed at the first poll after their listing is due.
         every = math.ceil(HELD_RUNS_EVERY / timing.poll)
         runs, held = (len(access.sentinel_repositories) * len(one) for one in (STATUSES, HELD_STATUSES))
         costs.append(Cost(Kind.RUNS, runs * polls + held * math.ceil(polls / every), runs + held))
@@ -134,7 +134,7 @@ class Activity:
         runs: of each sentinel repository.
         runners: listed and busy runners of each group that pools use.
         job_seconds: how long a job runs, on average.
-        lists: of each access list its entries, and the pushes per hour to the repositories on its first page.
+        lists: for each access list, its length and the pushes per hour to the repositories on its first page.
     """
 
     runs: tuple[Runs, ...] = ()
@@ -144,9 +144,9 @@ class Activity:
 
 
 def active(activity: Activity, timing: Timing, limit: int = LIMIT) -> int:
-    """Estimate the counted requests per hour that an activity causes while all clusters answer.
+    """Estimate the counted requests per hour that an activity causes while all clusters are reachable.
 
-    Changes are taken to arrive at random, and each reader to keep to its share of the hourly limit.
+    Assumes that changes arrive at random, and that each reader stays within its share of the hourly limit.
     """
     runners = min(
         sum(_runner_list(*one, activity, timing) for one in _runner_lists(activity)), RUNNERS.fraction * limit
@@ -181,7 +181,7 @@ def _runner_list(listed: int, busy: int, activity: Activity, timing: Timing) -> 
 
 
 def _changed(changes_per_hour: float, every: float) -> float:
-    """Return how many readings per hour find a change, if one is made every so many seconds."""
+    """Return how many reads per hour find a change, with ``every`` seconds between reads."""
     return HOUR / every * -math.expm1(-changes_per_hour * every / HOUR)
 
 

@@ -141,7 +141,7 @@ def _has_arc(absent: LeftOut | None) -> bool:
 
 
 def _compare(wanted: Wanted, unread: Sequence[str]) -> str:
-    """Return how to inspect the clusters of the other contexts beside these; empty if the kubeconfig can't be read.
+    """Return how to include the other contexts' clusters in the inspection; empty if the kubeconfig can't be read.
 
     ``unread`` are contexts whose clusters could not be read.
     """
@@ -168,7 +168,7 @@ async def poll(
 
 
 def duplicates_of(clusters: Mapping[str, ClusterObservation]) -> dict[str, str]:
-    """Return clusters that were found under a second name, with the first one: they have a pod in common."""
+    """Map each duplicate name of a cluster to its first name. Duplicates are detected by a shared pod."""
     first: dict[str, str] = {}
     found: dict[str, str] = {}
     for name, seen in clusters.items():
@@ -187,8 +187,8 @@ async def _ask_github(
     seams: Seams,
     on_progress: OnProgress,
 ) -> Discovery:
-    """Return ``found`` with GitHub's observations, and the configuration completed with what GitHub knows."""
-    # A kubeconfig often has several contexts for a cluster, so they leave no question if all were asked for.
+    """Return ``found`` with GitHub's observations, and the configuration completed with GitHub's data."""
+    # A kubeconfig often has several contexts per cluster, so don't flag duplicates if all contexts were requested.
     out = {context: one for context, one in found.left_out.items() if not (wanted.every and one.why is Absence.TWIN)}
     missing = {context: one.reason for context, one in out.items()}
     settings = parse(draft(drafted, wanted.token_file, missing=missing), SOURCE)
@@ -222,7 +222,7 @@ async def _ask_github(
     text = draft(drafted, wanted.token_file, replace(answers, token_files=files), missing)
     settings = parse(text, SOURCE)
     for name in [name for name, seen in github.items() if seen.signal.answer is Answer.OK]:
-        access = settings.connections[name]  # with sentinel repositories, whose waiting jobs are read now
+        access = settings.connections[name]  # with sentinel repositories, whose queued jobs are read now
         async with _client(access, logins.get(name), clock, seams) as client:
             github[name] = await _poll_github(client, access, settings, clock, labels)
     tokens = {file: logins[name].host for name, file in files.items()}
@@ -253,7 +253,7 @@ def token_files(logins: Mapping[str, GhToken]) -> dict[str, str]:
 
 
 def _access_note(access: GitHubAccess, login: GhToken, why: str) -> str:
-    """Return what the token of ``gh`` lacks. Its login has no right to read an organization's runners by default."""
+    """Return what the token of ``gh`` lacks. By default, its login can't read an organization's runners."""
     if isinstance(login, EnvironmentToken):
         return f"The token in your environment can't list the runners of {access.url.url}: {why}."
     scope = "manage_runners:enterprise" if access.url.scope is Scope.ENTERPRISE else "admin:org"

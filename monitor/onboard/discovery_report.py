@@ -27,15 +27,15 @@ from monitor.system.terminal import Line
 from monitor.terminal.explain.sections import HEAD, QUIET, hints
 
 SLOW = 120.0
-"""Seconds after which a runner that does not run is a problem."""
+"""Seconds after which a runner that has not started is a problem."""
 
 LOOPS = 3
-"""Starts within the churn window from which a listener is reported as crashing."""
+"""Number of starts within the churn window at which a listener is reported as crashing."""
 
 _TITLES = {rule.code: rule.title for rule in RULES}
 _SCALE_SETS = "autoscalingrunnersets"
 _NOTED = frozenset({"VersionSkew", "UntestedRelease"})
-"""Findings without urgency that matter before the daemon is set up."""
+"""Non-urgent findings that matter before the daemon is set up."""
 _REPORTED_PER_CLUSTER = frozenset({"ClusterAccessDenied"})
 """Findings that the checks of each cluster describe with the exact rule."""
 _ABOUT_RUNNERS = frozenset({"RunnersPending", "SlotsLost"})
@@ -275,7 +275,7 @@ def _denied(facts: ClusterFacts) -> list[Row]:
 
 
 def _access(found: Discovery, name: str) -> Iterator[Problem]:
-    """Find missing rights, unreadable parts, and scale sets without a controller."""
+    """Find missing permissions, unreadable parts, and scale sets without a controller."""
     facts, seen = found.facts[name], found.clusters.get(name)
     missing = _denied(facts)
     if missing:
@@ -322,13 +322,13 @@ def _findings(found: Discovery) -> Iterator[Problem]:
 
 
 def _order(finding: Finding) -> tuple[bool, bool, int, str]:
-    """Sort causes before what follows from them for a pool, and notes last."""
+    """Return a sort key that puts causes before their effects on a pool, and notes last."""
     kind = finding.subject.kind
     return finding.severity is Severity.INFO, kind is SubjectKind.POOL, _RANK[finding.code], str(finding.subject)
 
 
 def _deletions(found: Discovery) -> Iterator[Problem]:
-    """Report scale sets that are being deleted, which the drafted configuration and so the rules leave out."""
+    """Report scale sets that are being deleted, which the drafted configuration omits, so no rule sees them."""
     for name, seen in found.clusters.items():
         for scale_set in (one for one in seen.scale_sets or () if one.deleting):
             why, steps = DELETION_CAUSES[scale_set.namespace_deleting]
@@ -431,9 +431,9 @@ def _trouble(one: RunnerTrouble, seen: ClusterObservation, kubectl: str, lasted:
 
 
 def _reason(one: RunnerTrouble, seen: ClusterObservation, kubectl: str) -> tuple[str, ...]:
-    """Return the command that shows why runners do not run.
+    """Return the command that shows why runners aren't starting.
 
-    Of a pending one, only the pod shows why; without a pod (a used-up quota, an admission hook), the controller's log.
+    Only the pod shows why a runner is pending. Without a pod (exhausted quota, admission hook), the controller logs it.
     """
     if one.phase == "Pending" and one.reason == NO_POD:
         return tuple(

@@ -20,13 +20,13 @@ TOKEN_FILE = "/etc/arc-monitor/token"  # noqa: S105 - a path
 """Default if the operator has not named a token file."""
 
 SENTINELS = 3
-"""Watched repositories if so many use the pools; each costs a few requests in every poll."""
+"""Number of repositories to watch, if that many use the pools; each costs a few requests in every poll."""
 
 MOST_SENTINELS = 5
-"""Watched repositories if fewer would leave a pool without one."""
+"""Maximum number of repositories to watch, if fewer would leave a pool without a sentinel."""
 
 MOST_CANARIES = 5
-"""A runner group that lists more repositories is in real use, so it is not taken for a standby."""
+"""A runner group that lists more repositories is in real use, so it is not treated as a standby."""
 
 _HEADER = (
     "arc-monitor configuration, generated from your clusters. Pools start in observe mode (monitoring only).",
@@ -105,14 +105,14 @@ class _Member:
 
 @dataclass(frozen=True, slots=True)
 class _Reach:
-    """What a runner group serves; ``names`` is its access list, and empty unless the visibility is ``selected``."""
+    """A runner group's repository access; ``names`` is its access list, empty unless the visibility is ``selected``."""
 
     visibility: Visibility
     names: frozenset[str] = frozenset()
 
     @property
     def width(self) -> tuple[bool, bool, int]:
-        """A sort key: the more the group serves, the greater."""
+        """A sort key that is greater for a group with wider access."""
         return self.visibility is Visibility.ALL, self.visibility is Visibility.PRIVATE, len(self.names)
 
 
@@ -135,8 +135,8 @@ def draft(
     Args:
         clusters: with their scale sets; clusters without one are included.
         token_file: as given by the operator; empty for none.
-        answers: what GitHub knows; None if it was not read.
-        missing: why the clusters of further contexts are not among ``clusters``, by context.
+        answers: data from GitHub; None if it was not read.
+        missing: why the clusters of other contexts are not among ``clusters``, by context.
     """
     answers = answers or GitHubAnswers()
     urls = _connections(clusters)
@@ -227,7 +227,7 @@ def _group(one: ScaleSet, url: GitHubUrl) -> str:
 
 
 def _join(pool: _Pool, member: _Member) -> None:
-    """Add a member, or a comment on why it can't be one."""
+    """Add a member, or a comment on why the scale set can't be a member."""
     here = next((one for one in pool.members if one.cluster == member.cluster), None)
     twin = next((one for one in pool.members if one.identity == member.identity), None)
     group = f"the same runner group ({member.group})" if member.group else "the same repository"
@@ -313,7 +313,7 @@ def _pool_entry(pool: _Pool, scope: Scope, answers: GitHubAnswers, variable: str
             "These runner groups allow different repositories. Check whether their access lists should match."
         )
     if not canaries and pool.connection in answers.with_canary:
-        canaries = [CANARY_REPOSITORY]  # equal access lists don't show it
+        canaries = [CANARY_REPOSITORY]  # identical access lists don't reveal the canary
     members = [member for member, _ in served] or pool.members
     return PoolEntry(
         pool.name,
@@ -328,7 +328,7 @@ def _pool_entry(pool: _Pool, scope: Scope, answers: GitHubAnswers, variable: str
 
 
 def _served(pool: _Pool, answers: GitHubAnswers) -> list[tuple[_Member, _Reach]]:
-    """Return the members with what their groups serve, the widest first; empty unless all are known."""
+    """Return the members with their groups' repository access, the widest first; empty unless all are known."""
     groups = {name.casefold(): group for name, group in answers.groups.get(pool.connection, {}).items()}
     found: list[tuple[_Member, _Reach]] = []
     for member in pool.members:
@@ -348,7 +348,7 @@ def _served(pool: _Pool, answers: GitHubAnswers) -> list[tuple[_Member, _Reach]]
 def _canaries(reaches: Sequence[_Reach]) -> list[str] | None:
     """Return the repositories that the standbys share with the active member, which is first; None without a standby.
 
-    A standby's group lists nothing, or only a few of the repositories that the active member serves.
+    A standby's group lists nothing, or only a few of the repositories that can use the active member.
     """
     standbys = [reach for reach in reaches[1:] if reach.width < reaches[0].width]
     if not standbys or any(reach.visibility is not Visibility.SELECTED for reach in standbys):

@@ -6,13 +6,13 @@ from collections.abc import Sequence
 from monitor.model.kubernetes import ScaleSet
 
 _GENERIC = frozenset({"self-hosted"})
-"""Labels that many workflows add to another one, so that they say nothing about a pool."""
+"""Labels that many workflows combine with another label, so they don't identify a pool."""
 
 
 def pool_labels(installed: Sequence[tuple[str, ScaleSet]]) -> list[str]:
     """Return the label of each scale set's pool: its name, unless it shares a label with other clusters' scale sets.
 
-    A label makes a pool if no cluster has two scale sets with it, and it separates none with the same name.
+    A label forms a pool if no cluster has two scale sets with it, and it doesn't split scale sets of the same name.
 
     Args:
         installed: the scale sets of one GitHub URL, each with the name of its cluster.

@@ -69,7 +69,7 @@ def valid_name(text: str) -> str:
 
 
 def distinct(names: Iterable[str], shorten: Callable[[str], str], separator: str = "-") -> dict[str, str]:
-    """Return the short form of each name. Of names with the same one, ignoring case, all but one get a number.
+    """Return the short form of each name. If short forms collide, ignoring case, all but one get a number.
 
     A name that is its own short form keeps it. The result does not depend on the order of the names.
     """

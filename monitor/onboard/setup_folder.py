@@ -1,4 +1,4 @@
-"""The folder of a plan: it remembers the operator's choices, and never overwrites a file that the operator edited."""
+"""The folder of a plan: it stores the operator's choices, and never overwrites a file that the operator edited."""
 
 import hashlib
 from collections.abc import Iterator, Mapping
@@ -59,11 +59,11 @@ class PlanFolder:
         return self._state.choices
 
     def has(self, name: str) -> bool:
-        """Return whether a file exists and is not empty, as one is after a failed redirection."""
+        """Return whether a file exists and is not empty; a failed shell redirection leaves an empty file."""
         return (self.path / name).is_file() and (self.path / name).stat().st_size > 0
 
     def edited(self, name: str) -> bool:
-        """Return whether a file exists and is not as the last run wrote it."""
+        """Return whether a file exists and differs from what the last run wrote."""
         return self.has(name) and _digest((self.path / name).read_bytes()) != self._state.written.get(name)
 
     def write(self, files: Mapping[str, str], choices: Choices, keep: frozenset[str]) -> list[str]:

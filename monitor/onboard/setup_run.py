@@ -93,7 +93,7 @@ async def write_plan(
 
 
 def _other_config(path: Path) -> Iterator[str]:
-    """Yield a note if commands in the working directory would use another configuration than the plan's."""
+    """Yield a note if commands in the working directory would use a configuration other than the plan's."""
     try:
         other = find_config(None)
     except Permanent:
@@ -106,7 +106,7 @@ def _other_config(path: Path) -> Iterator[str]:
 
 
 def _connection(found: Discovery, wanted: Wanted) -> GitHubAccess:
-    """Return the one GitHub connection of the scale sets; raise Permanent if a plan would rest on too little."""
+    """Return the scale sets' only GitHub connection; raise Permanent if there is too little data for a plan."""
     details = f"For details, run {wanted.command('check', () if wanted.every else wanted.contexts)}"
     if not wanted.every and (unread := next(_unread(found), None)):
         raise Permanent(f"nothing was written. {unread} {details}")
@@ -152,7 +152,7 @@ def _survey(found: Discovery, wanted: Wanted, access: GitHubAccess) -> Survey:
 
 
 def _with_steady_metrics(cluster: Cluster, folder: PlanFolder) -> Cluster:
-    """Keep ``metrics`` while a listener restarts, and once the cluster's access is granted with or without them."""
+    """Keep ``metrics`` unchanged while a listener restarts, and after access to the cluster has been granted."""
     before = cluster.name in folder.choices.metrics
     return replace(cluster, metrics=before or (cluster.metrics and not folder.has(kubeconfig_of(cluster))))
 
@@ -199,7 +199,7 @@ async def _progress_at_github(client: GitHubClient, survey: Survey, target: Targ
 
 
 async def _with_folder(progress: Progress, folder: PlanFolder, target: Target, clock: Clock) -> Progress:
-    """Add what the folder shows. Once the daemon has run, its configuration is the operator's."""
+    """Add the progress found in the folder. Once the daemon has run, the operator owns its configuration."""
     files = frozenset(filter(folder.has, (APP_KEY, TOKEN, *map(kubeconfig_of, target.clusters))))
     ran = folder.has(STORE)
     own = folder.edited(CONFIG) or (ran and folder.has(CONFIG))

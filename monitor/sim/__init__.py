@@ -1,4 +1,4 @@
 """Simulate GitHub, its status page and clusters with ARC, for the demo and for tests.
 
-Facts about how the real systems behave belong here, with their source. It imports nothing of the daemon's logic.
+Facts about how the real systems behave belong here, with their source. The package imports no daemon logic.
 """

@@ -73,7 +73,7 @@ async def _run(world: World, base: str, port: int, options: argparse.Namespace) 
 
 
 def _print(text: str) -> None:
-    """Print one line at once, also into a pipe."""
+    """Print one line and flush it, so that it also reaches a pipe immediately."""
     sys.stdout.write(f"{text}\n")
     sys.stdout.flush()
 

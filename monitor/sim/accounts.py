@@ -27,8 +27,8 @@ class Variable:
     """An Actions variable.
 
     Attributes:
-        name: in capitals, as GitHub keeps it.
-        visibility: of an organisation's: ``all``, ``private`` or ``selected``; empty for a repository's.
+        name: in upper case, as GitHub stores it.
+        visibility: ``all``, ``private`` or ``selected`` for an organisation variable; empty for a repository variable.
         repositories: ids, ignored unless ``visibility`` is ``selected``.
     """
 
@@ -146,7 +146,7 @@ def inherited(group: Group) -> Group:
 class Estate:
     """The accounts of one GitHub: a home organisation, and any further organisations and enterprises.
 
-    Ids of repositories, scale sets, runners and jobs are unique in all accounts, those of runner groups in one account.
+    Repository, scale set, runner and job ids are unique across accounts. Runner group ids are unique per account.
 
     Args:
         url: ``githubConfigUrl`` of the home organisation.

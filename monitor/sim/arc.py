@@ -49,18 +49,18 @@ class Arc:
         job_slowdown: factor for the duration of the jobs that start here.
         runner_quota: limit of runner pods per scale set; None without a quota.
         node_room: how many runner pods fit on the nodes; None without a limit.
-        jobs_fail_after: seconds after which jobs fail; None if jobs succeed. ``jobs_fail_share`` is how many do.
+        jobs_fail_after: seconds after which jobs fail; None if jobs succeed. ``jobs_fail_share`` is their share.
         evicts_after: seconds after which the kubelet evicts a runner with a job; None if it evicts none.
-            ``evicts_share`` is how many it evicts. With ``evicts_by_limit`` they exceed their own memory limit.
+            ``evicts_share`` is the share evicted. With ``evicts_by_limit`` they exceed their own memory limit.
         job_pods_stuck: why the pods of jobs don't start, one of ``job_pod.REASONS``; empty if they do.
         slow_starts: number of the next runner pods that take ``slow_start`` seconds to start.
-        scales_up: whether these wait for a node that the cluster's autoscaler adds.
+        scales_up: whether those slow pods wait for a node that the cluster's autoscaler adds.
         listeners_stuck: why listener pods don't start, such as ``ImagePullBackOff``; empty if they do.
         egress_lost: this cluster can't reach GitHub.
         login_refused: GitHub's answer to the logins of this cluster's listeners, such as ``401 Unauthorized: Bad
             credentials``; empty if it accepts them.
-        api_proxied: answer of a proxy that also gets the listeners' requests to the cluster's own API; else empty.
-        other_job_names: number of further job names on the metrics page of each listener.
+        api_proxied: response of a proxy that intercepts the listeners' requests to the cluster's API; empty for none.
+        other_job_names: number of additional job names on the metrics page of each listener.
         texts: log lines of its listeners.
     """
 
@@ -239,7 +239,7 @@ class Arc:
         )
 
     def autoscale(self, part: NodesPart) -> None:
-        """Run the runner pods that are created from now on on autoscaled nodes."""
+        """Schedule all new runner pods on autoscaled nodes."""
         self.nodes = NodePool(self.cluster.name, self.timeline, part, self._room)
 
     def _room(self) -> int | None:
@@ -261,7 +261,7 @@ class Arc:
 
     @property
     def nodes_full(self) -> bool:
-        """Whether no further runner pod fits on the nodes."""
+        """Whether the nodes have no room for another runner pod."""
         if self.node_room is None:
             return False
         running = (one for each in self.scale_sets.values() for one in each.runners.values() if one.phase == "Running")

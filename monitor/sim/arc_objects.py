@@ -27,18 +27,18 @@ class Behaviour:
 
     Attributes:
         idle_phase: ``status.phase`` of a runner whose pod runs and that has no job. ``status.ready`` is true in all
-            releases. Of a runner with a job the phase is ``Running``.
+            releases. A runner with a job has the phase ``Running``.
         gives_up: a runner whose pod failed six times is kept as ``Failed``; otherwise ARC deletes it and creates
             another one. Between the attempts the phase stays as it was, and ``ready`` is false.
         backs_off: ARC waits longer after each failed pod.
         retries_quota: a runner whose pod exceeds a ResourceQuota stays without a pod and without a phase, and ARC tries
-            again; otherwise it is ``Failed``, as runners are whose pod is refused for other reasons.
-        counts_runners: the EphemeralRunnerSet's status has the numbers of its runners by phase.
+            again; otherwise it is ``Failed``, like a runner whose pod is refused for other reasons.
+        counts_runners: the EphemeralRunnerSet's status has runner counts by phase.
         has_strategy: the controller has ``--update-strategy``; ``eventual`` removes the listener after each change of
-            the scale set until all its runners have ended. Otherwise the listener stays while runners are exchanged.
-        spares_busy_pods: the pod of a runner that was deleted by hand stays until GitHub says that its job has ended.
+            the scale set until all its runners have ended. Otherwise the listener stays while runners are replaced.
+        spares_busy_pods: the pod of a runner that was deleted by hand stays until GitHub reports its job as ended.
         marks_outdated: a runner whose version GitHub refuses (exit code 7) makes its scale set ``Outdated``; otherwise
-            it is one more failed pod.
+            it counts as another failed pod.
         parks_listener: the listener of an outdated scale set stays, without a pod; otherwise it is deleted.
     """
 

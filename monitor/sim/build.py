@@ -33,13 +33,13 @@ _LOCAL_INTERVAL = 20.0
 class Layout(StrEnum):
     """How scale sets share runner groups.
 
-    GROUP_PER_CLUSTER: same names, one group per cluster; only the groups of ``open_clusters`` serve (active/standby).
-    ACTIVE_ACTIVE: the same, but every group serves.
+    GROUP_PER_CLUSTER: same names, one group per cluster; only the ``open_clusters`` groups are open (active/standby).
+    ACTIVE_ACTIVE: the same, but every group is open.
     SHARED_GROUP: misconfiguration with one group for all clusters, so that all adopt the same scale sets.
-    NAME_PER_CLUSTER: every group serves, and each cluster's scale sets have names of their own. An Actions variable has
-        the name that jobs use, at first that of the first region's cluster.
-    LABELS: like ACTIVE_ACTIVE, but each cluster's scale sets have names of their own, and their pool's name as a label.
-    LABELS_STANDBY: the same, but only the groups of ``open_clusters`` serve.
+    NAME_PER_CLUSTER: every group is open, and each cluster's scale sets have distinct names. An Actions variable holds
+        the name that jobs use, initially the name in the first region's cluster.
+    LABELS: like ACTIVE_ACTIVE, but each cluster's scale sets have distinct names, and their pool's name as a label.
+    LABELS_STANDBY: the same, but only the groups of ``open_clusters`` are open.
     """
 
     GROUP_PER_CLUSTER = "group-per-cluster"
@@ -99,8 +99,8 @@ def build_world(
         regions: names of clusters by region, or names of regions with one cluster of the same name each.
         pools: names of scale sets; every cluster has all of them.
         layout: how scale sets share runner groups.
-        open_clusters: clusters whose groups serve the repositories; by default those of the first region.
-        repositories: names; a repository ``canary`` is added, which every group serves.
+        open_clusters: clusters whose groups are open to the repositories; by default those of the first region.
+        repositories: names; a repository ``canary`` is added, with access to every group.
         interval: simulated seconds between two jobs of a pool; 0 for no jobs.
         duration: approximate simulated seconds that a job runs.
         min_runners: of every scale set.
@@ -108,10 +108,10 @@ def build_world(
         labels: additional labels of every scale set, which jobs request instead of its name.
         arc_version: of every cluster.
         runner_image: of every scale set.
-        traffic: runs by pool, which such a pool gets instead of a job every ``interval``.
+        traffic: runs by pool; for these pools they replace the job every ``interval``.
         nodes: autoscaled nodes by cluster, or for ``all`` other clusters.
-        limits: other values of ``max_runners``, by ``pool@cluster``, pool or cluster, in this order.
-        local_pools: the only cluster of each further pool, which has an open runner group of its own.
+        limits: overrides of ``max_runners``, by ``pool@cluster``, pool or cluster, in this order.
+        local_pools: additional pools by name, each in only the given cluster and with its own open runner group.
         pace: speed of simulated time relative to the clock.
         seed: of the random numbers.
         url: the organisation's URL.
@@ -167,7 +167,7 @@ _EXPIRED_FOR = 3 * 86400.0
 
 
 class BadWorld(Exception):  # noqa: N818 - what the file is
-    """The file is invalid; the text contains the error and its place."""
+    """The file is invalid; the message contains the error and its location."""
 
 
 class _Part(msgspec.Struct, forbid_unknown_fields=True):

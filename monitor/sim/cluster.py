@@ -73,7 +73,7 @@ class Bell:
     """Wakes all tasks that wait for the next change of a cluster."""
 
     def __init__(self) -> None:
-        # A dict keeps their order, which the rest of a simulation depends on; a set would not.
+        # A dict, unlike a set, keeps the tasks in order, which the rest of a simulation depends on.
         self._waiting: dict[asyncio.Future[None], None] = {}
 
     def ring(self) -> None:
@@ -144,7 +144,7 @@ class ApiFaults:
     """Simulated failures of the cluster's API server.
 
     Attributes:
-        shut_by: names of the faults due to which connections are refused.
+        shut_by: names of the faults that cause connections to be refused.
         slow: clock seconds that every response takes.
         lost: share of requests whose connection is reset.
         skew: seconds by which the API server's clock is ahead.

@@ -69,7 +69,7 @@ _RESULTS = {"cancelled": "canceled", "failure": "failed"}
 
 
 class Deviation(Enum):
-    """Routing that contradicts an assumption which ``arc-monitor trial`` tests."""
+    """Routing that contradicts an assumption that ``arc-monitor trial`` tests."""
 
     ASSIGNS_ONCE = auto()
     """A job that no scale set can take when it is queued is never assigned."""
@@ -170,8 +170,8 @@ class Dispatch(Estate):
             duration: simulated seconds that it runs.
             run: a job of the run that it belongs to; None for a run of its own.
             attempt: of the run; 0 for that of ``run``.
-            name: a run's jobs need different ones.
-            state: if it can't have a runner yet, it waits for ``release``.
+            name: must be unique within the run.
+            state: a job in a held state waits for ``release``.
             pinned: name of the only runner group that may run it.
             canary: it is not a user's job.
             outcome: its conclusion if it runs undisturbed.
@@ -246,12 +246,12 @@ class Dispatch(Estate):
         return (job.duration, job.outcome) if fails_after is None else (min(job.duration, fails_after), "failure")
 
     def hold(self, job: Job, state: JobState) -> None:
-        """Let a job wait for an approval or its concurrency group."""
+        """Hold a job for an approval or its concurrency group."""
         job.state, job.updated_at = state, self.timeline.now
         self._changed(job)
 
     def release(self, job: Job) -> None:
-        """Queue a job that could not have a runner, because it was approved or its concurrency group is free."""
+        """Queue a held job once it is approved or its concurrency group is free."""
         if job.state in HELD:
             job.state, job.queued_at, job.updated_at = JobState.QUEUED, self.timeline.now, self.timeline.now
             self._changed(job)
@@ -300,7 +300,7 @@ class Dispatch(Estate):
                 self._bind(job, scale_set)
 
     def _start_hosted(self, job: Job) -> None:
-        """Start a job on a new runner of GitHub's, which runs only this job."""
+        """Start a job on a new GitHub-hosted runner, which runs only this job."""
         if job.state is not JobState.QUEUED:
             return
         number = _HOSTED_ID + job.id
@@ -391,7 +391,7 @@ class Dispatch(Estate):
             self.end_job(job, "cancelled")
 
     def match(self, scale_set: ScaleSet) -> None:
-        """Assign the scale set's waiting jobs to its idle runners."""
+        """Assign the scale set's queued jobs to its idle runners."""
         waiting = [
             one
             for one in scale_set.jobs.values()

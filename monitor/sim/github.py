@@ -160,7 +160,7 @@ class GitHub(Dispatch):
         queue_token_life: simulated seconds after which a session's queue token must be refreshed.
         workflows: contents of workflow files, by full name of their repository and by file name.
         disabled: disabled workflows, as repository and file name.
-        version_ends: when GitHub stops accepting a runner version, by version; others have no end yet.
+        version_ends: when GitHub stops accepting a runner version, by version; other versions have no end date yet.
         offline_after: simulated seconds after which a lost runner is shown as offline.
         runner_lag: simulated seconds after which REST shows that a runner came online, or got or ended a job.
         job_lag: simulated seconds by which lists of runs and jobs are out of date.
@@ -308,7 +308,7 @@ class GitHub(Dispatch):
         return scale_set
 
     def delete_scale_set(self, scale_set_id: int) -> None:
-        """Delete a scale set and its session; its waiting jobs are stuck."""
+        """Delete a scale set and its session; its queued jobs are stuck."""
         scale_set = self.scale_set(scale_set_id)
         del self.scale_sets[scale_set_id]
         for job in scale_set.jobs.values():
@@ -397,9 +397,9 @@ class GitHub(Dispatch):
         return runner
 
     def connect_runner(self, runner: Runner) -> None:
-        """Set a runner online, and assign it a waiting job if there is one.
+        """Set a runner online, and assign it a queued job if there is one.
 
-        A runner of a version that has ended is refused: it stays offline and exits.
+        A runner whose version is no longer supported is refused: it stays offline and exits.
         """
         if self._ended(runner.version):
             if runner.on_refused is not None:
@@ -435,7 +435,7 @@ class GitHub(Dispatch):
             scale_set.runners.pop(runner.id, None)
 
     def lose_runner(self, runner: Runner) -> None:
-        """Lose contact to a runner: it is soon offline, its job fails in 10 minutes, and it is removed in a day."""
+        """Lose contact with a runner: it is soon offline, its job fails in 10 minutes, and it is removed in a day."""
         runner.lost_at, runner.on_job, runner.on_end = self.timeline.now, None, None
         if runner.job is not None:
             job = runner.job

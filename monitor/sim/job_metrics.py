@@ -68,7 +68,7 @@ class JobMetrics:
             series.observe(_between(message, "runnerAssignTime", "finishTime"))
 
     def text(self, other_names: int = 0) -> str:
-        """Return the metrics, sorted by name; ``other_names`` adds the series of so many job names without jobs."""
+        """Return the metrics, sorted by name; ``other_names`` adds the series of that many job names without jobs."""
         more_started, more_completed = _unused(other_names)
         started, completed = (*more_started, *self._started.values()), (*more_completed, *self._completed.values())
         return "".join(

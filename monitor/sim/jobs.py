@@ -20,7 +20,7 @@ RunsOn = str | tuple[str, ...]
 class JobState(StrEnum):
     """State of a job. GitHub's REST API shows ``assigned`` and ``stranded`` as ``queued``.
 
-    A job of the first three states can't have a runner: it was just created, waits for an approval or another
+    A job in the first three states is held without a runner: it was just created, waits for an approval or another
     deployment rule, or waits for the other jobs of its concurrency group.
     """
 
@@ -35,10 +35,10 @@ class JobState(StrEnum):
 
 
 HELD = frozenset({JobState.REQUESTED, JobState.WAITING, JobState.PENDING})
-"""States of a job that can't have a runner yet."""
+"""States of a job that is not yet eligible for a runner."""
 
 UNFINISHED = ("requested", "pending", "waiting", "queued", "in_progress")
-"""Statuses in REST, the least advanced first: a run has that of its least advanced job (cli/cli#13972)."""
+"""Statuses in REST, the least advanced first: a run takes the status of its least advanced job (cli/cli#13972)."""
 
 _WORST = ("failure", "cancelled", "success")
 
@@ -72,7 +72,7 @@ class Job:
 
     Attributes:
         run_created_at: when its run was created, in the first attempt.
-        queued_at: since when it could have a runner; its creation while it is held.
+        queued_at: when it became eligible for a runner; its creation time while it is held.
         name: the same in each attempt of the run.
         labels: its ``runs-on``; ``runs_on`` is the same before variables were replaced.
         duration: simulated seconds that it runs.
@@ -85,8 +85,8 @@ class Job:
         ghost: it is listed as queued, but is never offered to a scale set.
         run_conclusion: if set, its run counts the job as completed with this conclusion, whatever its own state.
         pinned: the runner group that its ``runs-on`` names; ``canary`` if the daemon has dispatched it for that group.
-        pod_wait_until: until when it waited for its own pod after ``started_at``; infinite while it does.
-        interrupted: the cluster took its runner away.
+        pod_wait_until: when it stopped waiting for its own pod after ``started_at``; infinite while it still waits.
+        interrupted: its runner was lost in the cluster.
     """
 
     id: int
@@ -194,7 +194,7 @@ class Run:
 
     @property
     def updated_at(self) -> float:
-        """When one of its jobs changed last."""
+        """When any of its jobs last changed."""
         return max(job.updated_at for job in self.jobs)
 
     @property

@@ -130,13 +130,13 @@ class Listener:
         self.arc.cluster.patch("autoscalinglisteners", self.arc.namespace, self.name, spec={"phase": "Stopped"})
 
     def hang(self) -> None:
-        """Let the process hang: the pod keeps running, but sends no more requests."""
+        """Make the process hang: the pod keeps running, but sends no more requests."""
         self.hung = True
         self._leave_session()
         self._end_beats()
 
     def lose_node(self) -> None:
-        """Lose the node: the pod becomes not ready after 40 s, and stays in deletion from 300 s later."""
+        """Lose the node: the pod becomes not ready after 40 s, and is stuck terminating after another 300 s."""
         if not self.uid:
             return
         self._life += 1
@@ -163,13 +163,13 @@ class Listener:
             self._start()
 
     def flap(self, seconds: float) -> None:
-        """Let the process exit this many simulated seconds after each login; 0 to stop that."""
+        """Make the process exit this many simulated seconds after each login; 0 to stop that."""
         self.dies_after = seconds
         if seconds and self.session is not None:
             self.fail(self.texts.empty_answer(), seconds)
 
     def fail(self, chain: str, after: float = 0.0) -> None:
-        """Let the running process exit with an error in ``after`` simulated seconds."""
+        """Make the running process exit with an error in ``after`` simulated seconds."""
         self._later(after, lambda: self._die(chain))
 
     # Start and work.

@@ -174,7 +174,7 @@ class ListenerTexts:
 
 @lru_cache(maxsize=1024)
 def _after_time(version: str, text: str, pairs: tuple[tuple[str, object], ...]) -> str:
-    """Return a routine line without its time; listeners repeat a few lines all day."""
+    """Return a routine line without its time; listeners repeat the same few lines constantly."""
     source, component = _LINES[text]
     if not since(version, 0, 14):
         body = ", ".join(f'"{key}": {_json(value)}' for key, value in pairs)

@@ -394,6 +394,6 @@ async def lose(scope: Scope) -> NoReturn:
 
 @lru_cache(maxsize=256)
 def entity_tag(accept: str, authorization: str, body: bytes) -> str:
-    """Return an ETag as GitHub computes it (found by experiments of others); it depends on the token."""
+    """Return an ETag as GitHub computes it (according to third-party experiments); it depends on the token."""
     parts = [part.encode() for part in (accept, authorization) if part]
     return f'W/"{hashlib.sha256(b":".join([*parts, body])).hexdigest()}"'

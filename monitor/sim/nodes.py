@@ -45,7 +45,7 @@ class Pod(Protocol):
         """Whether it exists and has not ended."""
 
     def bind(self, node: str, pull_seconds: float) -> None:
-        """Place it on a node, which has the image in so many simulated seconds."""
+        """Place it on a node, which has the image after the given number of simulated seconds."""
 
     def reject(self, message: str) -> None:
         """Mark it as unschedulable."""
@@ -121,7 +121,7 @@ class NodePool:
                 node.used_at = now
 
     def limit(self, most: int) -> None:
-        """Change the limit of the node group; nodes above it get no further pods."""
+        """Change the limit of the node group; nodes above it get no new pods."""
         self.most = most
         del self._nodes[most:]
 

@@ -1,6 +1,6 @@
 """Change a cluster as an operator does with kubectl and Helm, and let ARC react as its release does.
 
-ARC answers deletions through finalizers, so an object disappears later than the command says.
+ARC handles deletions with finalizers, so an object disappears some time after the command reports it deleted.
 """
 
 from monitor.sim.arc import Arc
@@ -10,7 +10,7 @@ from monitor.sim.runner import EphemeralRunner
 from monitor.sim.scale_set import RunnerScaleSet
 
 SLOWEST_CLEAN_UP = 331.0
-"""Seconds from ``helm uninstall`` until a real ARC 0.14 deleted the scale set at GitHub; another time it took 1."""
+"""Seconds from ``helm uninstall`` until a real ARC 0.14 deleted the scale set at GitHub; another run took 1 s."""
 
 _RECREATE_SECONDS = 1.0
 _RETRY_SECONDS = 30.0
@@ -80,7 +80,7 @@ class Operator:
         raise KeyError(runner_set)
 
     def restart_controller(self) -> None:
-        """Restart the controller's pod; one without replicas, or with another fault, does not start."""
+        """Restart the controller's pod; a controller without replicas, or with another fault, does not start."""
         if not self._arc.controller_down:
             self._arc.stop_controller()
             self._arc.timeline.after(_RESTART_SECONDS, self._arc.start_controller)
@@ -100,7 +100,7 @@ class Operator:
         self._arc.uninstall(one.name, namespace=one.namespace, at_github=not kept)
 
     def _deletable(self, one: RunnerScaleSet) -> bool:
-        """Return whether GitHub allows the deletion: no job of the scale set runs, in whatever cluster."""
+        """Return whether GitHub allows the deletion: no job of the scale set is running in any cluster."""
         found = self._arc.github.scale_sets.get(one.scale_set_id or 0)
         return found is None or all(job.state is not JobState.RUNNING for job in found.jobs.values())
 
@@ -114,7 +114,7 @@ class Operator:
         one = next((one for one in self._arc.scale_sets.values() if name in one.listeners), None)
         if one is None:
             raise KeyError(name)
-        # ARC waits until the pod has ended, which that of a lost node never does.
+        # ARC waits until the pod has ended, which never happens on a lost node.
         if self._arc.idle or one.listeners[name].node_lost:
             self._arc.timeline.after(_RETRY_SECONDS, lambda: self._delete_listener(name))
             return

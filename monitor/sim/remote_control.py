@@ -126,7 +126,7 @@ def _runner(world: World, request: Request) -> Runner:
 async def run_runner(world: World, body: Json, request: Request) -> object:
     """Simulate a runner's process: connect, run one job for its duration, and remove the runner.
 
-    It responds when the job has ended. If the client disconnects before, the runner is lost.
+    It responds when the job has ended. If the client disconnects earlier, the runner is lost.
     """
     del body
     runner, had, ended = _runner(world, request), list[Job](), asyncio.Event()
@@ -172,7 +172,7 @@ def finish_job(world: World, body: Json, request: Request) -> object:
 
 
 def lose_runner(world: World, body: Json, request: Request) -> object:
-    """Let a runner lose contact without ending its job."""
+    """Make a runner lose contact without ending its job."""
     del body
     runner = _runner(world, request)
     world.github.lose_runner(runner)

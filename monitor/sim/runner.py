@@ -33,7 +33,7 @@ class EphemeralRunner:
 
     Attributes:
         phase: of its newest pod: ``Pending``, ``Running``, ``Succeeded`` or ``Failed``. ``status.phase`` may differ,
-            see ``releases.Behaviour``.
+            see ``arc_objects.Behaviour``.
         waits: its pod should have started but can't.
         left_over: its pod and registration were removed, but ARC still counts it as running.
         node_lost: its node does not respond, so nothing about it changes any more.
@@ -80,7 +80,7 @@ class EphemeralRunner:
         return self.phase in {"Pending", "Running"} and self.has_pod
 
     def bind(self, node: str, pull_seconds: float) -> None:
-        """Place its pod on an autoscaled node, which has the image in so many simulated seconds."""
+        """Place its pod on an autoscaled node, which has the image after the given simulated seconds."""
         self._node, self._pulls = node, pull_seconds > 0
         self._schedule()
         if self._pulls:
@@ -103,7 +103,7 @@ class EphemeralRunner:
         if self.phase != "Pending" or not self.has_pod or self.node_lost:
             return
         stuck = self.arc.runners_stuck or ("Unschedulable" if self.arc.nodes_full else "")
-        # With autoscaled nodes the pod is bound by now, so that a lack of room no longer concerns it.
+        # With autoscaled nodes the pod is bound by now, so a lack of capacity no longer affects it.
         self.waits = bool(stuck) and (self.arc.nodes is None or stuck != "Unschedulable")
         if self.waits:
             self._pending(stuck)
@@ -155,7 +155,7 @@ class EphemeralRunner:
         self._killed("Error", reason="Terminated", message="Pod was terminated in response to imminent node shutdown.")
 
     def lose_node(self) -> None:
-        """Lose the node: the pod becomes not ready after 40 s, and stays in deletion from 300 s later."""
+        """Lose the node: the pod becomes not ready after 40 s, and is stuck terminating after another 300 s."""
         self.node_lost = self._lost = True
         self.arc.github.lose_runner(self.registered)
         self._later(NODE_GRACE_SECONDS, self._not_ready)
@@ -227,15 +227,15 @@ class EphemeralRunner:
             self._while_alive(seconds, lambda: self.arc.github.end_job(job, conclusion))
 
     def _while_alive(self, seconds: float, action: Action) -> None:
-        """Schedule what the runner's process does, unless its pod or its node is lost before."""
+        """Schedule an action of the runner's process; skip it if the pod or its node is lost first."""
         self._later(seconds, lambda: None if self._lost else action())
 
     def _drawn(self, share: float) -> bool:
-        """Return whether it is one of this share of all runners."""
+        """Return True at random, with probability ``share``."""
         return share >= 1.0 or self.arc.timeline.random.random() < share
 
     def _evicted(self) -> None:
-        """Lose the pod to the kubelet, which frees memory on its node."""
+        """Evict the pod, as the kubelet does to free memory on its node."""
         message = "The node was low on resource: memory."
         self.event("Evicted", message)
         self._disrupt("TerminationByKubelet")
@@ -245,7 +245,7 @@ class EphemeralRunner:
         self._killed("OOMKilled")
 
     def _killed(self, container_reason: str, **status: str) -> None:
-        """End the pod with no time to report, so that GitHub notices the loss only when the runner is silent.
+        """Kill the pod before the runner can report, so that GitHub notices the loss only after a timeout.
 
         ARC deletes the runner and creates another one. A finalizer keeps it and its pod until GitHub has ended the job.
         """
@@ -394,7 +394,7 @@ class EphemeralRunner:
             self.arc.cluster.put("pods", kube_objects.unschedulable(pod, self._why_unschedulable(message), since))
 
     def _why_unschedulable(self, message: str) -> str:
-        """Return the scheduler's message. For cordoned nodes it is that of Kubernetes 1.34."""
+        """Return the scheduler's message. The text for cordoned nodes is from Kubernetes 1.34."""
         if not self.arc.cordoned:
             return message
         return (

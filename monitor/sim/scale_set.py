@@ -28,7 +28,7 @@ class RunnerScaleSet:
         group: ``spec.runnerGroup``; empty for the organisation's default group.
         scale_set_id: GitHub's id; None until ARC has registered it.
         listeners: by name; more than one only if one was orphaned.
-        desired: number of runners that the listener requested last.
+        desired: number of runners that the listener last requested.
         outdated: GitHub no longer accepts these runners, so ARC has stopped the listener and the runners.
         rolling_out: its spec was changed, and ARC creates no listener until the old runners have ended.
         frozen: its listener gets statistics without jobs, so it requests only ``min_runners``.

@@ -394,7 +394,7 @@ def concurrency_group(api: str, where: Repository, members: Sequence[tuple[Job, 
     Args:
         api: base URL of the API.
         where: the repository.
-        members: jobs with their positions; 0 has the group, the others wait for it.
+        members: jobs with their positions; position 0 holds the group, the others wait for it.
         ahead: leave out the positions, as in the response for a single group.
     """
     url = f"{api}/repos/{where.full_name}/actions/concurrency_groups/{CONCURRENCY_GROUP}"

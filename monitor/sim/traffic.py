@@ -1,6 +1,6 @@
 """Queue jobs as teams do: runs of several jobs at random times, or the runs of a recorded trace.
 
-Traffic has its own random numbers, so the same jobs arrive whatever else happens in the world.
+Traffic has its own random numbers, so the same jobs arrive regardless of other events in the world.
 """
 
 import csv
@@ -89,7 +89,7 @@ def read_trace(path: Path, label: str) -> tuple[TracedRun, ...]:
     """Return the runs of a CSV file with only their jobs of one label, oldest first.
 
     Raises:
-        ValueError: the file can't be read, is no trace, or has no job with the label.
+        ValueError: the file can't be read, is not a trace, or has no job with the label.
     """
     try:
         with path.open(newline="", encoding="utf-8") as file:

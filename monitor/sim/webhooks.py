@@ -1,7 +1,7 @@
 """Send ``workflow_job`` webhooks about the simulated jobs.
 
 GitHub reports a job with a protected environment as ``queued``, then ``waiting``, and ``queued`` again once it is
-approved (CloudSnorkel/cdk-github-runners#382). It promises neither the order of deliveries nor that each one arrives.
+approved (CloudSnorkel/cdk-github-runners#382). GitHub guarantees neither delivery nor the order of deliveries.
 """
 
 import json
@@ -19,7 +19,7 @@ class Webhooks:
     """An organisation's webhook for the event ``workflow_job``.
 
     Attributes:
-        delay: a delivery arrives up to so many simulated seconds later, each by itself, so that their order changes.
+        delay: maximum delay in simulated seconds; each delivery is delayed separately, so their order changes.
         lost: share of the deliveries that never arrive.
     """
 

@@ -15,7 +15,7 @@ SHARES = {
 """Percent of the runs, by event."""
 
 _FOLLOW_UP = 0.25
-"""Share of the runs of pull requests that are for another commit of a recent one."""
+"""Share of pull request runs that are for a new commit on a recent pull request."""
 
 _SHORT = (15.0,)
 

@@ -1,4 +1,4 @@
-"""Play workflow runs as GitHub does: dependencies, conditions, approvals, concurrency groups and re-runs.
+"""Execute workflow runs as GitHub does: dependencies, conditions, approvals, concurrency groups and re-runs.
 
 Sources: GitHub's "Workflow cancellation reference", "Re-running workflows and jobs", "Control the concurrency of
 workflows and jobs", and the description of ``force-cancel``. A job exists only once the jobs that it needs have ended.
@@ -16,7 +16,7 @@ from monitor.sim.workflows import OUTPUT, Workflow
 
 _WORST = ("failure", "cancelled", "skipped")
 _KEPT = 2000
-"""Most effects that are kept, and most ended runs that can be re-run."""
+"""Maximum number of effects that are kept, and of ended runs that can be re-run."""
 
 
 class JobQueue(Protocol):
@@ -29,7 +29,7 @@ class JobQueue(Protocol):
         """Return a label with its variable replaced."""
 
     def hold(self, job: Job, state: JobState) -> None:
-        """Let a job wait without a runner."""
+        """Hold a job without a runner."""
 
     def release(self, job: Job) -> None:
         """Queue a held job."""

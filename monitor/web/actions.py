@@ -49,10 +49,10 @@ ANSWER_WITHIN: Final = 25.0
 """Seconds to wait for the leader, which answers in its next cycle; proxies often wait for 60 seconds."""
 
 MOST_WAITING: Final = 8
-"""Operators who wait for the leader at the same time; each one reads the store every ``POLL_EVERY`` seconds."""
+"""Maximum number of operators waiting for the leader at once; each polls the store every ``POLL_EVERY`` seconds."""
 
 ATTEMPTS: Final = 20
-"""Requests that one link may lead to: it can be tried again as long as the leader refuses."""
+"""Maximum number of requests per link; a link can be retried as long as the leader refuses."""
 
 _BUTTONS: Final = {
     Verb.APPROVE: "Approve",
@@ -98,8 +98,8 @@ class _Visit:
 
     Attributes:
         token: the signed link.
-        by: the operator's name, as far as it is known.
-        offer: what the link is for; None if it is not on offer any more.
+        by: the operator's name, if known.
+        offer: what the link is for; None if the action is no longer available.
     """
 
     token: str
@@ -126,7 +126,7 @@ class _Visit:
 
     @property
     def situation(self) -> str:
-        """HTML that says why the action is offered."""
+        """HTML that explains why the action is offered."""
         if self.offer is None:
             return f"<p>{_command(self.link.command)}</p>"
         why = "" if self.offer.sentence == self.question else f"<p>{with_commands(self.offer.sentence)}</p>"
@@ -139,7 +139,7 @@ class Actions:
     Args:
         links: signs and reads links.
         store: takes the requests.
-        publisher: has what can be done now.
+        publisher: holds the available actions.
         clock: for expiry and waiting.
         sleep: waits between polls of the store.
     """
@@ -226,7 +226,7 @@ class Actions:
         return next((offer for offer in offers if own in offer.commands or action.target in offer.proposals), None)
 
     async def _show(self, visit: _Visit) -> Response:
-        """Return the first step for an unused link, and what came of a used one."""
+        """Return the first step for an unused link, or the outcome of a used link."""
         free, newest = await self._requests(visit.link)
         if newest is not None and not free:
             return await self._result(visit, newest)
@@ -314,7 +314,7 @@ class Actions:
         return Request(request_id, action.verb, visit.by + VIA_LINK, self._clock.now(), action.target, arguments)
 
     async def _answered(self, request: Request) -> Request:
-        """Store a request, and return it once the leader has taken it up, or as it is after ``ANSWER_WITHIN``."""
+        """Store a request, and return it once the leader has picked it up, or as it is after ``ANSWER_WITHIN``."""
         await self._store.submit(request)
         end = self._clock.now() + ANSWER_WITHIN
         while self._clock.now() < end:
@@ -352,9 +352,9 @@ class Actions:
         )
 
     async def _result(self, visit: _Visit, request: Request) -> Response:
-        """Return what came of a confirmed action."""
+        """Return the outcome of a confirmed action."""
         who = _paragraph(f"Confirmed by {request.by} at {date(request.at)}. This link can't be used again.")
-        # A page that renews itself would interrupt a screen reader.
+        # A page that refreshes itself would interrupt a screen reader.
         again = f'<p><a class="button" href="?token={visit.token}">Check progress</a></p>'
         if request.state is RequestState.NEW:
             text = _paragraph("The action is saved. The leader normally starts it within seconds.")
@@ -401,12 +401,12 @@ def _progress(intent: Intent) -> str:
 
 
 def _moved(intent: Intent) -> str:
-    """Return what users gain from a switch that was done, which means that a job started in its target."""
+    """Return the effect on users of a completed switch, meaning that a job started in its target."""
     return f"New {listed(intent.pools)} jobs now run in {listed(intent.target)}."
 
 
 def _follow_up(intent: Intent) -> str:
-    """Return the commands that lead on after a switch."""
+    """Return the follow-up commands for a switch."""
     left = [
         f"<p>Jobs already assigned to {escape(one)} may need to be re-run. To list them: "
         f"{_command(f'stranded {quoted(one)}')}</p>"
@@ -416,7 +416,7 @@ def _follow_up(intent: Intent) -> str:
 
 
 def _form(token: str) -> str:
-    """Return what the signature in a link's forms is for."""
+    """Return the text that is signed for a link's forms."""
     return f"form of {token}"
 
 
@@ -425,7 +425,7 @@ def _name(text: str) -> str:
 
 
 def _redirect_to_link(visit: _Visit) -> Response:
-    """Return a redirect to the link, which shows what came of it; reloading that sends no form."""
+    """Return a redirect to the link, which shows the outcome; reloading that page doesn't resubmit the form."""
     return RedirectResponse(f"?token={visit.token}", 303, HEADERS)
 
 
@@ -446,7 +446,7 @@ def _impact(offer: Offer) -> str:
 
 
 def _plan(text: str) -> str:
-    """Return the plan of a dry run: what it does in words, with the steps and their requests folded."""
+    """Return the plan of a dry run: what it does in words, with the steps and their requests collapsed."""
     effects, in_words = [], True
     for line in text.splitlines():
         in_words = (in_words or not line.startswith(" ")) and not line.lstrip().startswith(_TECHNICAL)

@@ -396,7 +396,7 @@ def openapi() -> dict[str, Any]:
                 },
             },
         },
-        # The empty one: a daemon without web.token_file asks for none.
+        # The empty entry is for a daemon without web.token_file, which requires no token.
         "security": [{}, {"bearer": []}, {"basic": []}],
     }
 

@@ -3,7 +3,7 @@
 The token is sent as ``Authorization: Bearer TOKEN``, or as the password of HTTP Basic with any user name. Browsers
 prompt for the latter, and send it with the page's own requests too.
 
-Without a token, an address that only local clients reach protects nothing from a website that they visit: it can let
+Without a token, a local-only address is no protection from a website that a local user visits. The site can make
 its own name resolve to 127.0.0.1 (DNS rebinding), and the browser then treats our answers as the website's. Such a
 request differs only in its ``Host``. Metrics and probes are answered under any name, as monitoring systems need.
 """
@@ -69,7 +69,7 @@ PROBED = ("/metrics", "/healthz", "/readyz")
 """Paths for Prometheus and the kubelet, which are never local clients of a pod."""
 
 _PRIVATE = (".localhost", ".local", ".internal", ".svc")
-"""Endings of names that no website can have."""
+"""Domain suffixes that no website can have."""
 
 
 def is_local(scope: Scope) -> bool:
@@ -106,7 +106,7 @@ def is_foreign(headers: Headers, known: str = "") -> bool:
     """Return whether a form may come from another website, based on browser headers that no page can set.
 
     Browsers send ``Sec-Fetch-Site`` only with HTTPS and to localhost, and ``Origin`` with every form. Programs send
-    neither, and no website can use their tokens. The forms have a secret of their own besides.
+    neither, and no website can use their tokens. The forms also have their own secret.
 
     Args:
         headers: of the request.

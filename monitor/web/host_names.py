@@ -1,4 +1,4 @@
-"""Find the names of this machine. A website can't have one of them, so requests for them are no DNS rebinding."""
+"""Find the names of this machine. A website can't use them, so requests for them are not DNS rebinding."""
 
 import asyncio
 import socket

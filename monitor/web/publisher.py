@@ -38,7 +38,7 @@ class Summary:
     """The most important facts of one cycle.
 
     Attributes:
-        pools: by name, what is true of each pool; those with a decision first.
+        pools: the state of each pool, by name; those with a decision first.
         more: number of pools that are left out.
     """
 
@@ -72,8 +72,8 @@ def as_html(found: Summary, silence: float | None, *, acts: bool = False) -> str
     """Return the summary as HTML that the page's scripts replace.
 
     Args:
-        found: the newest one.
-        silence: seconds since then, if it is too old to be the present state; else None.
+        found: the newest summary.
+        silence: seconds since then, if it is too old to be the current state; otherwise None.
         acts: operators may act on the page.
     """
     top = found.headline
@@ -131,7 +131,7 @@ class Published:
         observer: the daemon's observation of itself.
         history: the newest entries, newest first.
         summary: the most important facts, for readers without scripts.
-        packed: the status document, compressed (see ``report.document.packed``).
+        packed: the status document, compressed (see ``status.build.packed``).
         offers: what an operator can do now.
         records: the incidents, and the samples that are not in the store yet.
         approvals: the switches that wait for approval.

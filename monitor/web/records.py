@@ -30,7 +30,7 @@ TYPES = (list[IncidentDoc], IncidentDoc, SeriesDoc, ReviewDoc)
 """The response types of the four paths."""
 
 MOST_REPORTS, MOST_CHARTS = 4, 32
-"""Requests that may be running or waiting."""
+"""Maximum number of running or waiting requests."""
 
 REPORT_CACHED_FOR = 60.0
 _CACHED_PERIODS = 8
@@ -55,7 +55,7 @@ class _Queue:
 
     @asynccontextmanager
     async def turn(self) -> AsyncIterator[None]:
-        """Wait for the turn; refuse with 429 if too many requests are running or waiting."""
+        """Wait for this request's turn; refuse with 429 if too many requests are running or waiting."""
         if self._requests >= self._limit:
             raise _RefusedError(429, "too many requests are waiting for history; try again in a few seconds")
         self._requests += 1
@@ -126,7 +126,7 @@ class RecordsApi:
         if cached := self._fresh_report(period):
             return cached
         async with self._reports.turn():
-            if cached := self._fresh_report(period):  # an earlier request in the queue has made it
+            if cached := self._fresh_report(period):  # an earlier request in the queue has built it
                 return cached
             now = self._clock.now()
             report = await review(archive, published.records.incidents, published.fleet, now - period, now)

@@ -97,7 +97,7 @@ class Limits:
     """Limits of one server.
 
     Attributes:
-        connections: open ones, including those in a TLS handshake; each further one replaces an older one.
+        connections: open connections, including TLS handshakes; above the limit, a new one replaces an older one.
         request: seconds for a TLS handshake, and for receiving a complete request.
         answer: seconds that a client may leave sent data unread.
         header_bytes: maximum size of a request's first line and headers.
@@ -265,7 +265,7 @@ class Server(uvicorn.Server):
     def _make_room(self) -> None:
         """Close the oldest idle connection of the older half, or the oldest one if none of them is idle.
 
-        Refusing new connections instead would let clients that only connect keep out health checks. The newer half
+        Refusing new connections instead would let clients that only connect block health checks. The newer half
         stays, so that a new client has time to send its request.
         """
         older = itertools.islice(self._open, len(self._open) // 2)

@@ -22,7 +22,7 @@ WEBHOOKS = Limits(connections=webhook.CONNECTIONS, request=webhook.BODY_WITHIN +
 
 
 class Site:
-    """The sockets of one configuration, which listen from its creation on, and their servers.
+    """The sockets and servers of one configuration. The sockets listen as soon as the site is created.
 
     Raises:
         Permanent: an address, the certificate or the token file can't be used.

@@ -48,7 +48,7 @@ class Judge:
     Attributes:
         scale: seconds of the scenario per second of the daemon's clock.
         slack: seconds of the scenario that are added to each ``within``.
-        pages: those that the daemon has sent; None if the player can't see them, so that they are not checked.
+        pages: the pages that the daemon has sent; None if the player can't see them, which skips their checks.
         wrong: descriptions of unexpected or late events.
         decisions: when each kind of decision, with its code, was first made, in seconds of the scenario.
     """

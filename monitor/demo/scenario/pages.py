@@ -32,7 +32,7 @@ class Page:
 
 
 class Pager:
-    """Follows the alerts of each cycle. An update of an open page is no new page.
+    """Follows the alerts of each cycle. An update to an open page is not a new page.
 
     Attributes:
         sent: all pages, oldest first.

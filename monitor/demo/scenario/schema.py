@@ -55,10 +55,10 @@ class FleetPart(_Part, frozen=True, kw_only=True):
         groups: additional runner groups, which are empty at the start.
         labels: additional labels of every scale set, which jobs request instead of its name.
         runner_image: of every scale set; the default is the chart's, with the tag ``latest``.
-        traffic: random or recorded runs by pool, which such a pool gets instead of ``jobs_every``.
+        traffic: random or recorded runs by pool; for these pools they replace ``jobs_every``.
         nodes: autoscaled nodes by cluster, or for ``all`` other clusters.
-        limits: other values of ``max_runners``, by ``pool@cluster``, pool or cluster.
-        local_pools: further pools by name, each in only this cluster and in a runner group of its own.
+        limits: overrides of ``max_runners``, by ``pool@cluster``, pool or cluster.
+        local_pools: additional pools by name, each in only the given cluster and with its own runner group.
         webhooks: GitHub sends the daemon a webhook for every change of a job.
     """
 
@@ -157,7 +157,7 @@ class ExpectPart(_Part, frozen=True, kw_only=True):
         switches: exactly these and no others. Overflow and load shedding count only if their kind is listed.
         opened: latest time at which each cluster begins to accept users' jobs, according to GitHub.
         helped_within: latest time at which a standby is opened or a page is sent.
-        reruns: at least so many runs are re-run after their jobs were cancelled.
+        reruns: minimum number of runs that are re-run after their jobs were cancelled.
         open: clusters that accept users' jobs at the end, according to GitHub.
         healthy: at the end, no finding requires a reaction.
         refused: part of the error for an invalid configuration; then nothing is played.
@@ -205,7 +205,7 @@ class NeverPart(_Part, frozen=True, kw_only=True):
 
 
 class AllowPart(_Part, frozen=True, kw_only=True):
-    """What may happen or not.
+    """What is allowed but not required.
 
     Attributes:
         switches: any switch after those of ``expect.switches``, for a scenario that is judged by its effects.
@@ -255,7 +255,7 @@ class Event(_Part, frozen=True, kw_only=True):
     Attributes:
         at: seconds from the start of the timeline.
         does: ``fault``, ``clear``, ``ask`` or ``daemon``.
-        what: name of the fault, the operator's verb, or one of ``load.DAEMON``.
+        what: name of the fault, the operator's verb, or one of ``DAEMON``.
         arguments: of the fault or of the verb.
     """
 
@@ -362,7 +362,7 @@ _CODES = frozenset(rule.code for rule in RULES)
 
 
 class BadScenario(MonitorError):  # noqa: N818 - what the file is
-    """The file is invalid; the text contains the error and its place."""
+    """The file is invalid; the message contains the error and its location."""
 
 
 def read(path: Path) -> Scenario:

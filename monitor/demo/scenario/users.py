@@ -1,4 +1,4 @@
-"""Compare what users and the people on call experience with what a scenario expects: waits, pages and open gates."""
+"""Compare the experience of users and on-call engineers with a scenario: queue times, pages and open gates."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
@@ -29,11 +29,11 @@ def open_clusters(world: World, layout: str, pools: Iterable[str] = ()) -> set[s
 
 @dataclass(slots=True)
 class Users:
-    """Watches the world from the start of a timeline; it asks the daemon nothing.
+    """Watches the world from the start of a timeline; it never queries the daemon.
 
     Attributes:
         slack: seconds of the scenario that are added to each limit.
-        pages: those that the daemon has sent; None if the player can't see them, so that they are not checked.
+        pages: the pages that the daemon has sent; None if the player can't see them, which skips their checks.
     """
 
     scenario: Scenario
@@ -58,7 +58,7 @@ class Users:
         return open_clusters(self.world, self.scenario.fleet.layout, self.scenario.fleet.pools)
 
     def look(self) -> None:
-        """Note the gates that have opened or closed."""
+        """Record the gates that have opened or closed."""
         elapsed, opened = self._elapsed(self.world.now), self.open
         for cluster in opened - self._open_at_first:
             self._opened.setdefault(cluster, elapsed)

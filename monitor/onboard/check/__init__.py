@@ -78,7 +78,7 @@ def _runner_rows(facts: Facts, fleet: Fleet) -> Iterator[Row]:
 
 
 def _failover(present: Present) -> Iterator[Row]:
-    """Return whether each pool would switch as its mode says if its standby is ready by then, and what it would do now.
+    """Yield whether each pool would switch according to its mode, given a ready standby, and what it would do now.
 
     Stored state, such as a pause or a fence, is not available here.
     """

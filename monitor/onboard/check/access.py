@@ -1,4 +1,4 @@
-"""Checks of access: to clusters with their ARC resources, to GitHub, and to the daemon's surroundings."""
+"""Checks of access: to clusters with their ARC resources, to GitHub, and to the daemon's environment."""
 
 import json
 from collections import defaultdict
@@ -243,7 +243,7 @@ def _token(area: Area, facts: ConnectionFacts, now: float) -> Row:
 
 
 def _write(area: Area, facts: ConnectionFacts, all_facts: Facts) -> Iterator[Row]:
-    """Return whether a switch could write; this is found out without writing."""
+    """Check whether a switch has write access, without writing anything."""
     pools = [pool for pool in all_facts.settings.fleet.pools.values() if pool.connection == facts.name]
     needing = [pool.name for pool in pools if pool.policy.mode is not Mode.OBSERVE]
     tried = facts.may_write
@@ -353,7 +353,7 @@ def repository_keys(settings: Settings, connection: str) -> dict[str, list[str]]
 
 
 def _renamed(area: Area, facts: ConnectionFacts, settings: Settings) -> Iterator[Row]:
-    """Warn of renamed or transferred repositories. GitHub redirects requests, but lists them by the new name."""
+    """Warn about renamed or transferred repositories. GitHub redirects requests, but lists them by the new name."""
     keys = repository_keys(settings, facts.name)
     for old, new in facts.renamed.items():
         text = f"{old} was renamed to {new}; the redirect breaks if the old name is reused"
@@ -369,7 +369,7 @@ def _service(area: Area, facts: ConnectionFacts) -> Iterator[Row]:
 
 
 def _runners(area: Area, facts: ConnectionFacts, now: float) -> Iterator[Row]:
-    """Check the versions of the registered runners; the members' rows judge those of their images."""
+    """Check the versions of the registered runners; the members' rows cover the versions in their images."""
     check = "runner versions"
     if facts.runner_versions is None:
         yield area.unknown(check, "can't list runners")
@@ -392,7 +392,7 @@ _AREA = Area("surroundings")
 
 
 def surroundings_rows(facts: Facts) -> Iterator[Row]:
-    """Return all checks of the daemon's surroundings."""
+    """Return all checks of the daemon's environment."""
     around, settings = facts.around, facts.settings
     if settings.status_page.url:
         yield _page(around.status_page, settings.status_page.url)
@@ -452,7 +452,7 @@ def _page(seen: StatusObservation | None, url: str) -> Row:
 
 
 def _management(facts: Facts) -> Row:
-    """Warn if the daemon depends on a region that it monitors: it would fail with that, and could not move its jobs."""
+    """Warn if the daemon depends on a region that it monitors: it would go down too, and could not fail over."""
     check, settings = "management cluster", facts.settings
     store = settings.store.kubernetes
     inside = {name for name, access in settings.clusters.items() if access.in_cluster}

@@ -51,7 +51,7 @@ def _where(places: Sequence[Holder]) -> str:
 
 
 def _twice(view: View) -> Iterator[Row]:
-    """Find scale sets that are one and the same to GitHub, of pools or not: only one of them can have the session."""
+    """Find installations, in a pool or not, that share one scale set at GitHub: only one can hold the session."""
     for places in view.by_identity.values():
         first = places[0].scale_set
         text = f"{first.scale_set_name} in runner group {group_of(first)} is installed twice: {_where(places)}"
@@ -155,7 +155,7 @@ def _labels(area: Area, member: MemberView, one: ScaleSet, pool: Sequence[Member
 def _runner_version(
     area: Area, member: Member, one: ScaleSet, facts: Facts, listed: Mapping[str, str]
 ) -> Iterator[Row]:
-    """Check until when GitHub accepts the runners that this scale set would start."""
+    """Check when GitHub stops accepting the runners that this scale set would start."""
     connection = facts.connections.get(member.gate.connection)
     if not one.runner_image or connection is None:
         return
@@ -184,7 +184,7 @@ def _runner_version(
 
 
 def _listed_versions(view: View) -> dict[str, str]:
-    """Return runner versions by image, from the runners that GitHub lists; a standby without runners has the same."""
+    """Return runner versions by image, from the runners that GitHub lists; they also apply to empty standbys."""
     found: dict[str, str] = {}
     for member in view.members:
         versions = member.counts.versions if member.counts else {}
@@ -244,7 +244,7 @@ def canary_rows(area: Area, pool: Pool, connection: ConnectionFacts | None) -> I
 
 
 _NAMED = 5
-"""Names that a line lists; the others are only counted."""
+"""Maximum number of names in a line; the rest are only counted."""
 _REFUSED = UnknownCause.UNAUTHORISED
 
 
@@ -310,7 +310,7 @@ def _fixed(group: RunnerGroup) -> str:
 
 
 def _policy(area: Area, groups: list[RunnerGroup]) -> Iterator[Row]:
-    """Compare the groups' rules: after a switch, jobs that only the old group accepts wait without an error."""
+    """Compare the groups' rules: after a switch, jobs that only the old group accepts stay queued without an error."""
     if len({group.id for group in groups}) < 2:
         return
     differences = [text for other in groups[1:] if (text := difference(groups[0], other))]
@@ -324,7 +324,7 @@ def _policy(area: Area, groups: list[RunnerGroup]) -> Iterator[Row]:
 
 
 def _lists(area: Area, pool: Pool, found: dict[str, RunnerGroup]) -> Iterator[Row]:
-    """Compare the repositories that open members serve. The group of a closed member lists only canaries."""
+    """Compare the repositories with access to open members. The group of a closed member lists only canaries."""
     check = "same repositories"
     if len({group.id for group in found.values()}) < 2:
         return
@@ -391,7 +391,7 @@ def _public(area: Area, connection: ConnectionFacts, found: dict[str, RunnerGrou
 
 
 def pinned_rows(members: Sequence[MemberView], facts: Facts) -> Iterator[Row]:
-    """Find workflows that only one member can run: they wait while it is closed (llvm/llvm-project#161535)."""
+    """Find workflows that only one member can run: they queue while it is closed (llvm/llvm-project#161535)."""
     gates = {member.member.gate for member in members}
     pool = members[0].pool
     if len(gates) < 2 or (connection := facts.connections.get(pool.connection)) is None:
@@ -414,7 +414,7 @@ def pinned_rows(members: Sequence[MemberView], facts: Facts) -> Iterator[Row]:
 
 
 def _parking(area: Area, pool: Pool, seen: GitHubObservation) -> Iterator[Row]:
-    """Check the groups to which scale sets are moved when they are closed: they must serve no repositories."""
+    """Check the parking groups that hold closed scale sets: no repository may have access to them."""
     for name in sorted({member.gate.parking_group for member in pool.members if member.gate.parking_group}):
         check, group = f"group {name}", find_group(seen.groups, name)
         if group is None:
@@ -429,7 +429,7 @@ def _parking(area: Area, pool: Pool, seen: GitHubObservation) -> Iterator[Row]:
 
 
 def _variables(area: Area, pool: Pool, seen: GitHubObservation | None, url: GitHubUrl) -> Iterator[Row]:
-    """Check the variables that workflows use. A repository's variable of the same name hides one from its jobs."""
+    """Check the variables that workflows use. A repository variable of the same name overrides them."""
     tool = f"{gh(url.host)} variable"
     for member in {member.gate.variable: member for member in pool.members if member.gate.variable}.values():
         gate, variable = member.gate, variable_of(member, seen)

@@ -1,4 +1,4 @@
-"""Recommend the settings that shorten queue times most. A recommendation is no warning and changes no result."""
+"""Recommend the settings that shorten queue times most. A recommendation isn't a warning and changes no result."""
 
 from collections.abc import Iterator
 
@@ -8,11 +8,11 @@ from monitor.model.text import count, listed
 from monitor.onboard.check.results import Area, Row
 
 _NAMED = 5
-"""Pools that a line names; more are only counted."""
+"""Maximum number of pools in a line; the rest are only counted."""
 
 
 def recommendation_rows(fleet: Fleet) -> Iterator[Row]:
-    """Return a row for each setting that pools in mode ``auto`` would gain from."""
+    """Return a row for each setting that pools in mode ``auto`` would benefit from."""
     pools = [pool for pool in fleet.pools.values() if pool.policy.mode is Mode.AUTO]
     lacking = {
         OVERFLOW: [pool.name for pool in pools if _could_overflow_on_load(pool)],
@@ -29,7 +29,7 @@ def recommendation_rows(fleet: Fleet) -> Iterator[Row]:
 
 
 def _could_overflow_on_load(pool: Pool) -> bool:
-    """Return whether the pool has a standby that may be open next to the active member. ``never`` is a choice."""
+    """Return whether the pool has a standby that may open alongside the active member. ``never`` is deliberate."""
     policy = pool.policy
     return (
         policy.overflow is Overflow.ON_FAILURE

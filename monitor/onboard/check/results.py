@@ -58,7 +58,7 @@ _WORST = (Result.FAIL, Result.UNKNOWN, Result.WARN)
 
 
 def worst(rows: Iterable[Row]) -> Result:
-    """Return the result of the whole table: failures count before unknown results, and those before warnings."""
+    """Return the result of the whole table: failures outrank unknown results, which outrank warnings."""
     found = {row.result for row in rows}
     return next((result for result in _WORST if result in found), Result.PASS)
 
@@ -143,7 +143,7 @@ def table(rows: Sequence[Row], *, everything: bool = True) -> RenderableType:
 
 
 def _grids(rows: Sequence[Row]) -> Iterator[RenderableType]:
-    """Return the rows as a grid, interrupted by steps: a command that is wrapped could be pasted in part."""
+    """Return the rows as grids, with steps outside them, because a wrapped command might be pasted incompletely."""
     grid = _grid()
     for row in rows:
         mark = Text("hint", style="cyan") if row.recommends else Text(row.result, style=_STYLES[row.result])
@@ -208,7 +208,7 @@ class Right:
     Attributes:
         resource: as in RBAC rules, such as ``pods/log``; ``api_group`` is empty for the core group.
         namespace: empty for all of them.
-        missed: what is missed without it, if it is optional; else empty.
+        missed: what is lost without the permission, if it is optional; otherwise empty.
     """
 
     verb: str
@@ -280,18 +280,18 @@ class ConnectionFacts:
 
     Attributes:
         observation: result of one poll.
-        may_write: whether it may change runner groups; found out without writing.
+        may_write: whether it may change runner groups; determined without writing.
         sentinels: whether the runs of each sentinel repository can be read, by full name.
         public: full names of the public repositories on a runner group's access list, by folded name of the group;
             groups that could not be read are missing.
         runner_versions: versions of the registered runners, by group id.
         service: the Actions service; None if it is not used.
-        hourly: requests per hour at rest that count against the limit, and those that are free.
-        busy: requests per hour that count at the organisation's present activity.
+        hourly: idle requests per hour that count against the limit, and those that are free.
+        busy: requests per hour that count at the organisation's current activity.
         workflows: what the workflows of the sentinel repositories ask for.
         canaries: by pool, for those that have a canary workflow.
         renamed: current full names of renamed repositories, by the name in the configuration.
-        runner_version_ends: until when GitHub accepts the versions of runners and scale sets, where it reports that.
+        runner_version_ends: when GitHub stops accepting the versions of runners and scale sets, if it reports that.
         partial_lists: visible entries by name of the groups whose access list the credentials may see only in part.
     """
 
@@ -319,12 +319,12 @@ class ConnectionFacts:
 
 @dataclass(frozen=True, slots=True)
 class Surroundings:
-    """Facts about the daemon's surroundings.
+    """Facts about the daemon's environment.
 
     Attributes:
         status_page: None if there is none.
         alertmanagers: by URL.
-        store: whether the state can be written; found out without writing.
+        store: whether the state can be written; determined without writing.
         web: whether the web address is free, or used by the daemon itself.
         in_pod: this process runs in a Kubernetes cluster.
         states_beside: names of other stores in the namespace, if the configured one is empty.
@@ -343,7 +343,7 @@ class Facts:
     """All facts, as of ``at`` by our own clock.
 
     Attributes:
-        advice: valid settings that are probably not meant.
+        advice: valid settings that are probably unintended.
     """
 
     settings: Settings
@@ -355,7 +355,7 @@ class Facts:
 
     @property
     def snapshot(self) -> Snapshot:
-        """The observations as the daemon's rules take them."""
+        """The observations in the form that the daemon's rules expect."""
         return Snapshot(
             at=self.at,
             observer=ObserverObservation(self.at, None),

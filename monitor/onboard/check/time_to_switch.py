@@ -38,7 +38,7 @@ class Term:
 def requests(strategy: GateStrategy, order: Order) -> int:
     """Return the number of sequential requests that a switch needs to open one gate and close the other.
 
-    The gates are read for the plan. Then each is read, read again in its turn to be written, written and read back.
+    The gates are read for the plan. Then each is read, read again just before its write, written and read back.
     Unless the source is fenced first, the opened gate is read again right before the other one is closed.
     """
     reading = _READING[strategy]
@@ -67,9 +67,9 @@ def terms(pool: Pool, timing: Timing, thresholds: Thresholds) -> tuple[Term, ...
 
 
 def overflow_time(pool: Pool, timing: Timing, thresholds: Thresholds) -> float | None:
-    """Return the seconds until a standby opens next to a member that starts no runners; None if none ever does.
+    """Return the seconds until a standby opens alongside a member that starts no runners; None for never.
 
-    One poll sees the first queued job, and another one that no runner has started in half of ``pending_after``.
+    One poll sees the first queued job, and a later poll sees that no runner has started in half of ``pending_after``.
     """
     policy = pool.policy
     if not pool.overflows or policy.serve is Serve.ALL or len(pool.members) < 2:
@@ -94,11 +94,11 @@ def time_rows(pool: Pool, timing: Timing, thresholds: Thresholds) -> Iterator[Ro
 
 @dataclass(frozen=True, slots=True)
 class Bound:
-    """Time from confirmation until the last target is open, if all pools that can leave a region do so.
+    """Time from confirmation until the last target is open, if all eligible pools fail over from a region.
 
     Attributes:
         region: the one whose loss takes longest.
-        targets: gates that one connection has to open for it, a write each.
+        targets: gates that one connection has to open for that region, with one write each.
         usual: seconds if GitHub responds at once; ``worst`` if every response takes the whole timeout.
     """
 
@@ -109,7 +109,7 @@ class Bound:
 
 
 def bound(fleet: Fleet) -> Bound | None:
-    """Return the bound for the region whose loss takes longest; None if no pool can leave its region.
+    """Return the bound for the region whose loss takes longest; None if no pool can fail over to another region.
 
     Writes through one connection are a second apart. At most ``max_at_once`` automatic switches change gates at a time,
     so each later one waits until an earlier one has closed its gates.
@@ -131,8 +131,8 @@ def _region_left(fleet: Fleet, region: str) -> Bound:
     waves = -(-targets // fleet.pace.max_at_once)
     closed = (waves - 1) * fleet.pace.max_at_once
     writes = targets + closed
-    # Readings for the plan and for the step overlap; in its turn a gate is read and written, and before one is closed
-    # the opened one is read as well.
+    # Reads for the plan and for the step overlap. Gates are then read and written one by one. Before a gate is closed,
+    # the opened gate is read as well.
     in_a_row = waves * 2 * reading + writes * (reading + 1) + closed * reading
     late = in_a_row * fleet.timing.request_timeout + writes * SPACING
     return Bound(region, targets, waves * BEGINNING + max(0, writes - 1) * SPACING, late)

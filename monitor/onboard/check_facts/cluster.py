@@ -76,7 +76,7 @@ async def facts_of(
     facts = replace(facts, reached=reached, skew=skews[0] if skews else None)
     if not reached.passed:
         return facts
-    # There are few connections to a cluster, so the poll, which has less time, goes first.
+    # Connections to a cluster are limited, so the poll goes first: it has the shorter deadline.
     observation = await probe.poll()
     if observation.signal.answer is Answer.UNREACHABLE:
         return replace(facts, observation=observation)

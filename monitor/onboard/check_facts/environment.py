@@ -25,7 +25,7 @@ from monitor.web.auth import tokens
 from monitor.web.server import Certificate
 
 TIMEOUTS = 3.0
-"""Request timeouts that all requests to one server may take together."""
+"""Total time limit for all requests to one server, as a multiple of the request timeout."""
 
 T = TypeVar("T")
 
@@ -130,7 +130,7 @@ async def _management(access: ManagementAccess, request_timeout: float) -> str:
 
 
 async def _may(transport: ManagementTransport, access: ManagementAccess, verb: str, group: str, resource: str) -> bool:
-    """Ask the API server about one of our permissions. A review is not stored."""
+    """Ask the API server about one of our permissions. The access review is not persisted."""
     wanted = {"namespace": access.namespace, "verb": verb, "group": group, "resource": resource}
     review = {
         "apiVersion": "authorization.k8s.io/v1",
@@ -244,7 +244,7 @@ def _token(web: WebSettings) -> dict[str, str]:
 
 
 def _unusable(web: WebSettings) -> str:
-    """Return an error in tokens or certificate that would end the start of a daemon; empty if there is none."""
+    """Return a token or certificate error that would prevent a daemon from starting; empty if there is none."""
     try:
         if web.token_file:
             tokens(web.token_file)()

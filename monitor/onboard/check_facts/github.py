@@ -200,8 +200,8 @@ async def _with_details(
     """Collect the facts that need a responding GitHub.
 
     Args:
-        facts: the facts so far; ``seen`` is the result of the poll.
-        seen: see there.
+        facts: the facts so far.
+        seen: the result of the poll.
         client: client of the connection.
         parked: case-folded names of parking groups.
         named: full names of the configured repositories.

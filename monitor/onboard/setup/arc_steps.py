@@ -3,7 +3,7 @@
 The order follows ARC's ``AutoscalingRunnerSetReconciler``:
 
 - With the annotation ``runner-scale-set-id``, a new ``runnerGroup`` moves that scale set at GitHub, and deleting the
-  object deletes it. For a duplicate, that is the scale set that another cluster serves. Without the annotation, ARC
+  object deletes it. For a duplicate, that is the scale set that another cluster uses. Without the annotation, ARC
   registers the scale set by group and name. It restores the annotation at once, unless its controller is stopped.
 - A moved scale set keeps its id. Reinstalling would delete it, with the jobs that are assigned to it.
 - Since 0.13.1 a listener's name depends on the group, and ARC leaves the old listener running. So it is deleted first.
@@ -244,7 +244,7 @@ def _copy(model: Controller | ScaleSet, source: Cluster, cluster: Cluster, chart
 
 
 def _without_helm(cluster: Cluster, members: Sequence[Member]) -> Iterator[Block]:
-    """Yield the instructions for scale sets that are no Helm releases, as with Argo CD."""
+    """Yield the instructions for scale sets that are not Helm releases, as with Argo CD."""
     files = listed([f"`{_values_file(member)}`" for member in members])
     if members[0].missing:
         yield f"Helm did not install all of ARC. Deploy it to {cluster.name} with your own tool, adding {files}."

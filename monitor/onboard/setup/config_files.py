@@ -1,4 +1,4 @@
-"""The daemon's configuration for a laptop, and the chart's values that mean the same."""
+"""The daemon's configuration for a laptop, and the equivalent chart values."""
 
 import posixpath
 from collections.abc import Mapping

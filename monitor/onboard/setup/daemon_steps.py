@@ -93,7 +93,7 @@ def _canary_runs(survey: Survey, target: Target) -> Iterator[str]:
 
 
 def auto_step(fleet: Fleet) -> Step:
-    """Return the step that makes failover automatic; ``fleet`` is that of the present configuration."""
+    """Return the step that makes failover automatic; ``fleet`` is from the current configuration."""
     done = all(pool.policy.mode is Mode.AUTO for pool in fleet.pools.values())
     text = f"In `{CONFIG}`, change `mode: propose` to `mode: auto`. The daemon reloads the file. Check the result:"
     return Step("Turn on automatic failover", done, (text, commands("arc-monitor check")))

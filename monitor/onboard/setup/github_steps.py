@@ -45,7 +45,7 @@ jobs:
 
 
 def api(url: GitHubUrl, method: str, path: str, options: str = "") -> str:
-    """Return a ``gh api`` command. The path has no leading slash, which Git Bash would take for a file's."""
+    """Return a ``gh api`` command. The path has no leading slash, which Git Bash would treat as a file path."""
     return f"{gh(url.host)} api --method {method} {quoted(path.lstrip('/'))} {options}".rstrip()
 
 
@@ -105,7 +105,7 @@ def _names(group: RunnerGroup) -> set[str]:
 
 
 def _is_ready(gate: Gate, group: RunnerGroup, canary: str) -> bool:
-    """Return whether an existing group serves the repositories that it should."""
+    """Return whether an existing group is open to the intended repositories."""
     canaries = {canary.casefold()} - {""}
     if not gate.open:
         return group.visibility is Visibility.SELECTED and _names(group) == canaries

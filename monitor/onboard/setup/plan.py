@@ -90,7 +90,7 @@ def make_plan(
     Args:
         survey: what is installed.
         target: where the plan leads.
-        choices: the operator's.
+        choices: the operator's choices.
         progress: results of earlier steps.
         permissions: what the GitHub App needs.
         again: the command that writes the plan again, from its folder.

@@ -74,7 +74,7 @@ class Choices:
     Attributes:
         layout: None to choose by what is installed.
         order: cluster names, the preferred one first.
-        app_id: of the GitHub App; empty before it is registered, as ``app_installation`` is 0.
+        app_id: of the GitHub App; empty, and ``app_installation`` is 0, until the App is registered.
         metrics: names of the clusters whose listeners' metrics are read.
     """
 
@@ -94,7 +94,7 @@ class Progress:
         canary_branch: its default branch.
         variables: names of the pools' Actions variables that exist.
         files: the credentials that are in the plan's folder, by relative path.
-        daemon_ran: the daemon has created its store. From then on it manages who may use the runner groups.
+        daemon_ran: the daemon has created its store. From then on it manages access to the runner groups.
         tested: pools with a successful drill or planned switch.
         config: text of ``config.yaml`` if the operator has edited it; else empty.
     """

@@ -103,8 +103,8 @@ class Gate:
     """A runner group that arc-monitor will open and close.
 
     Attributes:
-        model: the group that serves the pool now; its settings are copied.
-        open: whether it serves the model's repositories, or only the canary repository.
+        model: the group that the pool uses now; its settings are copied.
+        open: whether it is open to the model's repositories, or only to the canary repository.
     """
 
     name: str
@@ -113,12 +113,12 @@ class Gate:
 
     @property
     def visibility(self) -> Visibility:
-        """Its first visibility."""
+        """Its initial visibility."""
         return self.model.visibility if self.open else Visibility.SELECTED
 
     @property
     def entries(self) -> tuple[Repository, ...]:
-        """Its first access list, before the canary repository is added."""
+        """Its initial access list, before the canary repository is added."""
         return (self.model.repositories or ()) if self.open else ()
 
     def lacks_canary_workflow(self, canary: str) -> bool:
@@ -160,7 +160,7 @@ def choose_target(survey: Survey, choices: Choices) -> Target:
     """Return the target for what is installed. It stays the same while the plan is carried out.
 
     Raises:
-        Permanent: the installation can't be brought into the layout; the text says why.
+        Permanent: the installation can't be brought into the layout; the message explains why.
     """
     layout = choices.layout or _present_layout(survey)
     if survey.url.scope is Scope.REPOSITORY and layout is not Layout.VARIABLE:
@@ -273,14 +273,14 @@ def _group(survey: Survey, installation: Installation) -> RunnerGroup:
 
 
 def _width(group: RunnerGroup | None) -> tuple[bool, bool, int]:
-    """Return a sort key: the more repositories a group serves, the greater."""
+    """Return a sort key: the more repositories can use a group, the greater."""
     if group is None:
         return False, False, 0
     return group.visibility is Visibility.ALL, group.visibility is Visibility.PRIVATE, len(group.repositories or ())
 
 
 def _by_preference(survey: Survey, families: Mapping[str, list[Installation]], order: Sequence[str]) -> list[Cluster]:
-    """Return the clusters in the order of an earlier run, or else those first that run the jobs of most pools."""
+    """Return the clusters in the order of an earlier run, or else by how many pools they run jobs for."""
 
     def serving(installation: Installation) -> tuple[tuple[bool, bool, int], float, float]:
         since = listening_since(installation.cluster.seen, installation.scale_set)
@@ -297,7 +297,7 @@ def _by_preference(survey: Survey, families: Mapping[str, list[Installation]], o
 def _group_owners(survey: Survey, clusters: Sequence[Cluster], left_out: Iterable[Installation]) -> dict[str, str]:
     """Return the cluster that may keep each runner group as its gate.
 
-    None keeps the Default group or an enterprise's. A group with a scale set that is left out has the owner ``""``,
+    No cluster keeps the Default group or an enterprise group. A group with an omitted scale set has the owner ``""``,
     because closing it would stop that scale set's jobs.
     """
     owners = {installation.group.casefold(): "" for installation in left_out}
@@ -336,7 +336,7 @@ class _GroupNames:
         return name if self._copied_from.setdefault(name.casefold(), home.id) == home.id else unique
 
     def _serves_others(self, name: str, home: RunnerGroup) -> bool:
-        """Return whether a group has scale sets of a pool that serves other repositories than ``home`` does."""
+        """Return whether a group has scale sets of a pool whose repositories differ from those of ``home``."""
         installations = _installations(self._survey.clusters)
         pools = {
             each.scale_set.scale_set_name.casefold()
@@ -356,7 +356,7 @@ class _GroupNames:
 def _grouped_members(
     installed: Sequence[Installation], new: Sequence[Cluster], groups: _GroupNames
 ) -> Iterator[Member]:
-    """Yield members with one name and a runner group each."""
+    """Yield members that share one name and each have their own runner group."""
     first = installed[0]
     for number, each in enumerate(installed):
         duplicate = any(map(each.duplicates, installed[:number]))
@@ -392,7 +392,7 @@ def _labelled(label: str, member: Member) -> Member:
 
 
 def _named_members(label: str, installed: Sequence[Installation], new: Sequence[Cluster]) -> Iterator[Member]:
-    """Yield members with a name each. The preferred one keeps its name, so that today's workflows keep running."""
+    """Yield members with distinct names. The preferred one keeps its name, so that existing workflows keep running."""
     for number, each in enumerate(installed):
         name = each.scale_set.scale_set_name
         if any(map(each.duplicates, installed[:number])):

@@ -1,6 +1,6 @@
 """The part of a trial that tests how GitHub routes jobs: an overflow, a failover and a re-run between two groups.
 
-The scale sets have no runners, so a job stays assigned until it is cancelled. That a job does not reach a scale set
+The scale sets have no runners, so a job stays assigned until it is cancelled. A job that fails to reach a scale set
 counts only if that scale set has room, and the job is still queued afterwards.
 """
 
@@ -19,7 +19,7 @@ _STAYS_FOR = 330.0
 """Seconds to watch an assigned job. GitHub was measured to offer a job again after 300 s without a runner."""
 
 _KEPT_OUT_AFTER = 30.0
-"""Least seconds without an assignment after which a job counts as kept out."""
+"""Minimum seconds without an assignment before a job counts as blocked."""
 
 _BY_LABEL = (
     "With an empty runner_group, the canary workflow must use runs_on alone. "
@@ -81,7 +81,7 @@ class RoutingTrial:
             raise Transient("a test job could not be cancelled")
 
     async def _first_job(self, opened: Group, closed: Group) -> bool:
-        """Return whether a job reaches the open group, and learn how long that takes."""
+        """Return whether a job reaches the open group, and measure how long that takes."""
         self._progress("Sending a canary job to a scale set without runners.")
         run_id, began = await self._start(), self._clock.now()
         arrived = await self._arrives(run_id, TIMEOUT, opened, closed)

@@ -20,7 +20,7 @@ _CAPACITY = "1"
 """Jobs that it claims to have room for, as ``maxRunners: 1`` would."""
 
 _POLL_TIMEOUT = 10.0
-"""Seconds after which a long poll is given up. A message that was missed comes again, until it is acknowledged."""
+"""Seconds after which a long poll is abandoned. A missed message is redelivered until it is acknowledged."""
 
 T = TypeVar("T")
 
@@ -118,7 +118,7 @@ class ScratchScaleSet:
         self._checked("acknowledging a message", await self._queue.request("DELETE", acknowledge, headers=headers))
 
     async def delete(self) -> None:
-        """Delete the scale set if it exists. It is found by name, as the answer to its creation may have been lost."""
+        """Delete the scale set if it exists. It is found by name, as the create response may have been lost."""
         if self._queue is not None:
             await self._queue.close()
         listed = await self._send("GET", _SCALE_SETS, None, {"runnerGroupId": self._group_id, "name": self._name})

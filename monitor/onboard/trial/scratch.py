@@ -40,7 +40,7 @@ class _Id(msgspec.Struct, frozen=True):
 
 
 class ListRejected(Permanent):
-    """GitHub rejected an access list, or returned another one. The message is a whole sentence."""
+    """GitHub rejected an access list, or returned a different list. The message is a whole sentence."""
 
 
 @dataclass(slots=True)
@@ -65,7 +65,7 @@ class Scratch:
     """The temporary objects of one trial. Its methods raise MonitorError.
 
     Args:
-        name: of both scale sets, and the beginning of the groups' names; nothing else may have it.
+        name: of both scale sets, and the prefix of the groups' names; must be unique.
         access: the connection, of an organisation.
         workflow: the canary workflow.
         client: of the connection.
@@ -154,7 +154,7 @@ class Scratch:
         """Open a group to the canary repository, or close it.
 
         Raises:
-            ListRejected: GitHub did not take the list.
+            ListRejected: GitHub did not accept the list.
         """
         which = "a list with only the canary repository" if canary else "an empty list"
         body = {"selected_repository_ids": [self._canary] * canary}

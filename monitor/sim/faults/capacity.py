@@ -1,4 +1,4 @@
-"""Faults of nodes and images, and other losses of capacity in a cluster that still answers."""
+"""Faults of nodes and images, and other losses of capacity in a cluster that is still reachable."""
 
 from monitor.sim.faults.group import FaultGroup, Lasting
 from monitor.sim.job_pod import REASONS
@@ -9,7 +9,7 @@ class CapacityFaults(FaultGroup):
     """Each fault takes ``cluster``, which may also be a region or ``all``."""
 
     def node_shortage(self, *, cluster: str, nodes: int = 2) -> Lasting:
-        """Limit the autoscaler to so many nodes, as when the cloud has no capacity; running jobs finish."""
+        """Limit the autoscaler to this many nodes, as when the cloud has no capacity; running jobs finish."""
         pools = self._pools(cluster)
         for pool in pools:
             pool.limit(nodes)
@@ -18,7 +18,7 @@ class CapacityFaults(FaultGroup):
             pool.limit(pool.part.most)
 
     def image_pull_slow(self, *, cluster: str, seconds: float = 300.0) -> Lasting:
-        """Release a new runner image, which each node needs so many seconds to pull."""
+        """Release a new runner image, which takes each node this many seconds to pull."""
         pools = self._pools(cluster)
         for pool in pools:
             pool.pull = seconds, seconds
@@ -28,7 +28,7 @@ class CapacityFaults(FaultGroup):
             pool.pull = pool.part.pull
 
     def jobs_slow(self, *, cluster: str, factor: float = 8.0) -> Lasting:
-        """Make the jobs that start from now on take so many times as long, as behind a slow proxy or cache."""
+        """Make the jobs that start from now on take this many times as long, as behind a slow proxy or cache."""
         for arc in self._arcs(cluster):
             arc.job_slowdown = factor
         yield
@@ -53,7 +53,7 @@ class CapacityFaults(FaultGroup):
         yield  # it is a one-time event
 
     def nodes_reclaimed(self, *, cluster: str, runners: int = 2) -> Lasting:
-        """Shut down a spot node that runs so many jobs, the oldest of the cluster."""
+        """Shut down a spot node that runs this many of the cluster's oldest jobs."""
         for arc in self._arcs(cluster):
             for runner in [runner for runner in arc.runners() if runner.busy and runner.has_pod][:runners]:
                 runner.shut_down()
@@ -80,7 +80,7 @@ class CapacityFaults(FaultGroup):
             arc.replace_node()
 
     def second_controller(self, *, cluster: str, replicas: int = 0) -> Lasting:
-        """Install another team's controller with so many replicas; each controller watches only its own namespace."""
+        """Install another team's controller with this many replicas; each controller watches only its own namespace."""
         for arc in self._arcs(cluster):
             arc.add_neighbour(replicas)
         yield

@@ -118,7 +118,7 @@ class ClusterFaults(FaultGroup):
             arc.evicts_after = None
 
     def runners_out_of_memory(self, *, cluster: str, after: float = 20.0, share: float = 1.0) -> Lasting:
-        """Let jobs exceed the memory limit of their runner container after some seconds."""
+        """Make jobs exceed the memory limit of their runner container after some seconds."""
         for arc in self._arcs(cluster):
             arc.evicts_by_limit = True
         yield from self.runners_evicted(cluster=cluster, after=after, share=share)
@@ -190,7 +190,7 @@ class ClusterFaults(FaultGroup):
             listener.flap(0.0)
 
     def many_job_names(self, *, cluster: str, names: int = 300) -> Lasting:
-        """Add the series of so many job names to the listeners' metrics, about 16 kB each; no count changes."""
+        """Add the series of this many job names to the listeners' metrics, about 16 kB each; no count changes."""
         for arc in self._arcs(cluster):
             arc.other_job_names = names
         yield
@@ -245,7 +245,7 @@ class ClusterFaults(FaultGroup):
         self._register_again(self._arc(cluster).scale_set(scale_set).scale_set_id)
 
     def bad_credentials(self, *, cluster: str = ALL, answer: str = "401 Unauthorized: Bad credentials") -> Lasting:
-        """Refuse the logins of listeners; GitHub refuses valid credentials too, with another answer."""
+        """Refuse the logins of listeners; GitHub can also refuse valid credentials, with a different response."""
         for arc in self._arcs(cluster):
             arc.login_refused = answer
             self._fail_listeners(arc)

@@ -8,7 +8,7 @@ _HELD_JOB_SECONDS = 60.0
 
 
 class GitHubFaults(FaultGroup):
-    """Faults that concern all clusters, because they use the same GitHub."""
+    """Faults that affect all clusters, because they use the same GitHub."""
 
     def github_unreachable(self) -> Lasting:
         self._world.github.traffic.refusing = True
@@ -47,7 +47,7 @@ class GitHubFaults(FaultGroup):
         self._world.github.traffic.refill()
 
     def runner_version_ended(self, *, version: str = RUNNER_VERSION, after: float = 0.0) -> Lasting:
-        """Refuse runners of a version, from ``after`` seconds on; the API names the day at once."""
+        """Refuse runners of a version, from ``after`` seconds on; the API reports the date immediately."""
         self._world.github.end_version(version, after)
         yield
         # With the version accepted again, changed pod templates make ARC try again.
@@ -63,7 +63,7 @@ class GitHubFaults(FaultGroup):
         self._world.github.traffic.truncated = False
 
     def github_packet_loss(self, *, lost: float = 0.3, stalled: float = 0.0) -> Lasting:
-        """Reset the connections of a share of the requests (``lost``), and never answer another (``stalled``)."""
+        """Reset the connections of a share of the requests (``lost``), and let another share hang (``stalled``)."""
         traffic = self._world.github.traffic
         traffic.lost, traffic.stalled = lost, stalled
         yield
@@ -95,7 +95,7 @@ class GitHubFaults(FaultGroup):
         self._world.github.traffic.unauthorised = False
 
     def job_held(self, *, label: str, repository: str = "web", state: str = "waiting") -> Lasting:
-        """Create a job that can't have a runner before the fault is cleared.
+        """Create a job that is not eligible for a runner until the fault is cleared.
 
         It is ``waiting`` for an approval or another deployment rule, ``pending`` while its concurrency group is busy,
         or ``requested``.

@@ -1,4 +1,4 @@
-"""What the groups of faults have in common: the lookup of clusters, and listeners that fail."""
+"""Code shared by the fault groups: cluster lookup and listener failures."""
 
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, TypeAlias

@@ -1,4 +1,4 @@
-"""What users' workflows do, and where GitHub's lists and routing differ from the truth."""
+"""Faults of users' workflows, and of GitHub's lists and routing when they differ from the actual state."""
 
 import json
 from collections.abc import Mapping, Sequence
@@ -21,7 +21,7 @@ class JobFaults(FaultGroup):
     def burst(
         self, *, label: str, jobs: int = 1, lasts: float = 60.0, spread: float = 0.0, repository: str = "web"
     ) -> Lasting:
-        """Queue one run of so many jobs, such as a matrix; ``lasts`` and ``spread`` are as in ``TrafficPart``."""
+        """Queue one run of this many jobs, such as a matrix; ``lasts`` and ``spread`` are as in ``TrafficPart``."""
         if not 1 <= jobs <= _MOST_JOBS or lasts <= 0:
             raise ValueError(f"burst: jobs must be between 1 and {_MOST_JOBS}, and lasts must be positive")
         random = self._world.timeline.stream(f"burst {label} {jobs}")
@@ -32,7 +32,7 @@ class JobFaults(FaultGroup):
     def job_stream(
         self, *, labels: Sequence[str] = (), group: str = "", every: float = 30.0, lasts: float = 60.0
     ) -> Lasting:
-        """Queue a job every so many seconds whose ``runs-on`` has these labels, or this runner group, or both."""
+        """Queue a job at a fixed interval whose ``runs-on`` has these labels, or this runner group, or both."""
         if every <= 0 or not (labels or group):
             raise ValueError("job_stream: labels or group is required, and every must be positive")
         github, repositories = self._world.github, tuple(map(self._repository, ("web", "api", "worker")))
@@ -80,7 +80,7 @@ class JobFaults(FaultGroup):
         self._world.github.wake()
 
     def workflow_broken(self, *, repository: str, after: float = 20.0) -> Lasting:
-        """Let every job of a repository fail after so many seconds, wherever it runs."""
+        """Make every job of a repository fail after this many seconds, wherever it runs."""
         broken, number = self._world.github.broken, self._repository(repository).id
         broken[number] = after
         yield
@@ -98,13 +98,13 @@ class JobFaults(FaultGroup):
             github.end_job(job, "cancelled")
 
     def job_lists_lag(self, *, seconds: float = 60.0) -> Lasting:
-        """Show lists of runs and jobs as they were so many seconds ago."""
+        """Show lists of runs and jobs as they were this many seconds ago."""
         self._world.github.job_lag = seconds
         yield
         self._world.github.job_lag = 0.0
 
     def routing_lag(self, *, seconds: float = 90.0) -> Lasting:
-        """Assign jobs by the runner groups as they were so many seconds ago; the API shows a change at once."""
+        """Assign jobs by the runner groups as they were this many seconds ago; the API shows a change at once."""
         github = self._world.github
         for account in github.accounts.values():
             account.groups.routing_lag = seconds
@@ -114,7 +114,7 @@ class JobFaults(FaultGroup):
         github.dispatch()
 
     def dead_runners_online(self, *, seconds: float = 300.0) -> Lasting:
-        """Show a runner as online for so many seconds after it lost contact."""
+        """Show a runner as online for this many seconds after it lost contact."""
         before, self._world.github.offline_after = self._world.github.offline_after, seconds
         yield
         self._world.github.offline_after = before

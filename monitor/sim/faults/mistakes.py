@@ -21,8 +21,8 @@ class Mistakes(FaultGroup):
 
     Attributes:
         _patched: scale sets whose runner group was changed, by cluster and name.
-        _displaced: runner groups of scale sets that another organisation's has replaced.
-        _victims: clusters whose scale set id others use.
+        _displaced: runner groups of the scale sets that were replaced by another organisation's scale set.
+        _victims: the cluster whose scale set id was copied, by cluster and name of the copy.
     """
 
     def __init__(self, world: "World") -> None:
@@ -87,7 +87,7 @@ class Mistakes(FaultGroup):
         self._restart_listener(one)
 
     def runner_image(self, *, cluster: str, scale_set: str, image: str) -> Lasting:
-        """Install the scale set with another runner image, such as one that was not renewed for months."""
+        """Install the scale set with another runner image, such as one that has not been updated for months."""
         before = self._arc(cluster).scale_set(scale_set).runner_image
         self._arc(cluster).scale_set(scale_set).set_runner_image(image)
         yield
@@ -163,9 +163,9 @@ class Mistakes(FaultGroup):
     def runner_group_patched(self, *, cluster: str, scale_set: str, group: str = _ELSEWHERE) -> Lasting:
         """Change ``spec.runnerGroup`` of an installed scale set; since 0.13.1 the old listener stays.
 
-        At the end the scale set moves back, and the listeners that stayed are deleted. If it used another cluster's id,
-        that cluster's scale set was moved: that one moves back, and this one is registered again. While a name clash
-        replaces it, only the group for its reinstallation changes.
+        Clearing the fault moves the scale set back and deletes the leftover listeners. If it used another cluster's id,
+        the owner's scale set was moved and moves back, and the copy is registered again. While a name clash
+        replaces the scale set, only the group for its reinstallation changes.
         """
         if self._world.github.groups.named(group) is None:
             self._world.github.add_group(group)
@@ -212,7 +212,7 @@ class Mistakes(FaultGroup):
         self._world.github.dispatch()
 
     def name_clash(self, *, cluster: str, scale_set: str) -> Lasting:
-        """Replace the scale set by another organisation's with the same name and namespace (ARC#3587)."""
+        """Replace the scale set with another organisation's that has the same name and namespace (ARC#3587)."""
         arc, github = self._arc(cluster), self._world.github
         if _OTHER_ORGANIZATION not in github.accounts:
             github.add_organization(_OTHER_ORGANIZATION)
@@ -221,7 +221,7 @@ class Mistakes(FaultGroup):
         arc.install(scale_set, organization=_OTHER_ORGANIZATION)
         yield
         arc = self._arc(cluster)
-        arc.uninstall(scale_set, at_github=(cluster, scale_set) not in self._victims)  # the victim's stays
+        arc.uninstall(scale_set, at_github=(cluster, scale_set) not in self._victims)  # keep the victim's
         arc.install(scale_set, self._displaced.pop((cluster, scale_set)))
 
     def cluster_rebuilt(self, *, cluster: str) -> Lasting:

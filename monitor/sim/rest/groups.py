@@ -108,7 +108,7 @@ def patch_group(ask: Ask) -> Reply:
     """Change a group. Omitted flags become false, the default in GitHub's schema.
 
     For an enterprise's group, ``name`` is optional, but an omitted ``visibility`` becomes ``all``.
-    ``visibility: selected`` empties the list of an organisation's group, as others have measured on github.com.
+    ``visibility: selected`` empties the list of an organisation's group, as third parties have measured on github.com.
     """
     owner, group, body = account(ask), _group(ask, write=True), fields(ask)
     name = body.get("name", group.name if owner.is_enterprise else None)

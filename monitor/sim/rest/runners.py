@@ -69,7 +69,7 @@ def delete_runner(ask: Ask) -> Reply:
 
 
 def get_version_end(ask: Ask) -> Reply:
-    """Return until when GitHub accepts a runner version; GHES has no such operation."""
+    """Return when GitHub stops accepting a runner version; GHES has no such operation."""
     version = str(ask.names["version"])
     if ask.api != ask.root or not _VERSION.fullmatch(version):
         raise missing()

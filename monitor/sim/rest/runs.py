@@ -183,7 +183,7 @@ def _again(ask: Ask, run_id: int, chosen: Callable[[Job], bool]) -> Reply:
 
 
 def _write(ask: Ask, action: str, run_id: int, apply: Callable[[], Reply]) -> Reply:
-    """Carry out a request, unless a fault answers it with an error; it may then be carried out later."""
+    """Execute a request, unless a fault returns an error for it; the request may then still take effect later."""
     github = ask.world.github
     active = (fault for fault in github.write_faults if fault.action == action and fault.times != 0)
     fault = next((fault for fault in active if fault.run in {0, run_id}), None)
